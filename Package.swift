@@ -713,7 +713,8 @@ let fleet = program(
   "fleet", at: "Benchmarks/Fleet",
   [
     "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBaseSubjects", "ProconsulChecks", "ProconsulFiles",
-    "ProconsulGossip", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer", "TransportSecurity",
+    "ProconsulGossip", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer", "ProconsulSubjects",
+    "TransportSecurity",
   ], linking: staticRuntime)
 
 let fuzzer: [Target] = [

@@ -6,7 +6,7 @@ import contextlib
 import tempfile
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
@@ -16,8 +16,10 @@ from harness.secured import secured_cluster
 from .agents import COMMON, FAST_RAFT, PREFIX
 from .fleet import Fleet
 from .measure import Figures, Run
+from .tenancy import ENABLED
 
 INSTANCES_PER_AGENT = 10
+AGENTS_PER_PARTITION = 100
 # The fleet's layout needs so many.
 FEWEST_AGENTS = 20
 # Seconds. Gossip takes up to 90 s to give up on a member if few others confirm the suspicion.
@@ -26,11 +28,13 @@ CRITICAL_MEMBERS = "/v1/health/state/critical?filter=" + quote('CheckID == "serf
 
 
 class Datacenter:
-    def __init__(self, run: Run, cluster: Cluster, fleet: Fleet, agents: int) -> None:
+    def __init__(self, run: Run, cluster: Cluster, fleet: Fleet, agents: int, partitions: Sequence[str]) -> None:
         self.run = run
         self.cluster = cluster
         self.fleet = fleet
         self.agents = agents
+        # What follows the query of a request, for each partition that has members.
+        self.scopes = {"", *(f"&partition={name}" for name in partitions if name)}
         # How many of them were killed and not started again.
         self.failed = 0
         self.figures: Figures = {}
@@ -120,8 +124,8 @@ class Datacenter:
         """Until the catalog shows so many members as failed."""
         def is_right() -> bool:
             leader = self.cluster.leader()
-            checks = leader.ask(CRITICAL_MEMBERS) if leader else None
-            return checks is not None and len(checks) == count
+            lists = [leader.ask(CRITICAL_MEMBERS + scope) if leader else None for scope in self.scopes]
+            return None not in lists and sum(len(checks or []) for checks in lists) == count
 
         deadline = time.monotonic() + PATIENCE
         # More often, the query would be a noticeable part of the leader's work.
@@ -132,26 +136,46 @@ class Datacenter:
     def _check_catalog(self, version: int) -> None:
         """The fleet's word is not enough: the servers must have every member and every instance, healthy and in this version."""
         leader = self.cluster.wait_for_leader()
-        checks = leader.get("/v1/health/state/passing")
+        checks = [check for scope in self.scopes for check in leader.get(f"/v1/health/state/passing?{scope}")]
         members = sum(check["CheckID"] == "serfHealth" for check in checks)
         assert members == self.agents + len(self.cluster.agents), f"the catalog has {members} healthy members"
         versions = Counter(check["ServiceTags"][-1] for check in checks if check["ServiceID"])
         assert versions == {f"v{version}": INSTANCES_PER_AGENT * self.agents}, f"the catalog has these instances: {versions}"
 
 
-def datacenter(run: Run) -> Figures:
-    agents = max(FEWEST_AGENTS, run.size(5000))
+@contextlib.contextmanager
+def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: Mapping[str, object] | None = None) -> Iterator[Datacenter]:
+    """After the scenarios `join`, `idle` and `steady`."""
     with (
         tempfile.TemporaryDirectory(prefix="certificates-") as folder,
-        secured_cluster(run.binary, Path(folder), PREFIX, {**COMMON, **FAST_RAFT}, tuned=False) as cluster,
-        Fleet(run.fleet, cluster, Path(folder), agents) as fleet,
+        secured_cluster(run.binary, Path(folder), PREFIX, {**COMMON, **FAST_RAFT, **(config or {})}, tuned=False) as cluster,
     ):
-        measured = Datacenter(run, cluster, fleet, agents)
-        measured.start("join", version=1)
-        measured.rest()
-        measured.change()
+        for name in filter(None, partitions):
+            cluster.servers[0].put("/v1/partition", {"Name": name})
+        with Fleet(run.fleet, cluster, Path(folder), agents, partitions) as fleet:
+            measured = Datacenter(run, cluster, fleet, agents, partitions)
+            measured.start("join", version=1)
+            measured.rest()
+            measured.change()
+            yield measured
+
+
+def datacenter(run: Run) -> Figures:
+    with _started(run, max(FEWEST_AGENTS, run.size(5000))) as measured:
         measured.lose_a_tenth()
         # A change of servers makes all agents sync, which would weigh on any other scenario that followed.
         measured.lose_leader()
         measured.start("restart", version=2)
-        return measured.figures | {"client_mb": cluster.clients[0].process.memory(), "fleet_mb": fleet.memory()}
+        return measured.figures | {"client_mb": measured.cluster.clients[0].process.memory(), "fleet_mb": measured.fleet.memory()}
+
+
+def in_partitions(run: Run) -> Figures:
+    """The same agents in one partition, and then in many."""
+    count = max(2, run.size(50))
+
+    def cost(partitions: Sequence[str]) -> Figures:
+        with _started(run, AGENTS_PER_PARTITION * count, partitions, ENABLED) as measured:
+            return {name: value for name, value in measured.figures.items() if "leader" in name or "follower" in name}
+
+    one, many = cost([""]), cost([f"team-{number}" for number in range(count)])
+    return many | {f"{name}_x_one": many[name] / one[name] for name in one if one[name]}

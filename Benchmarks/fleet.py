@@ -3,6 +3,7 @@ import concurrent.futures
 import json
 import os
 import subprocess
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Self
 
@@ -25,17 +26,19 @@ node_prefix "" { policy = "read" }
 class Fleet:
     """`with` starts the process, in which no agent runs yet. FleetProgram.swift lists its commands."""
 
-    def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int) -> None:
-        """`cluster` is a `secured_cluster` whose certificates are in `folder`."""
+    def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int, partitions: Sequence[str] = ("",)) -> None:
+        """`cluster` is a `secured_cluster` whose certificates are in `folder`. The partitions share the agents equally."""
         if not os.access(program, os.X_OK):
             raise Missing(f"{program} is missing: build it with `make fleet`, or name it with --fleet")
         server = cluster.servers[0]
         files = client_files(folder)
         settings = folder / "fleet.json"
         settings.write_text(json.dumps({
-            "Prefix": PREFIX, "Join": [f"{each.ip}:8301" for each in cluster.servers], "GossipKey": server.config["encrypt"],
+            "Prefix": PREFIX, "Join": [f"{each.ip}:8301" for each in cluster.servers],
             "AuthorityFile": files.ca, "CertificateFile": files.certificate, "KeyFile": files.key,
-            "Tokens": _create_tokens(server, agents), "Streams": _has_streams(server),
+            "Pools": [{"Partition": name, "GossipKey": server.config["encrypt"], "Tokens": _create_tokens(server, agents // len(partitions), name)}
+                      for name in partitions],
+            "Streams": _has_streams(server),
             "StartingMax": int(os.environ.get("BENCH_STARTING", STARTING)),
         }))
         self._command = [program, str(settings)]
@@ -68,13 +71,14 @@ class Fleet:
         return memory(self._process.pid)
 
 
-def _create_tokens(server: Agent, count: int) -> list[str]:
+def _create_tokens(server: Agent, count: int, partition: str) -> list[str]:
     """One for each agent, which may write its own node."""
-    policy = server.put("/v1/acl/policy", {"Name": "fleet", "Rules": RULES})["ID"]
+    query = f"?partition={partition}" if partition else ""
+    policy = server.put(f"/v1/acl/policy{query}", {"Name": "fleet", "Rules": RULES})["ID"]
 
     def create(number: int) -> str:
         identity = {"NodeName": f"node-{number}", "Datacenter": "dc1"}
-        return str(server.put("/v1/acl/token", {"Policies": [{"ID": policy}], "NodeIdentities": [identity]})["SecretID"])
+        return str(server.put(f"/v1/acl/token{query}", {"Policies": [{"ID": policy}], "NodeIdentities": [identity]})["SecretID"])
 
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         return list(pool.map(create, range(count)))

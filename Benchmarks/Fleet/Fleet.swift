@@ -6,7 +6,7 @@ import NIOPosix
 import ProconsulBaseSubjects
 import ProconsulLocalAgent
 
-/// All simulated agents. Its methods run on the main thread, and block it.
+/// The simulated agents of a partition. Its methods run on the main thread, and block it.
 final class Fleet {
   /// NIO searches all timers of a loop to cancel one, which every call does, and an agent has some twenty.
   private static let agentsPerLoop = 500
@@ -25,31 +25,44 @@ final class Fleet {
   private var versions: [Int]
   private var changing: [RepeatedTask] = []
 
-  init(_ settings: FleetSettings) throws {
-    self.settings = settings
-    let layout = try Layout(agentCount: settings.tokens.count, prefix: settings.prefix)
-    self.layout = layout
-    let threads = (layout.agentCount + Self.agentsPerLoop - 1) / Self.agentsPerLoop
-    loops = Array(MultiThreadedEventLoopGroup(numberOfThreads: threads).makeIterator())
-    environment = try AgentEnvironment(settings, layout)
-    versions = Array(repeating: 0, count: layout.agentCount)
+  /// One for each partition.
+  static func all(_ settings: FleetSettings) throws -> [Fleet] {
+    let threads = (settings.agentCount + agentsPerLoop - 1) / agentsPerLoop
+    let loops = Array(MultiThreadedEventLoopGroup(numberOfThreads: threads).makeIterator())
     // As in a real agent, gossip has a loop of its own, so that other work does not delay acks.
-    let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
-    gossipLoop = loop
-    gossip = try loop.flatSubmit { [running] in
-      FleetGossip.start(settings, layout, on: loop) { news in
+    let gossipLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+    var offset = 0
+    return try settings.pools.map { pool in
+      let layout = try Layout(agentCount: pool.tokens.count, after: offset, prefix: settings.prefix)
+      offset += layout.agentCount
+      return try Fleet(
+        AgentEnvironment(settings, pool, layout), key: pool.gossipKey, loops: loops, gossipLoop: gossipLoop)
+    }
+  }
+
+  private init(_ environment: AgentEnvironment, key: String, loops: [any EventLoop], gossipLoop: any EventLoop) throws {
+    self.environment = environment
+    self.loops = loops
+    self.gossipLoop = gossipLoop
+    settings = environment.settings
+    layout = environment.layout
+    versions = Array(repeating: 0, count: layout.agentCount)
+    let key = environment.scope.isDefault ? key : try environment.fetchGossipKey(on: gossipLoop)
+    gossip = try gossipLoop.flatSubmit { [running] in
+      FleetGossip.start(environment, key: key, on: gossipLoop) { news in
         for agent in running.all { agent.heard(news) }
       }
     }.wait()
-    compareRegularly()
+    Self.compareRegularly(running, environment, on: loops[0])
   }
 
   // MARK: Starting and killing
 
   /// Starts agents as fast as this process can: the next one when the event loops have caught up with their work.
-  func start() throws {
+  ///
+  /// - Parameter starting: the agents of all partitions that may not have synced yet.
+  func start(beside starting: inout [SimulatedAgent]) throws {
     let version = (versions.max() ?? 0) + 1
-    var starting: [SimulatedAgent] = []
     for number in 0..<layout.agentCount where running[number] == nil {
       try wait("agents to finish their start") {
         if starting.count >= settings.startingMax { starting.removeAll { $0.isSynced } }
@@ -77,12 +90,14 @@ final class Fleet {
 
   /// Agents compare everything with the catalog every few minutes, and first do so later than a run lasts. This causes the
   /// comparisons at the rate of a fleet that has been running for long.
-  private func compareRegularly() {
-    let count = layout.agentCount
-    let interval = GoDuration.minutes(Int(SyncSchedule.scale(clusterSize: count)))
-    let pause = TimeAmount.nanoseconds(interval.nanoseconds / Int64(count))
-    loops[0].scheduleRepeatedTask(initialDelay: pause, delay: pause) { [running] _ in
+  private static func compareRegularly(
+    _ running: RunningAgents, _ environment: AgentEnvironment, on loop: any EventLoop
+  ) {
+    let count = environment.layout.agentCount
+    let interval = GoDuration.minutes(Int(SyncSchedule.scale(clusterSize: environment.datacenterSize)))
+    loop.scheduleTask(in: .nanoseconds(interval.nanoseconds / Int64(count))) {
       if let agent = running[.random(in: 0..<count)], agent.isSynced { agent.compareSoon() }
+      compareRegularly(running, environment, on: loop)
     }
   }
 
@@ -131,12 +146,17 @@ final class Fleet {
 
   // MARK: Changes
 
-  /// Twenty changes a second in services with ten watchers, and one in the service that all agents watch.
+  /// Twenty changes a second in services with ten watchers, over all partitions, and one in the service that all agents of this
+  /// partition watch.
   func beginChanges() {
     let common = Layout.commonService...Layout.commonService
-    for (services, pause) in [(layout.watchedServices, TimeAmount.milliseconds(50)), (common, .seconds(1))] {
+    for (services, pause) in [
+      (layout.watchedServices, TimeAmount.milliseconds(50 * Int64(settings.pools.count))), (common, .seconds(1)),
+    ] {
       // The gossip loop is nearly idle, so the rate does not fall when the agents are busy.
-      let task = gossipLoop.scheduleRepeatedTask(initialDelay: .zero, delay: pause) { [layout, running] _ in
+      let task = gossipLoop.scheduleRepeatedTask(
+        initialDelay: .nanoseconds(.random(in: 0..<pause.nanoseconds)), delay: pause
+      ) { [layout, running] _ in
         let service = Int.random(in: services)
         let watchers = layout.watchers(ofService: service).filter { running[$0] != nil }
         let host = layout.hosts(ofService: service).compactMap { running[$0] }.randomElement()
@@ -146,9 +166,12 @@ final class Fleet {
     }
   }
 
-  func endChanges() -> Figures {
+  func endChanges() {
     for task in changing { task.cancel() }
     changing = []
+  }
+
+  func awaitChanges() -> Figures {
     try? gossipLoop.submit {}.wait()
     // Those that remain are reported as lost.
     try? wait("changes to arrive", timeout: Self.changeTimeout) { environment.changes.isSettled }

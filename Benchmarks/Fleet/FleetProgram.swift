@@ -15,7 +15,7 @@ import Model
 /// and a reason. It ends with its input.
 ///
 ///     start             starts all agents that do not run, with a new version of their instances
-///     kill COUNT        ends the last agents as `kill -9` would
+///     kill COUNT        ends the last agents as `kill -9` would, equally many in each partition
 ///     await-sync        waits until the servers have accepted everything that the running agents have registered
 ///     await-watches     waits until every watch shows the current version and health of its instances
 ///     begin-changes     from now on, checks change their status
@@ -27,9 +27,9 @@ enum FleetProgram {
     signal(SIGPIPE, SIG_IGN)
     do {
       guard CommandLine.arguments.count == 2 else { throw FleetError("usage: fleet SETTINGS.json") }
-      let fleet = try Fleet(FleetSettings(file: CommandLine.arguments[1]))
+      let fleets = try Fleet.all(FleetSettings(file: CommandLine.arguments[1]))
       while let line = readLine() {
-        let figures = try perform(line.split(separator: " "), fleet)
+        let figures = try perform(line.split(separator: " "), fleets)
         answer(figures.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " "))
       }
       exit(0)
@@ -39,18 +39,30 @@ enum FleetProgram {
     }
   }
 
-  private static func perform(_ words: [Substring], _ fleet: Fleet) throws -> Figures {
+  private static func perform(_ words: [Substring], _ fleets: [Fleet]) throws -> Figures {
     switch (words.first, words.dropFirst().first.flatMap { Int($0) }) {
-    case ("start", nil): try fleet.start()
-    case ("kill", let count?): try fleet.kill(count)
-    case ("await-sync", nil): try fleet.awaitSync()
-    case ("await-watches", nil): try fleet.awaitWatches()
-    case ("begin-changes", nil): fleet.beginChanges()
-    case ("end-changes", nil): return fleet.endChanges()
-    case ("counters", nil): return try fleet.counters()
+    case ("start", nil):
+      var starting: [SimulatedAgent] = []
+      for fleet in fleets { try fleet.start(beside: &starting) }
+    case ("kill", let count?): for fleet in fleets { try fleet.kill(count / fleets.count) }
+    case ("await-sync", nil): for fleet in fleets { try fleet.awaitSync() }
+    case ("await-watches", nil): for fleet in fleets { try fleet.awaitWatches() }
+    case ("begin-changes", nil): for fleet in fleets { fleet.beginChanges() }
+    case ("end-changes", nil):
+      for fleet in fleets { fleet.endChanges() }
+      return joined(fleets.map { $0.awaitChanges() })
+    case ("counters", nil): return joined(try fleets.map { try $0.counters() })
     default: throw FleetError("unknown command: \(words.joined(separator: " "))")
     }
     return [:]
+  }
+
+  /// Counts add up. A time is that of the slowest partition.
+  private static func joined(_ parts: [Figures]) -> Figures {
+    parts.joined().reduce(into: [:]) { all, figure in
+      let known = all[figure.key] ?? 0
+      all[figure.key] = figure.key.hasSuffix("_ms") ? max(known, figure.value) : known + figure.value
+    }
   }
 
   private static func answer(_ line: String) {

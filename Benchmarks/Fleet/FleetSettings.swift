@@ -9,13 +9,10 @@ struct FleetSettings: Record {
   var prefix = ""
   /// The gossip addresses of the servers.
   var join: [String] = []
-  /// In base64.
-  var gossipKey = ""
   var authorityFile = ""
   var certificateFile = ""
   var keyFile = ""
-  /// One for each agent.
-  var tokens: [String] = []
+  var pools: [PoolSettings] = []
   /// Whether watches use the gRPC stream, or else blocking queries.
   var streams = true
   /// How many agents may be between their start and their first complete sync.
@@ -26,17 +23,33 @@ struct FleetSettings: Record {
   static let schema = Schema<FleetSettings>("FleetSettings") {
     $0.field("Prefix", \.prefix)
     $0.field("Join", \.join)
-    $0.field("GossipKey", \.gossipKey)
     $0.field("AuthorityFile", \.authorityFile)
     $0.field("CertificateFile", \.certificateFile)
     $0.field("KeyFile", \.keyFile)
-    $0.field("Tokens", \.tokens)
+    $0.field("Pools", \.pools)
     $0.field("Streams", \.streams)
     $0.field("StartingMax", \.startingMax)
     $0.field("Timeout", \.timeout)
   }
 }
 
+/// The agents of one partition.
+struct PoolSettings: Record {
+  var partition = ""
+  /// In base64. The servers tell that of a partition other than the default.
+  var gossipKey = ""
+  /// One for each agent.
+  var tokens: [String] = []
+
+  static let schema = Schema<PoolSettings>("PoolSettings") {
+    $0.field("Partition", \.partition)
+    $0.field("GossipKey", \.gossipKey)
+    $0.field("Tokens", \.tokens)
+  }
+}
+
 extension FleetSettings {
+  var agentCount: Int { pools.reduce(0) { $0 + $1.tokens.count } }
+
   init(file: String) throws { self = try FleetSettings(json: Files.read(file, limit: 64 << 20)) }
 }

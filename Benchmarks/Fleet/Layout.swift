@@ -14,9 +14,11 @@ struct Layout: Sendable {
 
   let agentCount: Int
   private let prefix: String
+  /// How many addresses the agents of earlier partitions have taken.
+  private let offset: Int
 
-  init(agentCount: Int, prefix: String) throws(FleetError) {
-    let possible = 2 * Self.instancesPerService...(256 - Self.firstSubnet) * Self.agentsPerSubnet
+  init(agentCount: Int, after offset: Int, prefix: String) throws(FleetError) {
+    let possible = 2 * Self.instancesPerService...(256 - Self.firstSubnet) * Self.agentsPerSubnet - offset
     guard possible.contains(agentCount) else {
       throw FleetError("a fleet has \(possible.lowerBound) to \(possible.upperBound) agents, not \(agentCount)")
     }
@@ -25,14 +27,16 @@ struct Layout: Sendable {
     }
     self.agentCount = agentCount
     self.prefix = prefix
+    self.offset = offset
   }
 
   func address(ofAgent agent: Int) -> String {
-    "\(prefix).\(Self.firstSubnet + agent / Self.agentsPerSubnet).\(1 + agent % Self.agentsPerSubnet)"
+    let (subnet, host) = (offset + agent).quotientAndRemainder(dividingBy: Self.agentsPerSubnet)
+    return "\(prefix).\(Self.firstSubnet + subnet).\(1 + host)"
   }
 
   func name(ofAgent agent: Int) -> String { "node-\(agent)" }
-  func nodeID(ofAgent agent: Int) -> String { Identifier.derived(from: name(ofAgent: agent)) }
+  func nodeID(ofAgent agent: Int) -> String { Identifier.derived(from: address(ofAgent: agent)) }
   func name(ofService service: Int) -> String { "svc-\(service)" }
   func checkID(ofService service: Int) -> String { "service:\(name(ofService: service))" }
   func tag(ofVersion version: Int) -> String { "v\(version)" }

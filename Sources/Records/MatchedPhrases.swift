@@ -184,6 +184,7 @@ package enum MatchedPhrase {
       "A built-in policy that grants read and write access to all Consul features"
     package static let globalReadOnlyPolicy = "A built-in policy that grants read-only access to all Consul features"
     package static let defaultNamespace = "Builtin Default Namespace"
+    package static let defaultPartition = "Builtin Default Partition"
     package static let anonymousToken = "Anonymous Token"
     package static let initialManagementToken = "Initial Management Token"
     package static let bootstrapToken = "Bootstrap Token (Global Management)"

@@ -12,26 +12,33 @@ public struct ServiceName: Record, Hashable {
   }
 
   package var namespace: String { scope.namespace }
-  package var partition: String { Scope.defaultName }
+  package var partition: String { scope.partition }
 
-  /// `NAMESPACE/NAME`, or the name alone in the default namespace.
+  /// `[[PARTITION/]NAMESPACE/]NAME`, without the defaults in front.
   package var label: String { label(from: .default) }
 
   package init(label: String) {
-    let parts = label.split(separator: "/", maxSplits: 1)
-    self.init(
-      parts.count == 2 ? String(parts[1]) : label, in: parts.count == 2 ? Scope(namespace: String(parts[0])) : .default)
+    let parts = label.split(separator: "/", maxSplits: 2).map(String.init)
+    guard parts.count > 1, let name = parts.last else {
+      self.init(label)
+      return
+    }
+    self.init(name, in: Scope(described: parts.dropLast().joined(separator: "/")))
   }
 
   /// `label` as seen from another namespace.
-  package func label(from own: Scope) -> String { scope == own ? name : "\(scope)/\(name)" }
+  package func label(from own: Scope) -> String {
+    if scope == own { return name }
+    return scope.isInSamePartition(as: own) ? "\(namespace)/\(name)" : "\(partition)/\(namespace)/\(name)"
+  }
 
   /// For comparisons that ignore case.
   package var folded: ServiceName { ServiceName(name.folded, in: scope) }
 
   /// Whether it names the other service, perhaps by a wildcard for the name or the namespace.
   package func covers(_ other: ServiceName) -> Bool {
-    (scope == other.scope || scope == .allNamespaces) && (name == "*" || name.isSameName(as: other.name))
+    (scope == other.scope || (scope.isAllNamespaces && scope.isInSamePartition(as: other.scope)))
+      && (name == "*" || name.isSameName(as: other.name))
   }
 
   /// By namespace, then by the bytes of the name.

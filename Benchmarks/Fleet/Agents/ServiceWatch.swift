@@ -20,6 +20,7 @@ final class ServiceWatch: Sendable {
   private let query: HealthServiceNodes
   private let backend: any Backend
   private let views: HealthViews?
+  private let scope: Scope
   private let token: String
   private let loop: any EventLoop
   private let received: @Sendable ([ServiceInstance]) -> Void
@@ -27,13 +28,14 @@ final class ServiceWatch: Sendable {
 
   /// - Parameter views: nil sends blocking queries to the servers.
   init(
-    _ service: Int, named name: String, _ backend: any Backend, _ views: HealthViews?, token: String,
+    _ service: Int, named name: String, _ backend: any Backend, _ views: HealthViews?, in scope: Scope, token: String,
     on loop: any EventLoop, received: @escaping @Sendable ([ServiceInstance]) -> Void
   ) {
     self.service = service
     query = HealthServiceNodes(service: name)
     self.backend = backend
     self.views = views
+    self.scope = scope
     self.token = token
     self.loop = loop
     self.received = received
@@ -54,7 +56,7 @@ final class ServiceWatch: Sendable {
 
   private func ask(after index: UInt64, failures: Int) {
     guard !state.withLock({ $0.isCancelled }) else { return }
-    var options = QueryOptions(in: .default)
+    var options = QueryOptions(in: scope)
     options.token = token
     options.consistency = .stale
     options.minIndex = index

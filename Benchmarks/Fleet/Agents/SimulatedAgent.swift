@@ -32,12 +32,10 @@ final class SimulatedAgent: Sendable {
     self.number = number
     self.environment = environment
     self.loop = loop
-    let token = environment.settings.tokens[number]
+    let token = environment.tokens[number]
     self.token = token
 
-    var calls = RPCClient.Settings()
-    calls.localAddress = layout.address(ofAgent: number)
-    calls.upgrade = { [security = environment.security] in security.upgrade(to: $0) }
+    let calls = environment.callSettings(ofAgent: number)
     let servers = ServerList()
     let client = RPCClient(group: loop, settings: calls, logger: environment.logger)
     let backend = ClusterBackend(datacenter: datacenter, servers: servers, client: client)
@@ -49,7 +47,7 @@ final class SimulatedAgent: Sendable {
     watches = layout.services(watchedBy: number).map { service in
       ServiceWatch(
         service, named: layout.name(ofService: service), backend, environment.settings.streams ? views : nil,
-        token: token, on: loop
+        in: environment.scope, token: token, on: loop
       ) { [changes = environment.changes] in changes.received($0, ofService: service, by: number) }
     }
 
@@ -61,7 +59,9 @@ final class SimulatedAgent: Sendable {
     node.meta = ["consul-network-segment": "", "consul-version": Release.version]
     var settings = LocalAgentSettings(node: node)
     settings.tokens.user = token
-    settings.clusterSize = { layout.agentCount }
+    settings.hasTenancy = !environment.scope.isDefault
+    settings.scope = environment.scope
+    settings.clusterSize = { [environment] in environment.datacenterSize }
     local = LocalAgent(settings, backend: backend, on: loop, logger: environment.logger) { [node] aliases in
       CheckEnvironment(eventLoopGroup: loop, nodeName: node.name, aliases: aliases, logger: environment.logger)
     }
@@ -93,7 +93,7 @@ final class SimulatedAgent: Sendable {
       guard !isKilled.load(ordering: .relaxed) else { return }
       local.start()
       backend.startMonitoring(on: loop)
-      backend.startRebalancing(on: loop) { [count = environment.layout.agentCount] in count }
+      backend.startRebalancing(on: loop) { [environment] in environment.datacenterSize }
       for watch in watches { watch.start() }
       // Anywhere in the first period, which gives the rate of a fleet that has been running for long.
       sendCoordinate(afterPeriods: .random(in: 0...1.25))
@@ -133,13 +133,15 @@ final class SimulatedAgent: Sendable {
   }
 
   private func sendCoordinate(afterPeriods periods: Double) {
-    let period = max(Self.coordinatePauseMinimum, Double(environment.layout.agentCount) / Self.coordinatesPerSecond)
+    let period = max(Self.coordinatePauseMinimum, Double(environment.datacenterSize) / Self.coordinatesPerSecond)
     loop.scheduleTask(in: .milliseconds(Int64(1000 * period * periods))) { [weak self] in
       guard let self, !isKilled.load(ordering: .relaxed) else { return }
       var update = NodeCoordinate()
       update.node = environment.layout.name(ofAgent: number)
       update.coord = CoordinateEstimator().coordinate
-      backend.write(CoordinateUpdate(update), in: .default, datacenter: backend.datacenter, token: token, on: loop) {
+      backend.write(
+        CoordinateUpdate(update), in: environment.scope, datacenter: backend.datacenter, token: token, on: loop
+      ) {
         _ in
       }
       sendCoordinate(afterPeriods: .random(in: 1...1.5))

@@ -17,10 +17,11 @@ extension FleetGossip {
   /// - Parameter joined: gets the RPC addresses of the servers after the first success.
   func start(_ number: Int, joined: @escaping ([String]) -> Void) {
     guard let ip = IPAddress(layout.address(ofAgent: number)) else { return }
-    let tags = [
+    var tags = [
       "build": Release.build, "dc": FleetSettings.datacenter, "id": layout.nodeID(ofAgent: number), "role": "node",
       "segment": "", "use_tls": "1", "vsn": "2", "vsn_max": "3", "vsn_min": "2",
     ]
+    if !environment.scope.isDefault { tags["ap"] = environment.scope.partition }
     let agent = membership.start(
       agent: number, name: layout.name(ofAgent: number), address: NodeAddress(ip, port), tags: tags)
     lives[number] += 1

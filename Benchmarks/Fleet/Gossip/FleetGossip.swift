@@ -27,6 +27,7 @@ final class FleetGossip {
   let loop: any EventLoop
   let settings: GossipSettings
   let codec: PacketCodec
+  let environment: AgentEnvironment
   let layout: Layout
   let joinAddresses: [NodeAddress]
   private let sockets: GossipSockets
@@ -47,10 +48,10 @@ final class FleetGossip {
   var failedJoins = 0
 
   static func start(
-    _ fleet: FleetSettings, _ layout: Layout, on loop: any EventLoop, listener: @escaping (ServerNews) -> Void
+    _ environment: AgentEnvironment, key: String, on loop: any EventLoop, listener: @escaping (ServerNews) -> Void
   ) -> EventLoopFuture<NIOLoopBound<FleetGossip>> {
     do {
-      let gossip = NIOLoopBound(try FleetGossip(fleet, layout, on: loop, listener: listener), eventLoop: loop)
+      let gossip = NIOLoopBound(try FleetGossip(environment, key: key, on: loop, listener: listener), eventLoop: loop)
       let interval = TimeAmount(gossip.value.settings.gossipInterval.duration)
       loop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in gossip.value.round() }
       let opened = gossip.value.sockets.open(
@@ -62,10 +63,12 @@ final class FleetGossip {
   }
 
   private init(
-    _ fleet: FleetSettings, _ layout: Layout, on loop: any EventLoop, listener: @escaping (ServerNews) -> Void
+    _ environment: AgentEnvironment, key: String, on loop: any EventLoop, listener: @escaping (ServerNews) -> Void
   ) throws {
+    let fleet = environment.settings
     self.loop = loop
-    self.layout = layout
+    self.environment = environment
+    layout = environment.layout
     self.listener = listener
     joinAddresses = fleet.join.compactMap { NodeAddress($0) }
     guard let first = joinAddresses.first, joinAddresses.count == fleet.join.count,
@@ -73,7 +76,8 @@ final class FleetGossip {
     else { throw FleetError("Join must list loopback addresses with their ports") }
     // Only the timing and the keys are used, which are the same for all agents.
     var settings = GossipSettings.agents(name: "", advertised: first, isServer: false)
-    settings.keyring = try GossipKeyring(keys: [Base64.decode(fleet.gossipKey).get()])
+    settings.keyring = try GossipKeyring(keys: [Base64.decode(key).get()])
+    settings.label = environment.scope.partitionOrEmpty
     self.settings = settings
     codec = PacketCodec(settings)
     membership = SharedMembership(settings)
@@ -112,6 +116,7 @@ final class FleetGossip {
       let encoded = message.encoded
       queue { $0.membership.add(encoded, name: name) }
     }
+    environment.announcedSize.store(membership.announcedSize, ordering: .relaxed)
     let alive = membership.servers
     guard alive != servers else { return }
     servers = alive

@@ -44,6 +44,11 @@ struct SharedMembership {
     }
   }
 
+  /// The largest `MemberTable.sizeTag` of the servers.
+  var announcedSize: Int {
+    real.compactMap { Tags.decode(entries[$0].node.meta.bytes)[MemberTable.sizeTag].flatMap { Int($0) } }.max() ?? 0
+  }
+
   mutating func takeBroadcasts() -> [Broadcast] {
     defer { broadcasts = [] }
     return broadcasts

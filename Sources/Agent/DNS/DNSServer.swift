@@ -104,7 +104,7 @@ package final class DNSServer: Sendable {
   ///   - scope: the namespace of names that name none.
   ///   - completion: runs on `loop`; with nil if the message is not a query, or too long for its transport.
   package func answer(
-    _ message: [UInt8], isDatagram: Bool, from client: SocketAddress?, token: String?, in scope: Scope = .default,
+    _ message: [UInt8], isDatagram: Bool, from client: SocketAddress?, token: String?, in scope: Scope? = nil,
     on loop: any EventLoop,
     _ completion: @escaping ([UInt8]?) -> Void
   ) {

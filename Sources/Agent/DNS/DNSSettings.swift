@@ -10,6 +10,8 @@ package struct DNSSettings: Sendable, Equatable {
   /// Whether the agent binds to an IPv6 address. Only then do its proxies accept connections to virtual IPv6 addresses.
   package var isDualStack = false
   package var namespaceLabels = NamespaceLabels.refused
+  /// The default namespace of the agent's partition.
+  package var scope = Scope.default
 
   /// The domain of the zone, with or without a final dot.
   package var domain = "consul"

@@ -72,12 +72,12 @@ extension Exchange {
 
   /// Each local agent that the request is about, with the token's permissions there.
   var localAgents: [(agent: LocalAgent, permissions: TokenPermissions)] {
-    guard scope == .allNamespaces else { return [(local, permissions)] }
+    guard scope.isAllNamespaces else { return [(local, permissions)] }
     return api.local.inAllNamespaces.map { ($0, permissions.in($0.scope)) }.filter { !$0.permissions.isOutsider }
   }
 
   /// The key of an instance or check in a map. Ids are unique only within a namespace.
   func key(_ id: String, in scope: Scope) -> String {
-    self.scope == .allNamespaces && !scope.isDefault ? "\(scope)/\(id)" : id
+    self.scope.isAllNamespaces && !scope.isDefaultNamespace ? "\(scope.namespace)/\(id)" : id
   }
 }

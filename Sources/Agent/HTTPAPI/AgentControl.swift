@@ -37,7 +37,7 @@ package protocol AgentControl: ACLServers, DatacenterDirectory {
   ) -> EventLoopFuture<Void>
 
   /// The known LAN or WAN members; nil if this agent is not in that pool.
-  func members(wan: Bool) -> [AgentMember]?
+  func members(wan: Bool, in partition: Scope) -> [AgentMember]?
   /// `Config`, `DebugConfig`, `Coord`, `Member`, `Stats`, `Meta` and `xDS`, as `/v1/agent/self` shows them.
   func describe(_ writer: inout JSONWriter)
   /// The host's CPU, memory, disk and operating system.
@@ -62,7 +62,8 @@ package protocol AgentControl: ACLServers, DatacenterDirectory {
   /// Joins the cluster of `address`.
   func join(_ address: String, wan: Bool, on loop: any EventLoop) -> EventLoopFuture<Void>
   /// Marks a failed member as left; `prune` removes it from the member list.
-  func forceLeave(_ node: String, wan: Bool, prune: Bool, on loop: any EventLoop) -> EventLoopFuture<Void>
+  func forceLeave(_ node: String, in partition: Scope, wan: Bool, prune: Bool, on loop: any EventLoop)
+    -> EventLoopFuture<Void>
   /// Leaves the cluster. The agent stops once the response is sent.
   func leave(on loop: any EventLoop) -> EventLoopFuture<Void>
   /// Reloads the configuration.

@@ -23,9 +23,11 @@ final class AlwaysKeptServices: Sendable {
 
   private let services: [String]
   private let logger: Logger
+  private let scope: Scope
   private let state = Mutex(State())
 
-  init(_ services: [String], logger: Logger) {
+  init(_ services: [String], in scope: Scope, logger: Logger) {
+    self.scope = scope
     self.services = services
     self.logger = logger
   }
@@ -44,12 +46,12 @@ final class AlwaysKeptServices: Sendable {
   private func follow(_ pair: ServiceAndToken, _ keeper: AnswerKeeper, on loop: any EventLoop) -> any PendingQuery {
     let query = HealthServiceNodes(service: pair.service)
     let repeated = RepeatedQuery(
-      query, in: .default, backend: keeper.backend, on: loop, beginsAtLeader: false,
+      query, in: scope, backend: keeper.backend, on: loop, beginsAtLeader: false,
       backoff: Backoff(from: .milliseconds(500), upTo: .seconds(10)), token: { pair.token }
     ) { [self] answer, done in
       defer { done(true) }
       guard answer.lastGoodAge == nil else { return }
-      var options = QueryOptions(in: .default)
+      var options = QueryOptions(in: scope)
       options.token = pair.token
       keeper.record(.success(answer), of: query, options, isAlwaysKept: true)
       if state.withLock({ $0.missing.remove(pair) != nil && $0.missing.isEmpty }) {

@@ -84,7 +84,7 @@ package final class AnswerKeeper: Sendable {
     self.now = now
     writer = AnswerWriter(settings, logger: logger)
     store = writer.store
-    alwaysKept = AlwaysKeptServices(settings.services, logger: logger)
+    alwaysKept = AlwaysKeptServices(settings.services, in: settings.partition, logger: logger)
   }
 
   package func start(_ environment: KeeperEnvironment) {

@@ -4,6 +4,8 @@ import ProconsulBaseSubjects
 /// What an agent knows without the servers, and corrects their last answers with. A value.
 package struct FirstHand: Sendable, Equatable {
   package var nodeName = ""
+  /// "" for the default. Nodes of other partitions may have the same names.
+  package var partition = ""
   /// The folded ids of the agent's own instances.
   package var serviceIDs: [Scope: Set<String>] = [:]
   package var checks: [HealthCheck] = []
@@ -48,7 +50,9 @@ package struct FirstHand: Sendable, Equatable {
   }
 
   private func correct(withOwn instance: ServiceInstance, hasChecks: Bool) -> ServiceInstance? {
-    guard instance.node.value.peerName.isEmpty, instance.node.value.node.isSameName(as: nodeName) else {
+    guard instance.node.value.peerName.isEmpty, instance.node.value.partition == partition,
+      instance.node.value.node.isSameName(as: nodeName)
+    else {
       return instance
     }
     let id = instance.service.value.id
@@ -68,13 +72,16 @@ package struct FirstHand: Sendable, Equatable {
   /// Nil for a check that the agent no longer has.
   private func correct(withOwn row: Row<HealthCheck>) -> Row<HealthCheck>? {
     let check = row.value
-    guard check.peerName.isEmpty, check.node.isSameName(as: nodeName), !check.belongsToServers else { return row }
+    guard check.peerName.isEmpty, check.scope.partitionOrEmpty == partition, check.node.isSameName(as: nodeName),
+      !check.belongsToServers
+    else { return row }
     guard let own = checks.first(where: { $0.checkID == check.checkID && $0.scope == check.scope }) else { return nil }
     return row.with(status: own.status, output: own.output)
   }
 
   private func correct(withGossip row: Row<HealthCheck>) -> Row<HealthCheck> {
     guard row.value.checkID == CheckID.serfHealth, row.value.peerName.isEmpty,
+      row.value.scope.partitionOrEmpty == partition,
       let isAlive = members[row.value.node.folded]
     else { return row }
     return row.with(

@@ -16,6 +16,8 @@ package struct LastGoodSettings: Sendable {
   package var sizeMax = 32 << 20
   /// Kept whether anybody asks for them or not.
   package var services: [String] = []
+  /// The default namespace of the agent's partition.
+  package var partition = Scope.default
   /// Nil without ACLs.
   package var downPolicy: DownPolicy?
   /// Answers from a file with another scope are not used: the same token might see less now.

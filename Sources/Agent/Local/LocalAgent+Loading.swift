@@ -59,9 +59,11 @@ extension LocalAgent {
   package func load(services: [ServiceDefinition], checks: [CheckDefinition]) throws(LocalAgentError) {
     guard settings.hasTenancy else { return try loadOwn(services: services, checks: checks) }
     try Self.validate(services: services, checks: checks, node: nodeName)
-    let services = Dictionary(grouping: services, by: \.scope)
+    let services = Dictionary(grouping: services) { scope.with(namespace: $0.scope.namespace) }
     // The checks of the node are in the default namespace.
-    let checks = Dictionary(grouping: checks) { $0.serviceID.isEmpty ? .default : $0.scope }
+    let checks = Dictionary(grouping: checks) {
+      $0.serviceID.isEmpty ? scope : scope.with(namespace: $0.scope.namespace)
+    }
     pauseSync()
     defer { resumeSync() }
     for scope in Set(inAllNamespaces.map(\.scope) + services.keys + checks.keys + (try storedScopes())).sorted() {
@@ -78,7 +80,7 @@ extension LocalAgent {
       where try !AtomicFile.names(in: "\(folder)/\(name)/services").isEmpty {
         names.append(name)
       }
-      return names.map(Scope.init(namespace:)).filter { $0.nameProblem == nil }
+      return names.map(scope.with(namespace:)).filter { $0.nameProblem == nil }
     } catch {
       throw .definition(what: "stored registrations", reason: error.description)
     }

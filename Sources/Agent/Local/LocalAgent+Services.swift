@@ -34,8 +34,8 @@ extension LocalAgent {
     let own = registration.sidecar?.token ?? registration.token
     configuration(of: proxy, token: own.isEmpty ? token : own, on: loop) { [self] configuration in
       let id = registration.service.id
-      let isNew = !scope.isDefault && service(id) == nil
-      perform(on: loop, scope.isDefault ? completion : unlessRefused(id, isNew: isNew, on: loop, completion)) {
+      let isNew = !scope.isDefaultNamespace && service(id) == nil
+      perform(on: loop, scope.isDefaultNamespace ? completion : unlessRefused(id, isNew: isNew, on: loop, completion)) {
         [self] () throws(LocalAgentError) in
         try add(registration, token: token, replacesChecks: replacesChecks, configuration)
       }

@@ -90,7 +90,7 @@ package final class LocalAgent: Sendable {
     var settings = root.settings
     settings.scope = scope
     settings.dataDirectory =
-      isPersistent ? settings.dataDirectory.map { "\($0)/\(Self.namespacesFolder)/\(scope)" } : nil
+      isPersistent ? settings.dataDirectory.map { "\($0)/\(Self.namespacesFolder)/\(scope.namespace)" } : nil
     settings.node = root.node
     settings.tokens = root.tokens
     settings.discardsCheckOutput = root.discardsCheckOutput
@@ -155,7 +155,7 @@ package final class LocalAgent: Sendable {
 
   private func signal(_ event: SyncSchedule.Event) {
     signalOwn(event)
-    if scope.isDefault { namespaces.signal(event, on: loop) }
+    if scope.isDefaultNamespace { namespaces.signal(event, on: loop) }
   }
 
   func signalOwn(_ event: SyncSchedule.Event) { antiEntropy?.signal(event) }
@@ -163,7 +163,7 @@ package final class LocalAgent: Sendable {
   /// Stops checks and synchronisation and waits until all changes are persisted. The agent's registrations stay in the catalog;
   /// the servers remove a node that leaves. Must not be called on an event loop.
   package func stop() {
-    if scope.isDefault { namespaces.stop() }
+    if scope.isDefaultNamespace { namespaces.stop() }
     antiEntropy?.signal(.stopped)
     let wasStopped = core.withLock { exchange(&$0.isStopped, with: true) }
     let (runners, waiters, configurations) = core.withLock { core in

@@ -8,7 +8,7 @@ package struct LocalAgentSettings: Sendable {
   /// `tenancy.enabled`
   package var hasTenancy = false
   /// The namespace of the services.
-  var scope = Scope.default
+  package var scope = Scope.default
   /// Whether the agent binds to an IPv6 address.
   package var isDualStack = false
   /// Where registrations are persisted; nil in development mode.

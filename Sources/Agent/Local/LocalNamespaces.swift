@@ -47,7 +47,7 @@ final class LocalNamespaces: Sendable {
   func existing(_ scope: Scope?, root: LocalAgent) -> LocalAgent {
     state.withLock { state in
       if let agent = scope.flatMap({ state.agents[$0]?.agent }) ?? state.empty { return agent }
-      let empty = LocalAgent(in: .allNamespaces, beside: root, isPersistent: false, checks: checks)
+      let empty = LocalAgent(in: root.scope.allNamespaces, beside: root, isPersistent: false, checks: checks)
       state.empty = empty
       return empty
     }
@@ -95,7 +95,7 @@ final class LocalNamespaces: Sendable {
   /// Gives an agent to each namespace that has something on this node in the catalog, so that it removes what is not registered
   /// here. Ends those that have had nothing to do for a while.
   func follow(catalog scopes: Set<Scope>, root: LocalAgent) {
-    for scope in scopes where !scope.isDefault { _ = try? agent(for: scope, root: root) }
+    for scope in scopes where !scope.isDefaultNamespace { _ = try? agent(for: scope, root: root) }
     let idle = all.filter(\.isIdle)
     let ended = state.withLock { state in
       idle.filter { state.agents[$0.scope].map { $0.lastUse + Self.idleTime < .now() } ?? false }.compactMap {
@@ -120,7 +120,7 @@ extension LocalAgent {
   /// This agent and, if it is that of the default namespace, those of all others.
   package var inAllNamespaces: [LocalAgent] { [self] + others }
 
-  var others: [LocalAgent] { scope.isDefault && settings.hasTenancy ? namespaces.all : [] }
+  var others: [LocalAgent] { scope.isDefaultNamespace && settings.hasTenancy ? namespaces.all : [] }
 
   /// The agent of a namespace, for reading and for changing what it has. It has nothing if `scope` is nil.
   package func `in`(_ scope: Scope?) -> LocalAgent {
@@ -160,9 +160,9 @@ extension LocalAgent {
 
   /// Looks for namespaces in the catalog that this agent has forgotten.
   func compareNamespaces() {
-    guard scope.isDefault, settings.hasTenancy else { return }
+    guard scope.isDefaultNamespace, settings.hasTenancy else { return }
     backend.query(
-      CatalogNodeServiceList(node: nodeName), QueryOptions(in: .allNamespaces, token: tokens.node), on: loop
+      CatalogNodeServiceList(node: nodeName), QueryOptions(in: scope.allNamespaces, token: tokens.node), on: loop
     ) { [self] result in
       guard case .success(let answer) = result else { return }
       namespaces.follow(catalog: Set(answer.value?.services.map(\.value.scope) ?? []), root: self)

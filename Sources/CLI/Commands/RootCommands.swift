@@ -26,6 +26,7 @@ extension CommandTree {
     .command("monitor", "Streams the log of an agent") { MonitorCommand.command },
     .group("namespace", "Manages namespaces", NamespaceCommands.group),
     .group("operator", "Provides tools for operators of the servers", OperatorCommands.group),
+    .group("partition", "Manages admin partitions", PartitionCommands.group),
     .group("peering", "Manages cluster peerings", PeeringCommands.group),
     .command("reload", "Makes an agent reload its configuration") { MembershipCommands.reload },
     .command("rtt", "Estimates the round-trip time between two nodes") { RTTCommand.command.offering(.nodes) },

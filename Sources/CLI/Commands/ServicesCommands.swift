@@ -167,7 +167,7 @@ enum ServicesCommands {
         : [(invocation[id], .default)]
       let usual = try await agent(invocation)
       for (id, scope) in ids {
-        let agent = scope.isDefault ? usual : try invocation.client(namespace: scope.namespace).agent
+        let agent = scope.isDefaultNamespace ? usual : try invocation.client(namespace: scope.namespace).agent
         try await explaining("Error deregistering service \"\(id)\"") { try await agent.deregister(service: id) }
         invocation.console.out("Deregistered service: \(id)")
       }

@@ -43,7 +43,9 @@ enum ClientFlags {
     "Namespace of the request; by default that of the token. "
       + "Can also be set with CONSUL_NAMESPACE. Rejected by agents without namespaces.")
   static let partition = Flag.optional(
-    "partition", placeholder: "default", "Admin partition to query; rejected by agents without partitions.")
+    "partition", placeholder: "default",
+    "Admin partition of the request; by default that of the token, or else of the agent. "
+      + "Can also be set with CONSUL_PARTITION. Rejected by agents without partitions.")
 
   /// The flags for the connection to the agent.
   static let connection = [

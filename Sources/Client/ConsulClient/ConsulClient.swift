@@ -51,6 +51,13 @@ public final class ConsulClient: Sendable {
     return ConsulClient(configuration, token: token, transport: transport, observer: observer)
   }
 
+  /// The same for another admin partition.
+  public func inPartition(_ partition: String) -> ConsulClient {
+    var configuration = configuration
+    configuration.partition = partition
+    return ConsulClient(configuration, token: token, transport: transport, observer: observer)
+  }
+
   /// Closes all connections. The client cannot be used afterwards.
   public func shutdown() async {
     await transport.shutdown()

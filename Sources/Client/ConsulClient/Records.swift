@@ -15,6 +15,7 @@ public enum Consul {
   public typealias HealthCheck = Model.HealthCheck
   public typealias CheckStatus = Model.CheckStatus
   public typealias Namespace = Model.Namespace
+  public typealias Partition = Model.Partition
   public typealias Session = Model.Session
   public typealias PreparedQuery = Model.PreparedQuery
   public typealias Event = UserEvent

@@ -24,6 +24,8 @@ package protocol Authorizer: Sendable {
   /// The namespace that the token itself is in.
   var ownScope: Scope { get }
   var namespaceAccess: NamespaceAccess { get }
+  /// Whether it may read anything that the namespaces of the partition share, such as nodes.
+  var reachesPartition: Bool { get }
 
   /// The token's permissions in another namespace.
   func `in`(_ scope: Scope) -> any Authorizer
@@ -39,6 +41,7 @@ extension Authorizer {
 
   package var ownScope: Scope { .default }
   package var namespaceAccess: NamespaceAccess { .member }
+  package var reachesPartition: Bool { namespaceAccess != .outsider }
   package func `in`(_ scope: Scope) -> any Authorizer { scope.isDefault || isUnlimited ? self : DenyAll.shared }
 }
 
@@ -112,7 +115,8 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
   package var scope = Scope.default
 
   package init(_ permission: Permission, in scope: Scope = .default, accessor: String, isAnonymous: Bool) {
-    if permission.target.resource.isNamespaced { self.scope = scope }
+    let resource = permission.target.resource
+    if !resource.isOfDatacenter { self.scope = resource.isNamespaced ? scope : scope.defaultNamespace }
     self.permission = permission
     self.accessor = accessor
     self.isAnonymous = isAnonymous
@@ -123,7 +127,7 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
     let words = permission.words
     let lack =
       "lacks permission '\(words.access)'" + (words.resource.flatMap { $0.isEmpty ? nil : " on \"\($0)\"" } ?? "")
-      + (scope.isDefault ? "" : Self.namespaceWords + scope.namespace)
+      + (scope.isDefault ? "" : Self.namespaceWords + scope.description)
     if isAnonymous {
       return "anonymous token \(lack). \(MatchedPhrase.Recorded.anonymousTokenHint)"
     }
@@ -165,7 +169,7 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
       name = String(rest[..<end])
       rest = rest[end...].dropFirst()
     }
-    if skip(Self.namespaceWords) { scope = Scope(namespace: String(rest.prefix { $0 != "." })) }
+    if skip(Self.namespaceWords) { scope = Scope(described: String(rest.prefix { $0 != "." })) }
     guard let permission = Permission(resource: access[0], access: access[1], named: name) else { return nil }
     self.permission = permission
   }
@@ -175,7 +179,7 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
     let words = permission.words
     let missing =
       words.access + (words.resource.map { " \"\($0.shortened(to: 1024))\"" } ?? "")
-      + (scope.isDefault ? "" : Self.namespaceWords + scope.namespace)
+      + (scope.isDefault ? "" : Self.namespaceWords + scope.description)
     let who = isAnonymous ? "anonymous" : accessor
     return who.isEmpty ? missing : "\(who) \(missing)"
   }

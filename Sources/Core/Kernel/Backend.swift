@@ -13,7 +13,7 @@ package struct QueryOptions: Sendable, Equatable {
 
   package var datacenter = ""
   package var token = ""
-  /// The namespace, or `Scope.allNamespaces`.
+  /// The namespace, or all of a partition.
   package var scope: Scope
   /// False for an outsider to the default namespace, which would learn from the index of a stream when a service changes.
   package var mayStream = true

@@ -61,6 +61,12 @@ package protocol ReadQuery: Sendable {
   static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
   /// Whether it is a `NamespacedQuery`. All others are refused outside the default namespace.
   static var isNamespaced: Bool { get }
+  /// Whether it is a `PartitionedQuery`.
+  static var isPartitioned: Bool { get }
+  /// Whether the partition of `state` lets another one read the result; nil for queries that exports have no effect on.
+  func isExported(to partition: String, by state: StateSnapshot) -> Bool?
+  /// The partition that asks, if the result is to be empty unless it is exported to that one, whatever the token may read.
+  var importer: String? { get }
 
   /// The result for all namespaces, from those for each; nil if there is none.
   static func joined(_ parts: [Reply]) -> Reply?
@@ -104,6 +110,9 @@ extension ReadQuery {
   package static func isLong(_ reply: Reply) -> Bool { false }
   package static var needsMesh: Bool { false }
   package static var isNamespaced: Bool { false }
+  package static var isPartitioned: Bool { false }
+  package func isExported(to partition: String, by state: StateSnapshot) -> Bool? { nil }
+  package var importer: String? { nil }
   package static func joined(_ parts: [Reply]) -> Reply? { nil }
   package var withoutNodes: Self { self }
   package static var needsLocalTokens: Bool { false }

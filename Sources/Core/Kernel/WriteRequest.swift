@@ -30,6 +30,8 @@ package protocol WriteRequest: Sendable {
 
   /// Whether it is a `NamespacedWrite`. All others are refused outside the default namespace.
   static var isNamespaced: Bool { get }
+  /// Whether it is a `PartitionedWrite`.
+  static var isPartitioned: Bool { get }
 
   /// Whether a token may send it to a namespace in which it has no permission at all.
   static var isOpenToOutsiders: Bool { get }
@@ -50,6 +52,7 @@ extension WriteRequest {
   package static var authorizesItself: Bool { false }
   package static var usesGRPC: Bool { false }
   package static var isNamespaced: Bool { false }
+  package static var isPartitioned: Bool { false }
   package static var isOpenToOutsiders: Bool { false }
   package var fence: WriteFence? { nil }
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { false }

@@ -10,8 +10,10 @@ package import Model
 /// The config entries of one namespace, and those that hold in all.
 package protocol ConfigEntrySource {
   var scope: Scope { get }
-  /// All namespaces.
+  /// All namespaces of its partition.
   var scopes: [Scope] { get }
+  /// Those of all partitions.
+  var allScopes: [Scope] { get }
 
   /// The entries of another namespace.
   func `in`(_ scope: Scope) -> Self

@@ -12,7 +12,9 @@ package struct MeshNames: Sendable {
 
   /// The SNI and cluster name of a service or subset: `v1.web.default.dc1.internal.<trust domain>`.
   package func serverName(_ service: ServiceName, subset: String = "", datacenter: String) -> String {
-    Self.prefixed(subset, "\(service.name).\(service.namespace).\(serverNameSuffix(datacenter: datacenter))")
+    Self.prefixed(
+      subset,
+      "\(service.name).\(service.namespace).\(serverNameSuffix(datacenter: datacenter, partition: service.partition))")
   }
 
   /// The SNI of one address of an external destination. `destination.` keeps it apart from those of subsets.
@@ -22,7 +24,11 @@ package struct MeshNames: Sendable {
   }
 
   /// The common suffix of a datacenter's SNIs, by which mesh gateways route: `dc1.internal.<trust domain>`.
-  package func serverNameSuffix(datacenter: String) -> String { "\(datacenter).internal.\(trustDomain)" }
+  /// In another partition than the default, it is `PARTITION.dc1.internal-v1.<trust domain>`.
+  package func serverNameSuffix(datacenter: String, partition: String = Scope.defaultName) -> String {
+    partition == Scope.defaultName
+      ? "\(datacenter).internal.\(trustDomain)" : "\(partition).\(datacenter).internal-v1.\(trustDomain)"
+  }
 
   /// `nearest-db.default.dc1.query.<trust domain>`
   package func serverName(preparedQuery query: String, datacenter: String) -> String {
@@ -44,7 +50,8 @@ package struct MeshNames: Sendable {
 
   package func identity(_ service: ServiceName, datacenter: String) -> SPIFFEIdentity {
     SPIFFEIdentity(
-      trustDomain: trustDomain, .service(namespace: service.namespace, datacenter: datacenter, name: service.name))
+      trustDomain: trustDomain, .service(namespace: service.namespace, datacenter: datacenter, name: service.name),
+      partition: service.partition)
   }
 
   // MARK: Names without a trust domain

@@ -1,3 +1,4 @@
+package import Model
 package import Logging
 package import ProconsulAuthorization
 package import ProconsulKernel
@@ -31,6 +32,8 @@ package final class API: Sendable {
   /// Whether ACLs are disabled, so that lists need no filtering.
   package let isOpen: Bool
   package let hasTenancy: Bool
+  /// The default namespace of the agent's partition.
+  package let ownScope: Scope
   package let audit: AuditLog?
   /// Nil admits everything.
   package let overload: Overload?
@@ -54,6 +57,7 @@ package final class API: Sendable {
     ledger = RequestLedger(resolver)
     isOpen = resolver is OpenResolver
     hasTenancy = settings.hasTenancy
+    ownScope = settings.scope
     dryRun = (resolver as? DryRunResolver)?.ledger
   }
 

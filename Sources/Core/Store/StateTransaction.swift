@@ -103,6 +103,7 @@ package struct StateTransaction: ~Copyable {
   /// Gives a new namespace its empty tables.
   package mutating func addTables(for scope: Scope, createIndex: UInt64) {
     assert(!tables.contains(scope), "a namespace is created once")
+    assert(self.scope.isDefault, "the tables of a partition may be in use")
     tables.namespaces.put(.init(scope, createIndex: createIndex), owner: owner)
     within(scope) {
       for prepare in $0.tables.namespaces.preparations.values { prepare(&$0.tables, createIndex) }

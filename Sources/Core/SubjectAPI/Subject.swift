@@ -24,7 +24,8 @@ package protocol Subject: SendableMetatype {
   /// Called once for each server, before it can lead.
   static func addLeaderTasks(to leader: inout LeaderContext)
 
-  /// The same for the tasks that each namespace has to itself. Called for the default, and for another whenever a leader meets it.
+  /// The same for the tasks that each namespace has to itself. Those of a partition run in its default namespace.
+  /// Called for the default, and for another whenever a leader meets it.
   static func addNamespaceTasks(to leader: inout LeaderContext)
 
   /// Removes the traces that a namespace has in the tables of the datacenter, before its own tables are dropped.

@@ -54,7 +54,7 @@ struct CatalogInstance: Sendable, Equatable {
   static func all(on node: Dynamic, cluster: String) throws -> [CatalogInstance] {
     let checks = node.items("Checks").filter { $0.text("Type") == checkType }
     let checksByService = Dictionary(
-      checks.map { (ServiceName($0.text("ServiceID"), in: Scope(namespace: $0.text("Namespace"))), $0) }
+      checks.map { (ServiceName($0.text("ServiceID"), in: Scope.default.with(namespace: $0.text("Namespace"))), $0) }
     ) { first, _ in first }
     return try node.items("Services").filter { $0.texts("Meta")[MetaKey.cluster.rawValue] == cluster }.map { json in
       var service = try NodeService(from: json, DecodingContext())

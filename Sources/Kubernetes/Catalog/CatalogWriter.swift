@@ -59,7 +59,7 @@ struct CatalogWriter {
     var options = QueryOptions()
     options.requireConsistent = true
     options.filter = "Meta[\"\(MetaKey.syntheticNode.rawValue)\"] == \"true\""
-    let everywhere = mirror.client(client, in: .allNamespaces)
+    let everywhere = mirror.client(client, in: .default.allNamespaces)
     let nodes = try await everywhere.perform(APIRequest("GET", "/v1/internal/ui/nodes", options)).json().array ?? []
     let local = nodes.filter { $0.text("PeerName").isEmpty }
     let instances = try local.flatMap { try CatalogInstance.all(on: $0, cluster: cluster) }

@@ -45,7 +45,7 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     let destination = resource.spec.member("destination")
     let named = destination.text("namespace")
     let isChosen = !named.isEmpty && resource.namespace == mirror?.installation
-    return ServiceName(destination.text("name"), in: isChosen ? Scope(namespace: named) : own)
+    return ServiceName(destination.text("name"), in: isChosen ? Scope.default.with(namespace: named) : own)
   }
 
   private static let scopes = ["namespace", "partition"]
@@ -92,7 +92,7 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     if name.name.isEmpty { throw ObjectProblem("spec.destination.name is missing") }
     for (key, value) in members where key != "name" && (key, value) != ("partition", "default") {
       guard key == "namespace" else { throw ObjectProblem("spec.destination.\(key) is not supported") }
-      guard Scope(namespace: value) == name.scope else {
+      guard Scope.default.with(namespace: value) == name.scope else {
         throw ObjectProblem("spec.destination.namespace: this resource can only write into \(name.namespace.goQuoted)")
       }
     }

@@ -35,7 +35,7 @@ struct EntryWriter {
   mutating func reconcile(_ all: [CustomResource]) async throws {
     for resource in all { try await release(resource) }
     let resources = all.filter { $0.release == nil }
-    let stored = try await mirror.client(client, in: .allNamespaces).configEntries.list(kind.entryKind.rawValue)
+    let stored = try await mirror.client(client, in: .default.allNamespaces).configEntries.list(kind.entryKind.rawValue)
     let plan = EntryPlan(resources: resources, stored: stored, cluster: cluster)
     let uids = Set(resources.map(\.uid))
     written = written.filter { uids.contains($0.key) }

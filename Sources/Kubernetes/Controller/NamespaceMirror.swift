@@ -34,7 +34,7 @@ package struct NamespaceMirror: Sendable {
 
 /// Without a mirror, everything is in the default namespace, and no request names one.
 extension NamespaceMirror? {
-  func scope(of namespace: String) -> Scope { map { Scope(namespace: $0.prefix + namespace) } ?? .default }
+  func scope(of namespace: String) -> Scope { map { Scope.default.with(namespace: $0.prefix + namespace) } ?? .default }
 
   /// - Throws: if the prefix makes the name too long.
   func validScope(of namespace: String) throws(ObjectProblem) -> Scope {

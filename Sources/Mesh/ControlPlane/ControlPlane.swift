@@ -30,6 +30,11 @@ package final class ControlPlane: Sendable {
     /// Whether the agent binds to an IPv6 address.
     package var isDualStack = false
     package var hasTenancy = false
+    /// The default namespace of the agent's partition.
+    package var scope = Scope.default
+
+    /// `scope`, if the agent has tenancy.
+    var tenancy: Scope? { hasTenancy ? scope : nil }
     /// The cluster's DNS domain, without a trailing dot.
     package var domain = "consul"
     /// Whether connections are allowed when no intention matches.
@@ -90,7 +95,7 @@ package final class ControlPlane: Sendable {
     endpoints = SharedEndpoints(watches)
     pace = UpdatePace(settings.updatesPerSecond, on: loop)
     proxyless = ProxylessService(
-      watches, resolver: resolver, hasTenancy: settings.hasTenancy, overload: settings.overload, logger: logger)
+      watches, resolver: resolver, tenancy: settings.tenancy, overload: settings.overload, logger: logger)
   }
 
   package func register(in server: inout GRPCServer) {

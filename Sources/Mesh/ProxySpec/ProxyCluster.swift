@@ -183,6 +183,8 @@ package struct EndpointSource: Record, Hashable {
   package var datacenter = ""
   /// The peer from which the service is imported.
   package var peer = ""
+  /// The partition of the proxy, if the instances are in another; they then count only while they are exported to it.
+  package var importer = ""
   /// Whether to connect to the service itself rather than to its proxies.
   package var isOutsideMesh = false
   /// Which instances belong to the subset; "" for all.
@@ -206,11 +208,12 @@ package struct EndpointSource: Record, Hashable {
 
   package static let schema = Schema<EndpointSource>("EndpointSource") {
     $0.field("Service", \.service)
-    $0.field("Namespace", \.scope, .omitEmpty)
+    $0.scope(\.scope, .omitEmpty)
     $0.field("PortName", \.portName, .omitEmpty)
     $0.field("Query", \.query, .omitEmpty)
     $0.field("Datacenter", \.datacenter, .omitEmpty)
     $0.field("Peer", \.peer, .omitEmpty)
+    $0.field("Importer", \.importer, .omitEmpty)
     $0.field("IsOutsideMesh", \.isOutsideMesh, .omitEmpty)
     $0.field("Filter", \.filter, .omitEmpty)
     $0.field("OnlyPassing", \.onlyPassing, .omitEmpty)

@@ -130,6 +130,10 @@ package struct CallerPolicy: Record {
   package var intentions: [Intention] = []
   /// The trust domains of the peers that may call, by peer.
   package var peers = StringMap()
+  /// The partitions of those peers that are not in their default one, by peer.
+  package var peerPartitions = StringMap()
+  /// The partition of the service, and the others that it is exported to. Empty on an agent without tenancy.
+  package var partitions: [String] = []
 
   package init() {}
 
@@ -137,10 +141,22 @@ package struct CallerPolicy: Record {
     $0.field("AllowsByDefault", \.allowsByDefault)
     $0.field("Intentions", \.intentions)
     $0.field("Peers", \.peers, .omitEmpty)
+    $0.field("PeerPartitions", \.peerPartitions, .omitEmpty)
+    $0.field("Partitions", \.partitions, .omitEmpty)
   }
 }
 
 extension CallerPolicy {
+  /// The partition of the service.
+  package var partition: String { partitions.first ?? Scope.defaultName }
+
+  /// The service that an intention names, as its certificate does.
+  package func source(of intention: Intention) -> ServiceName {
+    if intention.sourcePeer.isEmpty { return intention.source }
+    return ServiceName(
+      intention.sourceName, in: intention.source.scope.with(partition: peerPartitions[intention.sourcePeer] ?? ""))
+  }
+
   /// The distinct JWT providers that the intentions require.
   package var tokenProviderNames: [String] {
     var names: [String] = []

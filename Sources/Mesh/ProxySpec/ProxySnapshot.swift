@@ -52,7 +52,7 @@ package struct ProxySnapshot: Record {
     $0.field("ID", \.id)
     $0.field("Kind", \.kind)
     $0.field("Service", \.service)
-    $0.field("Namespace", \.scope, .omitEmpty)
+    $0.scope(\.scope, .omitEmpty)
     $0.field("Datacenter", \.datacenter)
     $0.field("Locality", \.locality, .omitEmpty)
     $0.field("TrustDomain", \.trustDomain)

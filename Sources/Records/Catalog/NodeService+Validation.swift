@@ -10,7 +10,7 @@ extension NodeService {
     case .ingressGateway, .apiGateway: problems += gatewayProblems
     case nil: problems += [EnterpriseMesh.refusal(ofKind: kind)].compactMap(\.self)
     }
-    if proxyKind == .meshGateway, !scope.isDefault {
+    if proxyKind == .meshGateway, !scope.isDefaultNamespace {
       problems.append("a mesh gateway serves all namespaces; register it in the default namespace")
     }
     if connect.value.native, port == 0, ports.isEmpty, socketPath.isEmpty {

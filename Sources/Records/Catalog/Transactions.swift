@@ -89,6 +89,8 @@ public struct TxnKVOp: Record {
 public struct TxnNodeOp: Record {
   public var verb = ""
   public var node = Node()
+  /// The default namespace of the node's partition.
+  public var scope = Scope.default
 
   public init() {}
   public init(_ verb: CatalogVerb, _ node: Node) {
@@ -99,6 +101,7 @@ public struct TxnNodeOp: Record {
   public static let schema = Schema<TxnNodeOp>("structs.TxnNodeOp") {
     $0.field("Verb", \.verb)
     $0.field("Node", \.node)
+    $0.partition(of: \.scope, .optIn)
   }
 }
 

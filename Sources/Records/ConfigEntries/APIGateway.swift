@@ -105,6 +105,8 @@ public struct ResourceReference: Record, Hashable {
   public var name = ""
   /// "" is the namespace of the entry.
   public var namespace = ""
+  /// "" is the partition of the entry.
+  public var partition = ""
   public var sectionName = ""
 
   public init() {}
@@ -112,7 +114,7 @@ public struct ResourceReference: Record, Hashable {
   public static let schema = Schema<ResourceReference>("structs.ResourceReference") {
     $0.field("Kind", \.kind)
     $0.field("Name", \.name)
-    $0.reference(\.namespace)
+    $0.reference(\.namespace, \.partition)
     $0.field("SectionName", \.sectionName)
   }
 }

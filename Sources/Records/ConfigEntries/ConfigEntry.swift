@@ -58,9 +58,9 @@ public struct ConfigEntryFields: Sendable, Equatable {
   public var kind = ""
   public var name = ""
   public var meta = StringMap()
-  /// `Scope.allNamespaces` for the intentions whose destination is any service of any namespace.
+  /// The namespace is `*` for the intentions whose destination is any service of any namespace.
   public var scope = Scope.default
-  /// Whether the entry refers to another namespace. Without namespaces, the `Namespace` of a route or a split is stored and
+  /// Whether the entry refers to another namespace or partition. Without namespaces, the `Namespace` of a route or a split is stored and
   /// ignored, and it does not come to life with them.
   package var namesNamespaces = false
   /// The hash of the content.

@@ -52,9 +52,11 @@ package protocol StatusRecord: ConfigEntryRecord {
 }
 
 extension ConfigEntry {
-  /// The other services that a writer needs read permission on, sorted.
+  /// The other services that a writer needs read permission on, sorted. For those of other partitions, their exports decide.
   package var referencedServices: [ServiceName] {
     let names = (record as? any ConfigEntryDefinition)?.referencedServices ?? []
-    return Set(names).subtracting([record.service]).sorted { $0.precedes($1) }
+    return Set(names).subtracting([record.service]).filter { $0.scope.isInSamePartition(as: scope) }.sorted {
+      $0.precedes($1)
+    }
   }
 }

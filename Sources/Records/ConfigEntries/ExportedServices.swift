@@ -1,4 +1,4 @@
-/// The services that other clusters may use.
+/// The services that peers and other partitions may use.
 public struct ExportedServices: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.exportedServices
 
@@ -6,6 +6,8 @@ public struct ExportedServices: ConfigEntryRecord {
   public var services: [ExportedService] = []
 
   public init() {}
+
+  var namesPartitions: Bool { services.contains { $0.consumers.contains { !$0.partition.isEmpty } } }
 
   public static let schema = Schema<ExportedServices>("structs.ExportedServicesConfigEntry") {
     $0.kind(\.common, .notOnWire)

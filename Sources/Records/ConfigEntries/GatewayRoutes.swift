@@ -201,6 +201,8 @@ public struct HTTPService: Record {
   public var name = ""
   /// "" is the namespace of the entry.
   public var namespace = ""
+  /// "" is the partition of the entry.
+  public var partition = ""
   /// A service with 0 gets no requests, unless all services of the rule have 0.
   public var weight = 1
   public var filters = HTTPFilters()
@@ -214,7 +216,7 @@ public struct HTTPService: Record {
 
   public static let schema = Schema<HTTPService>("structs.HTTPService") {
     $0.field("Name", \.name)
-    $0.reference(\.namespace)
+    $0.reference(\.namespace, \.partition)
     $0.field("Weight", \.weight)
     $0.field("Filters", \.filters)
     $0.field("ResponseFilters", \.responseFilters)
@@ -256,6 +258,8 @@ public struct TCPService: Record {
   public var name = ""
   /// "" is the namespace of the entry.
   public var namespace = ""
+  /// "" is the partition of the entry.
+  public var partition = ""
   /// They take precedence over the gateway's `defaults`.
   public var limits: UpstreamLimits?
   /// The certificate that the gateway presents for this route.
@@ -265,7 +269,7 @@ public struct TCPService: Record {
 
   public static let schema = Schema<TCPService>("structs.TCPService") {
     $0.field("Name", \.name)
-    $0.reference(\.namespace)
+    $0.reference(\.namespace, \.partition)
     $0.field("Limits", \.limits, [.omitEmpty, .omitEmptyOnWire])
     $0.field("TLS", \.tls, [.omitEmpty, .omitEmptyOnWire])
   }

@@ -80,6 +80,8 @@ public struct IngressService: Record {
   public var name = ""
   /// "" is the namespace of the entry.
   public var namespace = ""
+  /// "" is the partition of the entry.
+  public var partition = ""
   public var hosts: [String] = []
   public var tls: GatewayServiceTLSConfig?
   public var requestHeaders: HTTPHeaderModifiers?
@@ -94,7 +96,7 @@ public struct IngressService: Record {
 
   public static let schema = Schema<IngressService>("structs.IngressService") {
     $0.field("Name", \.name)
-    $0.reference(\.namespace)
+    $0.reference(\.namespace, \.partition)
     $0.field("Hosts", \.hosts, .nullWhenEmpty)
     $0.field("TLS", \.tls, .omitEmpty)
     $0.field("RequestHeaders", \.requestHeaders, .omitEmpty)

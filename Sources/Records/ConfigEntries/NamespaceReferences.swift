@@ -5,12 +5,14 @@ package protocol NamespaceReference {
   var name: String { get }
   /// "" is the namespace of the entry.
   var namespace: String { get }
+  /// "" is the partition of the entry.
+  var partition: String { get }
 }
 
 extension NamespaceReference {
   /// - Parameter own: the namespace of the entry.
   package func target(from own: Scope) -> ServiceName {
-    ServiceName(name, in: namespace.isEmpty ? own : Scope(namespace: namespace))
+    ServiceName(name, in: own.changed(namespace: namespace, partition: partition))
   }
 }
 
@@ -26,14 +28,15 @@ extension ConfigEntryRecord {
   /// The entry's own name and namespace.
   package var service: ServiceName { ServiceName(name, in: scope) }
 
-  /// What a router, splitter or resolver leads to. "" stands for its own name, and for its own namespace.
-  package func service(_ name: String, in namespace: String) -> ServiceName {
-    let isOwn = namespace.isEmpty || !common.namesNamespaces
-    return ServiceName(name.isEmpty ? self.name : name, in: isOwn ? scope : Scope(namespace: namespace))
+  /// What a router, splitter or resolver leads to. "" stands for its own name, namespace and partition.
+  package func service(_ name: String, in namespace: String, _ partition: String) -> ServiceName {
+    ServiceName(
+      name.isEmpty ? self.name : name,
+      in: common.namesNamespaces ? scope.changed(namespace: namespace, partition: partition) : scope)
   }
 
   /// The name under which it is stored.
-  package var key: String { scope == .allNamespaces ? ServiceIntentions.keyOfAllNamespaces : name }
+  package var key: String { scope.isAllNamespaces ? ServiceIntentions.keyOfAllNamespaces : name }
 }
 
 extension ServiceIntentions {
@@ -42,7 +45,7 @@ extension ServiceIntentions {
 }
 
 extension ConfigEntryKind {
-  /// Whether the entry with this key holds in all namespaces.
+  /// Whether the entry with this key holds in all namespaces of its partition.
   package func isShared(_ key: String) -> Bool {
     !traits.isNamespaced || (self == .serviceIntentions && key == ServiceIntentions.keyOfAllNamespaces)
   }
@@ -53,30 +56,32 @@ extension ConfigEntry {
   package var otherScopes: Set<Scope> {
     guard var referring = record as? any RefersToNamespaces else { return [] }
     var found: Set<Scope> = []
-    referring.changeNamespaces { if !$0.isEmpty { found.insert(Scope(namespace: $0)) } }
+    referring.changeNamespaces { found.insert(scope.changed(namespace: $0, partition: $1)) }
     return found.subtracting([scope])
   }
 
   /// The entry as a namespace stores it. One of the default that names no other is the same as without namespaces.
   package func placed(in scope: Scope) -> ConfigEntry {
-    var entry = changingNamespaces { name in
-      let named = Scope(namespace: name)
-      name = name.isEmpty || named == scope ? "" : named.namespace
+    var entry = changingNamespaces { namespace, partition in
+      let named = scope.changed(namespace: namespace, partition: partition)
+      namespace = named.namespace == scope.namespace ? "" : named.namespace
+      partition = named.isInSamePartition(as: scope) ? "" : named.partition
     }
     entry.record.common.scope = scope
-    entry.record.common.namesNamespaces = leadsToServices && !entry.otherScopes.isEmpty
+    entry.record.common.namesNamespaces =
+      leadsToServices ? !entry.otherScopes.isEmpty : entry.as(ExportedServices.self)?.namesPartitions ?? false
     return entry
   }
 
   /// The entry as an agent with namespaces shows it.
   package var spellingNamespaces: ConfigEntry {
-    changingNamespaces { if $0.isEmpty { $0 = scope.namespace } }
+    changingNamespaces { namespace, _ in if namespace.isEmpty { namespace = scope.namespace } }
   }
 
   /// Such entries are kept as they were written.
   private var leadsToServices: Bool { [.serviceRouter, .serviceSplitter, .serviceResolver].contains(kind) }
 
-  private func changingNamespaces(_ change: (inout String) -> Void) -> ConfigEntry {
+  private func changingNamespaces(_ change: (inout String, inout String) -> Void) -> ConfigEntry {
     guard !leadsToServices, var referring = record as? any RefersToNamespaces else { return self }
     referring.changeNamespaces(change)
     return ConfigEntry(referring)
@@ -84,8 +89,8 @@ extension ConfigEntry {
 }
 
 private protocol RefersToNamespaces: ConfigEntryRecord {
-  /// Visits the `Namespace` of each reference.
-  mutating func changeNamespaces(_ change: (inout String) -> Void)
+  /// Visits the `Namespace` and the `Partition` of each reference.
+  mutating func changeNamespaces(_ change: (inout String, inout String) -> Void)
 }
 
 extension Array {
@@ -103,68 +108,69 @@ extension Optional {
 }
 
 extension APIGateway: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    listeners.update { $0.tls.certificates.update { change(&$0.namespace) } }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    listeners.update { $0.tls.certificates.update { change(&$0.namespace, &$0.partition) } }
   }
 }
 
 extension HTTPRoute: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    parents.update { change(&$0.namespace) }
-    rules.update { $0.services.update { change(&$0.namespace) } }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    parents.update { change(&$0.namespace, &$0.partition) }
+    rules.update { $0.services.update { change(&$0.namespace, &$0.partition) } }
   }
 }
 
 extension TCPRoute: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    parents.update { change(&$0.namespace) }
-    services.update { change(&$0.namespace) }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    parents.update { change(&$0.namespace, &$0.partition) }
+    services.update { change(&$0.namespace, &$0.partition) }
   }
 }
 
 extension IngressGateway: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    listeners.update { $0.services.update { change(&$0.namespace) } }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    listeners.update { $0.services.update { change(&$0.namespace, &$0.partition) } }
   }
 }
 
 extension TerminatingGateway: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    services.update { change(&$0.namespace) }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    services.update { change(&$0.namespace, &$0.partition) }
   }
 }
 
 extension ServiceDefaults: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    upstreamConfig?.overrides.update { change(&$0.namespace) }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    upstreamConfig?.overrides.update { change(&$0.namespace, &$0.partition) }
   }
 }
 
 extension ServiceIntentions: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    sources.update { change(&$0.namespace) }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    sources.update { change(&$0.namespace, &$0.partition) }
   }
 }
 
 extension ServiceRouter: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    routes.update { $0.destination.update { change(&$0.namespace) } }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    routes.update { $0.destination.update { change(&$0.namespace, &$0.partition) } }
   }
 }
 
 extension ServiceSplitter: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    splits.update { change(&$0.namespace) }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    splits.update { change(&$0.namespace, &$0.partition) }
   }
 }
 
 extension ServiceResolver: RefersToNamespaces {
-  fileprivate mutating func changeNamespaces(_ change: (inout String) -> Void) {
-    redirect.update { change(&$0.namespace) }
+  fileprivate mutating func changeNamespaces(_ change: (inout String, inout String) -> Void) {
+    redirect.update { change(&$0.namespace, &$0.partition) }
     for subset in failover.keys {
       failover[subset].update {
-        change(&$0.namespace)
-        $0.targets.update { change(&$0.namespace) }
+        var partition = ""
+        change(&$0.namespace, &partition)
+        $0.targets.update { change(&$0.namespace, &$0.partition) }
       }
     }
   }

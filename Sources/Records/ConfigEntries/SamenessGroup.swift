@@ -1,10 +1,13 @@
-/// Clusters in which services with the same name are interchangeable.
+/// Partitions and peers in which services with the same name are interchangeable.
 public struct SamenessGroup: ConfigEntryRecord {
   public static let kind = ConfigEntryKind.samenessGroup
 
   public var common = ConfigEntryFields(kind)
+  /// Whether every service without a failover of its own fails over to the members.
   public var defaultForFailover = false
+  /// Whether the group's own partition is its first member.
   public var includeLocal = false
+  /// In the order of preference.
   public var members: [SamenessGroupMember] = []
 
   public init() {}
@@ -26,12 +29,16 @@ extension SamenessGroup: ConfigEntryDefinition {
   package var referencedServices: [ServiceName] { [] }
 }
 
-/// A cluster in a sameness group.
-public struct SamenessGroupMember: Record {
+/// A partition or a peer in a sameness group.
+public struct SamenessGroupMember: Record, Hashable {
   public var partition = ""
   public var peer = ""
 
   public init() {}
+
+  public init(partition: String) { self.partition = partition }
+
+  public init(peer: String) { self.peer = peer }
 
   public static let schema = Schema<SamenessGroupMember>("structs.SamenessGroupMember") {
     $0.field("Partition", \.partition, .omitEmpty)

@@ -80,6 +80,8 @@ public struct UpstreamConfig: Record {
   public var name = ""
   /// "" is the namespace of the entry.
   public var namespace = ""
+  /// "" is the partition of the entry.
+  public var partition = ""
   public var peer = ""
   public var envoyListenerJSON = ""
   public var envoyClusterJSON = ""
@@ -96,7 +98,7 @@ public struct UpstreamConfig: Record {
 
   public static let schema = Schema<UpstreamConfig>("structs.UpstreamConfig") {
     $0.field("Name", \.name, .omitEmpty)
-    $0.reference(\.namespace)
+    $0.reference(\.namespace, \.partition)
     $0.field("Peer", \.peer)
     $0.field("EnvoyListenerJSON", \.envoyListenerJSON, .omitEmpty)
     $0.field("EnvoyClusterJSON", \.envoyClusterJSON, .omitEmpty)

@@ -29,6 +29,8 @@ public struct SourceIntention: Record {
   public var name = ""
   /// "" is the namespace of the entry.
   public var namespace = ""
+  /// "" is the partition of the entry.
+  public var partition = ""
   /// `allow` or `deny`; "" where there are permissions.
   public var action = ""
   public var permissions: [IntentionPermission] = []
@@ -49,7 +51,7 @@ public struct SourceIntention: Record {
 
   public static let schema = Schema<SourceIntention>("structs.SourceIntention") {
     $0.field("Name", \.name)
-    $0.reference(\.namespace)
+    $0.reference(\.namespace, \.partition)
     $0.field("Action", \.action, .omitEmpty)
     $0.field("Permissions", \.permissions, .omitEmpty)
     $0.field("Precedence", \.precedence)

@@ -35,10 +35,10 @@ extension ServiceResolver: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
 
   package var referencedServices: [ServiceName] {
-    var names = redirect.map { [service($0.service, in: $0.namespace)] } ?? []
+    var names = redirect.map { [service($0.service, in: $0.namespace, $0.partition)] } ?? []
     for failover in failover.values {
-      names.append(service(failover.service, in: failover.namespace))
-      names += failover.targets.filter(\.peer.isEmpty).map { service($0.service, in: $0.namespace) }
+      names.append(service(failover.service, in: failover.namespace, ""))
+      names += failover.targets.filter(\.peer.isEmpty).map { service($0.service, in: $0.namespace, $0.partition) }
     }
     return names
   }

@@ -20,7 +20,7 @@ extension ServiceRouter: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
 
   package var referencedServices: [ServiceName] {
-    routes.compactMap(\.destination).map { service($0.service, in: $0.namespace) }
+    routes.compactMap(\.destination).map { service($0.service, in: $0.namespace, $0.partition) }
   }
 }
 

@@ -18,7 +18,7 @@ public struct ServiceSplitter: ConfigEntryRecord {
 extension ServiceSplitter: ConfigEntryDefinition {
   package static let traits = ConfigEntryTraits(since: (1, 6), read: .service, write: .service)
 
-  package var referencedServices: [ServiceName] { splits.map { service($0.service, in: $0.namespace) } }
+  package var referencedServices: [ServiceName] { splits.map { service($0.service, in: $0.namespace, $0.partition) } }
 }
 
 /// One share of the requests.

@@ -27,6 +27,8 @@ public struct LinkedService: Record {
   public var name = ""
   /// "" is the namespace of the entry.
   public var namespace = ""
+  /// "" is the partition of the entry.
+  public var partition = ""
   public var caFile = ""
   public var certFile = ""
   public var keyFile = ""
@@ -37,7 +39,7 @@ public struct LinkedService: Record {
 
   public static let schema = Schema<LinkedService>("structs.LinkedService") {
     $0.field("Name", \.name, .omitEmpty)
-    $0.reference(\.namespace)
+    $0.reference(\.namespace, \.partition)
     $0.field("CAFile", \.caFile, .omitEmpty)
     $0.field("CertFile", \.certFile, .omitEmpty)
     $0.field("KeyFile", \.keyFile, .omitEmpty)

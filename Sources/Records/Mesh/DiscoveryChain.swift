@@ -26,7 +26,7 @@ public struct CompiledDiscoveryChain: Record {
 
   public init() {}
 
-  package var service: ServiceName { ServiceName(serviceName, in: Scope(namespace: namespace)) }
+  package var service: ServiceName { ServiceName(serviceName, in: Scope(namespace: namespace, partition: partition)) }
 
   public static let schema = Schema<CompiledDiscoveryChain>("structs.CompiledDiscoveryChain") {
     $0.field("ServiceName", \.serviceName)
@@ -197,7 +197,7 @@ public struct DiscoveryTarget: Record {
 
   public init() {}
 
-  package var serviceName: ServiceName { ServiceName(service, in: Scope(namespace: namespace)) }
+  package var serviceName: ServiceName { ServiceName(service, in: Scope(namespace: namespace, partition: partition)) }
 
   public static let schema = Schema<DiscoveryTarget>("structs.DiscoveryTarget") {
     $0.field("ConnectTimeout", \.connectTimeout, .durationText)

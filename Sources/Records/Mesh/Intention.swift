@@ -27,25 +27,27 @@ public struct Intention: Record {
   public var hash = Bytes()
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
-  /// Whether `sourceNS` and `destinationNS` count. Programs without namespaces ignore them.
+  /// Whether the namespaces and partitions count. Programs without namespaces ignore them.
   package var namesNamespaces = false
 
   public init() {}
 
   package var source: ServiceName {
-    get { ServiceName(sourceName, in: Scope(namespace: sourceNS)) }
+    get { ServiceName(sourceName, in: Scope(namespace: sourceNS, partition: sourcePartition)) }
     set {
       sourceName = newValue.name
       sourceNS = newValue.namespace
+      sourcePartition = newValue.scope.partitionOrEmpty
       if !newValue.scope.isDefault { namesNamespaces = true }
     }
   }
 
   package var destination: ServiceName {
-    get { ServiceName(destinationName, in: Scope(namespace: destinationNS)) }
+    get { ServiceName(destinationName, in: Scope(namespace: destinationNS, partition: destinationPartition)) }
     set {
       destinationName = newValue.name
       destinationNS = newValue.namespace
+      destinationPartition = newValue.scope.partitionOrEmpty
       if !newValue.scope.isDefault { namesNamespaces = true }
     }
   }

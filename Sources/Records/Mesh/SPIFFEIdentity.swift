@@ -20,8 +20,11 @@ public struct SPIFFEIdentity: Sendable, Hashable {
 
   public var trustDomain: String
   public var kind: Kind
+  /// The admin partition of a service, an agent or a mesh gateway.
+  public var partition: String
 
-  public init(trustDomain: String, _ kind: Kind) {
+  public init(trustDomain: String, _ kind: Kind, partition: String = Scope.defaultName) {
+    self.partition = partition
     self.trustDomain = trustDomain
     self.kind = kind
   }
@@ -33,20 +36,31 @@ public struct SPIFFEIdentity: Sendable, Hashable {
     guard !rest.utf8.contains(where: { $0 == UInt8(ascii: "?") || $0 == UInt8(ascii: "#") }) else { return nil }
     let parts = rest.split(separator: "/", omittingEmptySubsequences: false)
     guard let domain = parts.first, !domain.isEmpty else { return nil }
-    let path = parts.dropFirst().compactMap { Self.decoded($0) }
-    guard path.count == parts.count - 1, path.allSatisfy({ !$0.isEmpty }), let kind = Kind(path) else { return nil }
-    self.init(trustDomain: domain.lowercased(), kind)
+    var path = parts.dropFirst().compactMap { Self.decoded($0) }
+    guard path.count == parts.count - 1, path.allSatisfy({ !$0.isEmpty }) else { return nil }
+    var partition = Scope.defaultName
+    if path.count > 2, path[0] == "ap" {
+      partition = path[1]
+      path.removeFirst(2)
+      // Proxies match identities as text, so each has one spelling.
+      let scope = Scope(partition: partition)
+      guard scope.partitionOrEmpty == partition, scope.nameProblem == nil else { return nil }
+    }
+    guard let kind = Kind(path) else { return nil }
+    if case .server = kind, partition != Scope.defaultName { return nil }
+    self.init(trustDomain: domain.lowercased(), kind, partition: partition)
   }
 
   /// Nil unless it is that of a service, and spells the namespace as certificates do.
   package var service: ServiceName? {
     guard case .service(let namespace, _, let name) = kind else { return nil }
-    let scope = Scope(namespace: namespace)
+    let scope = Scope(namespace: namespace, partition: partition)
     return scope.namespace == namespace && scope.nameProblem == nil ? ServiceName(name, in: scope) : nil
   }
 
   public var uri: String {
-    let path = kind.path.map { "/" + Self.encoded($0) }.joined()
+    let path = ((partition == Scope.defaultName ? [] : ["ap", partition]) + kind.path).map { "/" + Self.encoded($0) }
+      .joined()
     return "spiffe://\(trustDomain)\(path)"
   }
 

@@ -16,6 +16,8 @@ public struct Namespace: Record {
   }
 
   public var name = ""
+  /// The default namespace of its partition.
+  package var parent = Scope.default
   public var description = ""
   public var defaults = Defaults()
   public var meta = StringMap()
@@ -34,7 +36,12 @@ public struct Namespace: Record {
 
   public init(name: String) { self.name = name }
 
-  public var scope: Scope { Scope(namespace: name) }
+  public init(_ scope: Scope) {
+    name = scope.namespace
+    parent = scope.defaultNamespace
+  }
+
+  public var scope: Scope { parent.with(namespace: name) }
 
   public static let schema = Schema<Namespace>("structs.Namespace") {
     $0.field("Name", \.name)
@@ -44,7 +51,7 @@ public struct Namespace: Record {
     $0.field("Budget", \.budget, .omitEmpty)
     $0.field("Usage", \.usage, [.omitEmpty, .omitEmptyOnWire])
     $0.field("DeletedAt", \.deletedAt, .omitEmpty, aliases: ["deleted_at"])
-    $0.partition(beside: \.name)
+    $0.partition(of: \.parent)
     $0.field("ID", \.id, .onlyOnWire)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)

@@ -1,108 +1,128 @@
-public import ProconsulCodec
+import ProconsulCodec
 
-/// Where a record lives: its namespace. Names are case-insensitive, and kept in lower case.
+/// Where a record lives: a namespace of an admin partition. Names are case-insensitive, and kept in lower case.
 public struct Scope: Hashable, Sendable, CustomStringConvertible {
   /// A reference, so that a record grows by one word, and the default allocates nothing.
-  private final class Name: Sendable {
-    let text: String
+  private final class Names: Sendable {
+    /// Each is "" for the default.
+    let partition: String
+    let namespace: String
 
-    init(_ text: String) { self.text = text }
+    init(partition: String, namespace: String) {
+      self.partition = partition
+      self.namespace = namespace
+    }
   }
 
-  /// The namespace that every datacenter has.
-  public static var `default`: Scope { Scope(name: nil) }
-  /// Selects all namespaces in a list, and in an intention.
-  public static let allNamespaces = Scope(namespace: "*")
-  /// The name of the default namespace, and of the only partition.
+  /// The default namespace of the default partition, which also holds what belongs to the whole datacenter.
+  public static var `default`: Scope { Scope(names: nil) }
+  /// The name of the partition that every datacenter has, and of the namespace that every partition has.
   public static let defaultName = "default"
 
-  private let name: Name?
+  private let names: Names?
 
-  private init(name: Name?) { self.name = name }
+  private init(names: Names?) { self.names = names }
 
-  /// - Parameter namespace: "" is the default.
-  public init(namespace: String) {
-    let folded = namespace.folded
-    name = folded.isEmpty || folded == Self.defaultName ? nil : Name(folded)
+  /// "" is the default for both.
+  public init(namespace: String, partition: String) {
+    func stored(_ name: String) -> String {
+      let folded = name.folded
+      return folded == Self.defaultName ? "" : folded
+    }
+    let namespace = stored(namespace)
+    let partition = stored(partition)
+    names = namespace.isEmpty && partition.isEmpty ? nil : Names(partition: partition, namespace: namespace)
   }
 
-  public var namespace: String { name?.text ?? Self.defaultName }
-  public var isDefault: Bool { name == nil }
-  public var description: String { namespace }
+  /// The default namespace of a partition, which also holds what belongs to the whole partition.
+  public init(partition: String) { self.init(namespace: "", partition: partition) }
 
-  public static func == (a: Scope, b: Scope) -> Bool { a.name === b.name || a.name?.text == b.name?.text }
+  /// Reads a `description`.
+  package init(described text: String) {
+    let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+    self.init(namespace: parts.last ?? "", partition: parts.count == 2 ? parts[0] : "")
+  }
+
+  public var namespace: String { isDefaultNamespace ? Self.defaultName : names?.namespace ?? "" }
+  public var partition: String { isDefaultPartition ? Self.defaultName : partitionOrEmpty }
+  /// For the fields that leave the default partition out.
+  package var partitionOrEmpty: String { names?.partition ?? "" }
+
+  /// Whether both names are the default.
+  public var isDefault: Bool { names == nil }
+  public var isDefaultNamespace: Bool { names?.namespace.isEmpty ?? true }
+  public var isDefaultPartition: Bool { names?.partition.isEmpty ?? true }
+  public var isAllNamespaces: Bool { names?.namespace == "*" }
+
+  /// The default namespace of the same partition.
+  public var defaultNamespace: Scope { isDefaultPartition ? .default : isDefaultNamespace ? self : with(namespace: "") }
+  /// Selects all namespaces of the same partition in a list, and in an intention.
+  public var allNamespaces: Scope { with(namespace: "*") }
+
+  public func with(namespace: String) -> Scope { Scope(namespace: namespace, partition: partitionOrEmpty) }
+  public func with(partition: String) -> Scope { Scope(namespace: names?.namespace ?? "", partition: partition) }
+
+  /// What a reference leads to, in which "" stands for the name in this scope.
+  package func changed(namespace: String, partition: String) -> Scope {
+    if namespace.isEmpty, partition.isEmpty { return self }
+    return Scope(
+      namespace: namespace.isEmpty ? self.namespace : namespace,
+      partition: partition.isEmpty ? self.partition : partition)
+  }
+
+  package func isInSamePartition(as other: Scope) -> Bool { partitionOrEmpty == other.partitionOrEmpty }
+
+  /// `PARTITION/NAMESPACE`, or the namespace alone in the default partition.
+  public var description: String { isDefaultPartition ? namespace : "\(partition)/\(namespace)" }
+
+  /// Sorts by partition, and each default first. The keys of a partition begin with that of its default namespace.
+  package var key: String { "\(partitionOrEmpty)/\(names?.namespace ?? "")" }
+
+  public static func == (a: Scope, b: Scope) -> Bool {
+    a.names === b.names || (a.names?.namespace == b.names?.namespace && a.names?.partition == b.names?.partition)
+  }
 
   public func hash(into hasher: inout Hasher) {
-    if let name { hasher.combine(name.text) }
+    guard let names else { return }
+    hasher.combine(names.namespace)
+    hasher.combine(names.partition)
   }
 
-  /// Why no namespace can have this name; nil if one can. It becomes a label of DNS names (RFC 1035, section 2.3.4).
+  /// Why there can be no such namespace or partition; nil if there can.
   public var nameProblem: String? {
+    guard Self.isLabel(partition), partition.first?.isLetter == true else {
+      return "\(partition.shortened(to: 80).goQuoted) cannot name a partition: "
+        + "use up to 63 letters and digits, with a letter first and '-' only between them"
+    }
+    if Self.isLabel(namespace) { return nil }
+    return
+      "\(namespace.shortened(to: 80).goQuoted) cannot name a namespace: use up to 63 letters and digits, with '-' between them"
+  }
+
+  /// Both names become labels of DNS names (RFC 1035, section 2.3.4).
+  private static func isLabel(_ name: String) -> Bool {
     func isAlphanumeric(_ byte: UInt8?) -> Bool {
       byte.map { (0x30...0x39).contains($0) || (0x61...0x7A).contains($0) } ?? false
     }
-    let bytes = namespace.utf8
-    if bytes.count <= 63, isAlphanumeric(bytes.first), isAlphanumeric(bytes.last),
-      bytes.allSatisfy({ isAlphanumeric($0) || $0 == UInt8(ascii: "-") })
-    {
-      return nil
-    }
-    return
-      "\(namespace.shortened(to: 80).goQuoted) cannot name a namespace: use up to 63 letters and digits, with '-' between them"
+    let bytes = name.utf8
+    return bytes.count <= 63 && isAlphanumeric(bytes.first) && isAlphanumeric(bytes.last)
+      && bytes.allSatisfy { isAlphanumeric($0) || $0 == UInt8(ascii: "-") }
   }
 }
 
 extension Scope: Comparable {
-  /// The default comes first.
-  public static func < (a: Scope, b: Scope) -> Bool { bytewiseLess(a.name?.text ?? "", b.name?.text ?? "") }
+  /// By partition, then by namespace. Each default comes first.
+  public static func < (a: Scope, b: Scope) -> Bool {
+    guard a.isInSamePartition(as: b) else { return bytewiseLess(a.partitionOrEmpty, b.partitionOrEmpty) }
+    return bytewiseLess(a.names?.namespace ?? "", b.names?.namespace ?? "")
+  }
 }
 
-extension Scope: FieldValue {
-  public var isEmptyValue: Bool { isDefault }
-  public func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions) { writer.string(namespace) }
-  public func encode(_ writer: inout MessagePackWriter) { writer.string(namespace) }
-  public init(from reader: inout MessagePackReader) throws(MessagePackError) {
-    self.init(namespace: try reader.string())
-  }
-  public init(from value: Dynamic, _ context: DecodingContext) throws(DecodingError) {
-    self.init(namespace: try String(from: value, context))
-  }
-  public var selected: Selected { .string(namespace) }
-  public static var shape: Shape { .string }
-}
-
-/// The partition of every record.
-private struct DefaultPartition: FieldValue {
-  var isEmptyValue: Bool { true }
-  func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions) { writer.string(Scope.defaultName) }
-  func encode(_ writer: inout MessagePackWriter) { writer.string(Scope.defaultName) }
-  init(from reader: inout MessagePackReader) throws(MessagePackError) { try reader.skip() }
-  init(from value: Dynamic, _ context: DecodingContext) throws(DecodingError) {
-    let name = try String(from: value, context)
-    // The library reads the answers of Consul Enterprise, too.
-    guard context.refusesUnknown || context.style == .configuration, !name.isEmpty,
-      !name.isSameName(as: Scope.defaultName)
-    else { return }
-    throw .invalid(path: context.path, reason: "partitions are not supported: use \"default\", or name none")
-  }
-  var selected: Selected { .string(Scope.defaultName) }
-  static var shape: Shape { .string }
-}
-
-extension SchemaBuilder {
-  /// Adds the fields `Namespace` and `Partition`.
-  package mutating func scope(_ path: WritableKeyPath<Root, Scope>) {
-    field("Namespace", path, .optInShown)
-    partition(beside: path)
-  }
-
-  /// Adds the fields `Namespace` and `Partition` of a `NamespaceReference`.
-  package mutating func reference(_ path: WritableKeyPath<Root, String>) {
-    field("Namespace", path, .optIn)
-    constant("Partition", DefaultPartition.self, beside: path, [.optIn, .notOnWire])
-  }
-
-  mutating func partition(beside neighbour: PartialKeyPath<Root>) {
-    constant("Partition", DefaultPartition.self, beside: neighbour, [.optInShown, .notOnWire])
+extension Scope {
+  /// The scope of a request. What it does not name is that of its token, but a token of the default partition works in the
+  /// partition of the agent.
+  package init(namespace: String?, partition: String?, token: Scope, agent: Scope) {
+    let home = partition.map(Scope.init(partition:)) ?? (token.isDefaultPartition ? agent : token)
+    self = home.with(namespace: namespace ?? (home.isInSamePartition(as: token) ? token.namespace : ""))
   }
 }

@@ -74,7 +74,7 @@ package enum ACLSubject: Subject {
 
   /// In the default namespace, `ACLLeaderTasks` runs the replicator.
   package static func addNamespaceTasks(to leader: inout LeaderContext) {
-    if !leader.scope.isDefault, leader.components[AccessControlSettings.self] != nil,
+    if !leader.scope.isDefault, leader.scope.isDefaultPartition, leader.components[AccessControlSettings.self] != nil,
       let replicator = Replicator(leader)
     {
       leader.add(replicator)

@@ -42,12 +42,15 @@ package struct LeafSigningRequest: Sendable {
   }
 
   /// The namespace in which the caller needs `permission`.
-  package var scope: Scope { identity.service?.scope ?? .default }
+  package var scope: Scope { identity.service?.scope ?? Scope(partition: identity.partition) }
 
   /// The identity of a namespace that does not exist would pass for a service of a later one, or of a peer's.
   package func requireNamespace(in state: StateSnapshot) throws(ServerError) {
+    guard state.tables.isWritable(scope.defaultNamespace) else {
+      throw .invalid("the CSR is for a different partition, \(identity.partition): use default, or another that exists")
+    }
     guard case .service(let namespace, _, _) = identity.kind else { return }
-    guard identity.service != nil, scope.isDefault || (try? state.tables.writableNamespace(scope)) != nil else {
+    guard identity.service != nil, state.tables.isWritable(scope) else {
       throw .invalid("the CSR is for a different namespace, \(namespace): use default, or another that exists")
     }
   }
@@ -109,7 +112,9 @@ package struct LeafSigningRequest: Sendable {
 
   /// The names of the certificate: the identity in the cluster's trust domain, and what it may have of the others in the CSR.
   func names(hosts: [String], trustDomain: String) -> AlternativeNames {
-    var names = AlternativeNames(uris: [SPIFFEIdentity(trustDomain: trustDomain, identity.kind).uri])
+    var names = AlternativeNames(uris: [
+      SPIFFEIdentity(trustDomain: trustDomain, identity.kind, partition: identity.partition).uri
+    ])
     switch identity.kind {
     case .agent, .server:
       names.dnsNames = request.names.dnsNames
@@ -144,7 +149,7 @@ package struct LeafSigningRequest: Sendable {
     var issued = IssuedCertificate()
     issued.serialNumber = HexadecimalPairs.text(certificate.serialBytes)
     issued.certPEM = certificate.pem + chain.joined()
-    let uri = SPIFFEIdentity(trustDomain: trustDomain, identity.kind).uri
+    let uri = SPIFFEIdentity(trustDomain: trustDomain, identity.kind, partition: identity.partition).uri
     switch identity.kind {
     case .service(_, _, let name):
       issued.service = name

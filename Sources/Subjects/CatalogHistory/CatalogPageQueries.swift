@@ -65,7 +65,9 @@ package struct CatalogListContents: CatalogPageQuery {
       for instance in tables.services.rows.values(prefix: node.key.prefix) {
         add(at: instance.service.value.modifyIndex) { $0.service = instance.service }
       }
-      for check in (state.scope.isDefault ? [] : entry.checks) + tables.checks.rows.values(prefix: node.key.prefix) {
+      for check in (state.scope.isDefaultNamespace ? [] : entry.checks)
+        + tables.checks.rows.values(prefix: node.key.prefix)
+      {
         add(at: check.value.modifyIndex) { $0.check = check }
       }
     }

@@ -30,7 +30,7 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
       $0.field("Version", \.version)
       $0.field("Through", \.through)
       $0.field("Log", \.log)
-      $0.field("Namespace", \.scope, .omitEmptyOnWire)
+      $0.scope(\.scope, .omitEmptyOnWire)
       $0.field("Prefix", \.prefix)
       $0.field("OldestIndex", \.oldestIndex)
       $0.field("Changes", \.changes)

@@ -5,7 +5,7 @@ import ProconsulStore
 struct NamespaceHistories<Change: LoggedChange> {
   let all: [(scope: Scope, history: History<Change>)]
 
-  init(_ tables: Tables) { all = tables.scopes.map { ($0, tables.in($0)[Change.history]) } }
+  init(_ tables: Tables) { all = tables.allScopes.map { ($0, tables.in($0)[Change.history]) } }
 
   var size: Int { all.reduce(0) { $0 + $1.history.size } }
   var oldestIndexes: [UInt64] { all.flatMap { $0.history.logs.map(\.oldestIndex) } }

@@ -8,7 +8,7 @@ extension Endpoints {
     Endpoint(
       "/v1/exported-services", [],
       Route(
-        .get, .servers, in: .datacenter, Exports.list,
+        .get, .servers, in: .partition, Exports.list,
         doc: .init("Lists exported services with their consumers.", needs: "mesh:read", parameters: ["filter"])))
   ]
 }
@@ -24,7 +24,9 @@ private enum Exports {
     let overRPC: @Sendable () -> Void = {
       exchange.read(ResolvedExportedServices(), options) { respond($0.value, exchange.head($0, options)) }
     }
-    guard options.datacenter.isEmpty || options.datacenter == api.backend.datacenter else { return overRPC() }
+    guard !api.hasTenancy, options.datacenter.isEmpty || options.datacenter == api.backend.datacenter else {
+      return overRPC()
+    }
     exchange.read(ExportedServicesGet(), options) { answer in
       if answer.value.isUnsupported {
         overRPC()

@@ -10,25 +10,25 @@ extension Endpoints {
     Endpoint(
       "/v1/peering/token", [],
       Route(
-        .post, .servers { _, _ in .peeringWrite }, in: .datacenter, Peerings.generateToken,
+        .post, .servers { _, _ in .peeringWrite }, in: .partition, Peerings.generateToken,
         doc: .init("Generates a token with which another cluster can peer with this one.", needs: "peering:write"))),
     Endpoint(
       "/v1/peering/establish", [],
       Route(
-        .post, .servers { _, _ in .peeringWrite }, in: .datacenter, Peerings.establish,
+        .post, .servers { _, _ in .peeringWrite }, in: .partition, Peerings.establish,
         doc: .init("Peers with the cluster that generated a token.", needs: "peering:write"))),
     Endpoint(
       "/v1/peering/", [],
       Route(
-        .get, .servers { _, _ in .peeringRead }, in: .datacenter, Peerings.read,
+        .get, .servers { _, _ in .peeringRead }, in: .partition, Peerings.read,
         doc: .init("Shows a peering and the state of its stream.", suffix: ":name", needs: "peering:read")),
       Route(
-        .delete, .servers { _, _ in .peeringWrite }, in: .datacenter, Peerings.delete,
+        .delete, .servers { _, _ in .peeringWrite }, in: .partition, Peerings.delete,
         doc: .init("Ends a peering and removes what was imported from it.", suffix: ":name", needs: "peering:write"))),
     Endpoint(
       "/v1/peerings", [],
       Route(
-        .get, .servers { _, _ in .peeringRead }, in: .datacenter, Peerings.list,
+        .get, .servers { _, _ in .peeringRead }, in: .partition, Peerings.list,
         doc: .init("Lists the peerings.", needs: "peering:read")
       )
     ),
@@ -46,15 +46,17 @@ enum Peerings {
   }
 
   static func generateToken(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let wanted = try body(PeeringGenerateToken.self, request)
+    var wanted = try body(PeeringGenerateToken.self, request)
     if wanted.name.isEmpty { throw .badRequest("PeerName is required: it is this cluster's name for the other one") }
+    if request.acceptsNamespaces { wanted.partition = request.scope.partitionOrEmpty }
     exchange.write(wanted, datacenter: "") { reply in exchange.json { reply.encodeJSON(&$0) } }
   }
 
   static func establish(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let wanted = try body(PeeringEstablish.self, request)
+    var wanted = try body(PeeringEstablish.self, request)
     if wanted.name.isEmpty { throw .badRequest("PeerName is required: it is this cluster's name for the other one") }
     if wanted.token.isEmpty { throw .badRequest("PeeringToken is required: generate one in the other cluster") }
+    if request.acceptsNamespaces { wanted.partition = request.scope.partitionOrEmpty }
     exchange.write(wanted, datacenter: "") { _ in exchange.json { RPCEmpty().encodeJSON(&$0) } }
   }
 
@@ -77,7 +79,9 @@ enum Peerings {
   }
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.write(PeeringDelete(name: try name(request)), datacenter: "") { _ in exchange.empty() }
+    exchange.write(PeeringDelete(name: try name(request), partition: request.scope.partitionOrEmpty), datacenter: "") {
+      _ in exchange.empty()
+    }
   }
 }
 

@@ -29,6 +29,10 @@ package enum PeeringSubject: Subject {
     leader.add(PeeringManager(settings, leader))
   }
 
+  package static func addNamespaceTasks(to leader: inout LeaderContext) {
+    if !leader.scope.isDefault, leader.scope.isDefaultNamespace { addLeaderTasks(to: &leader) }
+  }
+
   /// Each record is a protobuf message within MessagePack. One that does not decode is kept as it is.
   private static func section<Value: ProtobufMessage>(_ type: UInt8, _ table: TableKey<Row<Value>>) -> SnapshotSection {
     var section = SnapshotSection(type, feature: .peerings, indexes: [IndexName.peerings, IndexName.trustBundles]) {
@@ -40,8 +44,8 @@ package enum PeeringSubject: Subject {
       return true
     }
     section.followsIndexes = true
-    section.finish = { $0.tables.updatePeerNames() }
-    return section
+    section.finish = { if $0.scope.isDefaultNamespace { $0.tables.updatePeerNames() } }
+    return section.namespaced
   }
 }
 

@@ -37,20 +37,22 @@ package struct NamespaceCommand: Record, RecordCommand {
     let old = transaction.tables.record(of: namespace.scope)
     if operation == .set {
       try set(replacing: old, &transaction)
-    } else if var old, old.id == namespace.id, !old.scope.isDefault {
+    } else if var old, old.id == namespace.id, !old.scope.isDefaultNamespace {
       if operation == .delete, old.deletedAt == nil {
         old.deletedAt = namespace.deletedAt ?? Timestamp()
         old.modifyIndex = transaction.index
         transaction.store(old)
         transaction.permissionsOfAllTokensChanged(in: old.scope)
       }
-      if old.deletedAt != nil { transaction.vacate(old) }
+      var limit = Self.removalsAtOnce
+      if old.deletedAt != nil { transaction.vacate(old.scope, limit: &limit) }
     }
     return .done
   }
 
   private func set(replacing old: Namespace?, _ transaction: inout StateTransaction) throws {
-    if old?.deletedAt != nil { throw NamespaceRefusal.beingDeleted(namespace.scope) }
+    if old?.deletedAt != nil { throw NamespaceRefusal.beingDeleted(.namespace(namespace.scope)) }
+    try transaction.tables.requireWritable(namespace.scope.defaultNamespace)
     var new = namespace
     new.id = old?.id ?? new.id
     new.createIndex = old?.createIndex ?? transaction.index
@@ -71,12 +73,18 @@ package struct NamespaceCommand: Record, RecordCommand {
     [RequiredPermission(.operatorWrite)]
   }
 
+  package var requiredFeatures: [LogFeature] {
+    namespace.scope.isDefaultPartition ? [.namespaces] : [.namespaces, .partitions]
+  }
+
+  package static var contentFeatures: [LogFeature] { [.partitions] }
+
   /// Operators end an overload by giving a namespace a budget.
   package var isEssential: Bool { true }
 
   package func log(_ result: CommandResult, index: UInt64, to logger: Logger) {
     if operation == .delete {
-      logger.info("deleting a namespace", metadata: ["namespace": "\(namespace.name)", "index": "\(index)"])
+      logger.info("deleting a namespace", metadata: ["namespace": "\(namespace.scope)", "index": "\(index)"])
     }
   }
 
@@ -91,23 +99,27 @@ extension StateTransaction {
   /// Stores a record unchanged, with its own indexes.
   mutating func store(_ namespace: Namespace) {
     tables.namespaceRecords.put(Row(namespace), owner: owner)
-    if !tables.contains(namespace.scope) {
-      // Queries watch for the effects of other namespaces only while there are any.
-      if !tables.hasNamespaces { notifyAllWatchers() }
-      addTables(for: namespace.scope, createIndex: namespace.createIndex)
-    }
+    create(namespace.scope, at: namespace.createIndex)
     bumpIndex(IndexName.namespaces, to: namespace.modifyIndex)
   }
 
+  /// Gives a namespace its tables, unless it has them.
+  mutating func create(_ scope: Scope, at createIndex: UInt64) {
+    if tables.contains(scope) { return }
+    // Queries watch for the effects of other namespaces only while there are any.
+    if !tables.hasNamespaces { notifyAllWatchers() }
+    addTables(for: scope, createIndex: createIndex)
+  }
+
   /// Removes some of what a namespace has outside its own tables, and the namespace once that is all.
-  fileprivate mutating func vacate(_ namespace: Namespace) {
-    var limit = NamespaceCommand.removalsAtOnce
-    within(namespace.scope) { transaction in
+  mutating func vacate(_ scope: Scope, limit: inout Int) {
+    within(scope) { transaction in
       for subject in Subjects.all where limit > 0 { subject.vacate(&transaction, limit: &limit) }
     }
     guard limit > 0 else { return }
-    removeTables(of: namespace.scope)
-    tables.namespaceRecords.remove(.exact(namespace.name), owner: owner)
+    within(scope) { $0.releaseUsage() }
+    removeTables(of: scope)
+    tables.namespaceRecords.remove(.exact(scope.description), owner: owner)
     bumpIndex(IndexName.namespaces)
   }
 }

@@ -10,27 +10,27 @@ extension Endpoints {
     Endpoint(
       "/v1/namespaces", [.needsTenancy, .metaOnFailure],
       Route(
-        .get, .servers, in: .datacenter, NamespaceRoutes.list,
+        .get, .servers, in: .partition, NamespaceRoutes.list,
         doc: .init(
           "Lists namespaces with their usage.", needs: "operator:read, or any permission in the namespace",
           isAddition: true))),
     Endpoint(
       "/v1/namespace", .needsTenancy,
       Route(
-        .put, .servers { _, _ in .operatorWrite }, in: .datacenter, NamespaceRoutes.write,
+        .put, .servers { _, _ in .operatorWrite }, in: .partition, NamespaceRoutes.write,
         doc: .init("Creates the namespace in the body.", needs: "operator:write", isAddition: true))),
     Endpoint(
       "/v1/namespace/", [.needsTenancy, .metaOnFailure, .essentialUpdates],
       Route(
-        .get, .servers, in: .datacenter, NamespaceRoutes.read,
+        .get, .servers, in: .partition, NamespaceRoutes.read,
         doc: .init(
           "Shows a namespace with its usage.", suffix: ":name",
           needs: "operator:read, or any permission in the namespace", isAddition: true)),
       Route(
-        .put, .servers { _, _ in .operatorWrite }, in: .datacenter, NamespaceRoutes.write,
+        .put, .servers { _, _ in .operatorWrite }, in: .partition, NamespaceRoutes.write,
         doc: .init("Creates or replaces a namespace.", suffix: ":name", needs: "operator:write", isAddition: true)),
       Route(
-        .delete, .servers { _, _ in .operatorWrite }, in: .datacenter, NamespaceRoutes.delete,
+        .delete, .servers { _, _ in .operatorWrite }, in: .partition, NamespaceRoutes.delete,
         doc: .init(
           "Deletes a namespace with all that it holds.", suffix: ":name", needs: "operator:write", isAddition: true))),
   ]
@@ -38,16 +38,16 @@ extension Endpoints {
 
 private enum NamespaceRoutes {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let options = request.readOptions(exchange)
-    exchange.read(NamespaceList(), options) { answer in
+    let options = readOptions(request, exchange)
+    exchange.read(NamespaceList(parent: request.scope), options) { answer in
       exchange.list(exchange.head(answer, options), answer.value) { $1.encodeJSON(&$0) }
     }
   }
 
   static func read(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let options = request.readOptions(exchange)
+    let options = readOptions(request, exchange)
     let name = try name(in: request)
-    exchange.read(NamespaceRead(name: name), options) { answer in
+    exchange.read(NamespaceRead(name: name, parent: request.scope), options) { answer in
       guard let namespace = answer.value else {
         return exchange.fail(.notFound("There is no namespace \(name.goQuoted)"), meta: exchange.meta(answer, options))
       }
@@ -56,10 +56,8 @@ private enum NamespaceRoutes {
   }
 
   static func write(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    var context = DecodingContext(.registration, refusesUnknown: true)
-    // For `Partition`, which `decode` refuses unless it is the default.
-    context.acceptsOptInFields = true
-    var namespace = try request.decode(Namespace.self, context)
+    var namespace = try request.decode(Namespace.self, DecodingContext(.registration, refusesUnknown: true))
+    namespace.parent = request.scope
     if !request.suffix.isEmpty {
       guard namespace.name.isEmpty || namespace.name.isSameName(as: request.suffix) else {
         throw .badRequest("The body's Name differs from the one in the path; a namespace cannot be renamed")
@@ -67,13 +65,22 @@ private enum NamespaceRoutes {
       namespace.name = request.suffix
     }
     if let problem = NamespaceWrite.problem(of: namespace) { throw .badRequest(problem) }
-    exchange.write(NamespaceWrite(namespace: namespace), datacenter: request.datacenter) { stored in
+    exchange.write(NamespaceWrite(namespace: namespace), in: .default, datacenter: request.datacenter) { stored in
       exchange.json { stored.encodeJSON(&$0) }
     }
   }
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    exchange.write(NamespaceDelete(name: try name(in: request)), datacenter: request.datacenter) { exchange.empty() }
+    exchange.write(
+      NamespaceDelete(name: try name(in: request), parent: request.scope), in: .default, datacenter: request.datacenter
+    ) { exchange.empty() }
+  }
+
+  /// The records of all partitions are in one table, so the query itself names the partition.
+  private static func readOptions(_ request: borrowing Request, _ exchange: Exchange) -> QueryOptions {
+    var options = request.readOptions(exchange)
+    options.scope = .default
+    return options
   }
 
   private static func name(in request: borrowing Request) throws(HTTPError) -> String {

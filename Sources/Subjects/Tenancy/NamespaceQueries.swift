@@ -9,13 +9,14 @@ struct NamespaceRead: DescribedQuery, IndexedQuery {
   static let method = "Namespace.Read"
 
   var name = ""
+  var parent = Scope.default
 
   func evaluate(_ state: StateSnapshot) -> QueryResult<Namespace?> {
-    result(state.namespace(Scope(namespace: name)), state)
+    result(state.namespace(parent.with(namespace: name)), state)
   }
 
   func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Namespace?> {
-    LimitedResult(reader.knows(Scope(namespace: name)) ? evaluate(state) : result(nil, state))
+    LimitedResult(reader.knows(parent.with(namespace: name)) ? evaluate(state) : result(nil, state))
   }
 
   private func result(_ namespace: Namespace?, _ state: StateSnapshot) -> QueryResult<Namespace?> {
@@ -28,7 +29,10 @@ struct NamespaceRead: DescribedQuery, IndexedQuery {
 
   typealias Value = Namespace?
   typealias Response = IndexedReply<Self>
-  static let arguments = describe("NamespaceReadRequest") { $0.field("Name", \.query.name) }
+  static let arguments = describe("NamespaceReadRequest") {
+    $0.field("Name", \.query.name)
+    $0.partition(of: \.query.parent, .optIn)
+  }
   static let schema = describe("NamespaceResponse", "Record")
 }
 
@@ -39,13 +43,14 @@ struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
 
   /// Fails rather than leaving any out. A secondary datacenter would delete those, with all that they hold.
   var isComplete = false
+  var parent = Scope.default
 
   func permission(_ reader: Reader) -> Permission? { isComplete ? .operatorRead : nil }
 
-  func evaluate(_ state: StateSnapshot) -> QueryResult<[Namespace]> { list(state.tables.scopes, state) }
+  func evaluate(_ state: StateSnapshot) -> QueryResult<[Namespace]> { list(state.tables.in(parent).scopes, state) }
 
   func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[Namespace]> {
-    LimitedResult(list(state.tables.scopes.filter(reader.knows), state))
+    LimitedResult(list(state.tables.in(parent).scopes.filter(reader.knows), state))
   }
 
   private func list(_ scopes: [Scope], _ state: StateSnapshot) -> QueryResult<[Namespace]> {
@@ -60,7 +65,10 @@ struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
 
   typealias Value = [Namespace]
   typealias Response = IndexedReply<Self>
-  static let arguments = describe("NamespaceListRequest") { $0.field("Complete", \.query.isComplete) }
+  static let arguments = describe("NamespaceListRequest") {
+    $0.field("Complete", \.query.isComplete)
+    $0.partition(of: \.query.parent, .optIn)
+  }
   static let schema = describe("NamespaceListResponse", "Records", .neverNil)
 }
 
@@ -71,8 +79,10 @@ extension Reader {
 extension StateSnapshot {
   /// A namespace as the API shows it.
   func namespace(_ scope: Scope) -> Namespace? {
-    guard var namespace = tables.record(of: scope) ?? (scope.isDefault ? .builtIn : nil) else { return nil }
-    namespace.defaults = withCurrentLinks(namespace.defaults)
+    guard tables.contains(scope),
+      var namespace = tables.record(of: scope) ?? (scope.isDefaultNamespace ? .builtIn(scope) : nil)
+    else { return nil }
+    namespace.defaults = self.in(scope).withCurrentLinks(namespace.defaults)
     if !scope.isDefault { namespace.usage = tables.in(scope).usage }
     return namespace
   }
@@ -80,8 +90,8 @@ extension StateSnapshot {
 
 extension Namespace {
   /// The default namespace before it is edited.
-  fileprivate static var builtIn: Namespace {
-    var namespace = Namespace(name: Scope.defaultName)
+  fileprivate static func builtIn(_ scope: Scope) -> Namespace {
+    var namespace = Namespace(scope)
     namespace.description = MatchedPhrase.Stored.defaultNamespace
     return namespace
   }

@@ -2,7 +2,7 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// Empties the namespaces that are marked for deletion, one command after another, so that other writes get in between.
+/// Empties the namespaces and partitions that are marked for deletion, one command after another, so that other writes get in between.
 final class NamespaceRemover: LeaderTask {
   private let duty: PersistentDuty
   private let current: @Sendable () -> StateSnapshot
@@ -14,7 +14,13 @@ final class NamespaceRemover: LeaderTask {
 
   func startLeading() {
     duty.perform { [current] in
-      let marked = current().tables.namespaceRecords.rows.values.first { $0.value.deletedAt != nil }
+      let tables = current().tables
+      if let marked = tables.partitionRecords.rows.values.first(where: { $0.value.deletedAt != nil }) {
+        var partition = Partition(name: marked.value.name)
+        partition.id = marked.value.id
+        return [Command(PartitionCommand(.vacate, partition))]
+      }
+      let marked = tables.namespaceRecords.rows.values.first { $0.value.deletedAt != nil }
       return marked.map { [Command(NamespaceCommand(.vacate, $0.value))] } ?? []
     }
   }
@@ -22,6 +28,9 @@ final class NamespaceRemover: LeaderTask {
   func stopLeading() { duty.stop() }
 
   func applied(_ batch: AppliedBatch) {
-    if batch.commands(NamespaceCommand.self).contains(where: { $0.command.operation != .set }) { startLeading() }
+    let operations =
+      batch.commands(NamespaceCommand.self).map(\.command.operation)
+      + batch.commands(PartitionCommand.self).map(\.command.operation)
+    if operations.contains(where: { $0 != .set }) { startLeading() }
   }
 }

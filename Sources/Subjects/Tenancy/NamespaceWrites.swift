@@ -26,15 +26,16 @@ struct NamespaceWrite: DescribedWrite {
     if old == nil, context.state.tables.namespaceRecords.count >= Self.countMax {
       throw .invalid("a datacenter can have at most \(Self.countMax) namespaces")
     }
-    var new = Namespace(name: scope.namespace)
-    new.id = scope.isDefault ? "" : Identifier.random()
+    var new = Namespace(scope)
+    new.id = scope.isDefaultNamespace ? "" : Identifier.random()
     new.description = namespace.description
     new.meta = namespace.meta
-    new.defaults = try context.resolve(namespace.defaults, replacing: old?.defaults ?? Namespace.Defaults())
+    new.defaults = try context.in(scope.defaultNamespace).resolve(
+      namespace.defaults, replacing: old?.defaults ?? Namespace.Defaults())
     new.budget = (namespace.budget ?? old?.budget).flatMap { $0.isEmptyValue ? nil : $0 }
-    if new.budget != old?.budget { try context.require(.operatorWrite) }
+    if new.budget != old?.budget { try context.requireControl(ofPartition: scope) }
     var command = NamespaceCommand(.set, new)
-    if !scope.isDefault, context.components[AccessControlSettings.self] != nil {
+    if !scope.isDefaultNamespace, context.components[AccessControlSettings.self] != nil {
       command.policy = BuiltinPolicies.namespaceManagement(id: Identifier.random())
     }
     return .command(Command(command)) { [new] (result) throws(ServerError) in
@@ -52,7 +53,8 @@ struct NamespaceWrite: DescribedWrite {
     if let problem = MetadataRules.problem(namespace.meta) { return problem }
     guard let budget = namespace.budget, !budget.isEmptyValue else { return nil }
     if namespace.scope.isDefault {
-      return "the default namespace cannot have a budget, since the agents themselves write there"
+      return
+        "the default namespace of the default partition cannot have a budget, since the agents themselves write there"
     }
     let limits = NamespaceUsage.counts.map { budget.limits[keyPath: $0.path] } + [budget.writesPerSecond]
     return limits.contains { $0 < 0 } ? "a limit of the Budget is negative: use 0 for none" : nil
@@ -64,15 +66,17 @@ struct NamespaceWrite: DescribedWrite {
 /// Deletes a namespace with all that it holds. One that does not exist is no error.
 struct NamespaceDelete: DescribedWrite {
   static let method = "Namespace.Delete"
+  static var authorizesItself: Bool { true }
 
   var name = ""
+  var parent = Scope.default
 
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
 
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
-    try context.require(.operatorWrite)
-    let scope = Scope(namespace: name)
-    if scope.isDefault { throw .invalid("the default namespace cannot be deleted") }
+    let scope = parent.with(namespace: name)
+    try context.requireControl(ofPartition: scope)
+    if scope.isDefaultNamespace { throw .invalid("the default namespace cannot be deleted") }
     guard var namespace = context.state.tables.record(of: scope) else { return .immediate(()) }
     namespace.deletedAt = context.now
     return .command(Command(NamespaceCommand(.delete, namespace))) { (result) throws(ServerError) in
@@ -81,5 +85,16 @@ struct NamespaceDelete: DescribedWrite {
   }
 
   typealias Response = RPCEmpty
-  static let arguments = describe("NamespaceDeleteRequest") { $0.field("Name", \.write.name) }
+  static let arguments = describe("NamespaceDeleteRequest") {
+    $0.field("Name", \.write.name)
+    $0.partition(of: \.write.parent, .optIn)
+  }
+}
+
+extension WriteContext {
+  /// Requires `operator:write`. In another partition than the default, whoever can make any token there has it, too.
+  fileprivate func requireControl(ofPartition scope: Scope) throws(ServerError) {
+    if !scope.isDefaultPartition, try reader()?.in(scope.defaultNamespace).allows(.aclWrite) == true { return }
+    try require(.operatorWrite)
+  }
 }

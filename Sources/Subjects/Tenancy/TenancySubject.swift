@@ -7,14 +7,25 @@ import ProconsulRoutes
 import ProconsulStore
 import ProconsulSubjectAPI
 
-/// Namespaces: their records, their deletion and their replication. What is in them belongs to the other subjects.
+/// Namespaces and partitions: their records, their deletion and their replication. What is in them belongs to the other subjects.
 enum TenancySubject: Subject {
-  static let commands: [any LogCommand.Type] = [NamespaceCommand.self]
-  static let queries: [any ReadQuery.Type] = [NamespaceRead.self, NamespaceList.self]
-  static let writes: [any WriteRequest.Type] = [NamespaceWrite.self, NamespaceDelete.self]
-  static let endpoints = Endpoints.namespaces
+  static let commands: [any LogCommand.Type] = [NamespaceCommand.self, PartitionCommand.self]
+  static let queries: [any ReadQuery.Type] = [
+    NamespaceRead.self, NamespaceList.self, PartitionRead.self, PartitionList.self, PartitionGossipKey.self,
+  ]
+  static let writes: [any WriteRequest.Type] = [
+    NamespaceWrite.self, NamespaceDelete.self, PartitionWrite.self, PartitionDelete.self,
+  ]
+  static let endpoints = Endpoints.namespaces + Endpoints.partitions
 
   static let snapshotSections = [
+    SnapshotSection(
+      PartitionCommand.commandType.number, of: Partition.self, feature: .partitions, indexes: [IndexName.partitions]
+    ) { tables, writer in
+      try writer.add(rows: tables.partitionRecords.rows.values)
+    } restore: { partition, transaction in
+      transaction.store(partition)
+    }.withFeatures(ofRecord: { (_: Partition) in [] }, inState: { $0.partitionRecords.count > 0 ? [.partitions] : [] }),
     SnapshotSection(
       NamespaceCommand.commandType.number, of: Namespace.self, feature: .namespaces, indexes: [IndexName.namespaces]
     ) { tables, writer in
@@ -22,7 +33,7 @@ enum TenancySubject: Subject {
     } restore: { namespace, transaction in
       transaction.store(namespace)
     }
-    .withFeatures(ofRecord: { (_: Namespace) in [] }, inState: { $0.namespaceRecords.count > 0 ? [.namespaces] : [] })
+    .withFeatures(ofRecord: { (_: Namespace) in [] }, inState: { $0.namespaceRecords.count > 0 ? [.namespaces] : [] }),
   ]
 
   static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] { [UsageMetrics(server.store)] }

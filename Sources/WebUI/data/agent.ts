@@ -4,7 +4,17 @@ export const container = document.getElementById("app") as HTMLElement;
 
 /** What the agent wrote into the page. */
 const facts = container.dataset as Record<
-  "root" | "first" | "datacenter" | "node" | "version" | "acls" | "intentions" | "metrics" | "dashboard" | "namespaces",
+  | "root"
+  | "first"
+  | "datacenter"
+  | "node"
+  | "version"
+  | "acls"
+  | "intentions"
+  | "metrics"
+  | "dashboard"
+  | "namespaces"
+  | "partition",
   string
 >;
 
@@ -31,6 +41,8 @@ export const token = remembered("token");
 export const datacenter = new Store(agent.datacenter);
 /** That of the address: `*` for all, and empty if it names none. */
 export const namespace = new Store("");
+/** That of the address, or else that of the agent. */
+export const partition = new Store(agent.partition);
 export const outage = new Store<Outage | undefined>(undefined);
 /** Since when the datacenter is known to have no leader. */
 export const leaderlessSince = new Store<Date | undefined>(undefined);
@@ -76,13 +88,19 @@ export const isOwnDatacenter = (): boolean => datacenter.value === agent.datacen
 /** The path as the browser has to ask for it. */
 export function located(path: string): string {
   if (path.includes("/metrics-proxy/")) return prefix + path;
-  const scoped = !namespace.value || /[?&]ns=/.test(path) ? path : withQuery(path, url`ns=${namespace.value}`);
+  let scoped = path;
+  if (namespace.value && !/[?&]ns=/.test(path)) scoped = withQuery(scoped, url`ns=${namespace.value}`);
+  if (namespace.value && !/[?&]partition=/.test(path)) scoped = withQuery(scoped, url`partition=${partition.value}`);
   return prefix + (isOwnDatacenter() ? scoped : withQuery(scoped, url`dc=${datacenter.value}`));
 }
 
-/** A name as the current namespace writes it: `NAMESPACE/NAME` if it is of another. */
-export const qualified = (name: string, other?: string): string =>
-  !hasNamespaces || !other || other === namespace.value ? name : `${other}/${name}`;
+export const isOtherPartition = (name?: string): boolean => hasNamespaces && !!name && name !== partition.value;
+
+/** A name as the current namespace writes it: `NAMESPACE/NAME` or `PARTITION/NAMESPACE/NAME` if it is of another. */
+export function qualified(name: string, other?: string, itsPartition?: string): string {
+  if (isOtherPartition(itsPartition)) return `${itsPartition}/${other || "default"}/${name}`;
+  return !hasNamespaces || !other || other === namespace.value ? name : `${other}/${name}`;
+}
 
 export const bodyText = (call: Call): string | undefined =>
   typeof call.body === "string" ? call.body : JSON.stringify(call.body);

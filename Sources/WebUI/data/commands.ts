@@ -1,4 +1,4 @@
-import { agent, bodyText, Call, datacenter, hasACLs, located, namespace } from "./agent";
+import { agent, bodyText, Call, datacenter, hasACLs, isOtherPartition, located, namespace, partition } from "./agent";
 
 const quoted = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
@@ -24,7 +24,8 @@ export function consulLine(call: Call): string | undefined {
   const input = words[words.length - 1] === "-" ? `printf %s ${quoted(bodyText(call) ?? "")} | ` : "";
   // Not every command has a flag for it.
   const setting = ["", "default"].includes(namespace.value) ? "" : `CONSUL_NAMESPACE=${quoted(namespace.value)} `;
-  return input + setting + ["consul", command, ...words.map(quoted)].join(" ");
+  const place = isOtherPartition(agent.partition) ? `CONSUL_PARTITION=${quoted(partition.value)} ` : "";
+  return input + place + setting + ["consul", command, ...words.map(quoted)].join(" ");
 }
 
 /** Names as arguments, also those that look like flags. */

@@ -27,8 +27,11 @@ export const isInMesh = (service: UIServiceListing): boolean =>
   service.ConnectedWithProxy || service.ConnectedWithGateway || service.ConnectNative || !!service.Kind;
 
 export type IntentionEnds = Pick<Intention, "SourceName" | "DestinationName"> &
-  Partial<Pick<Intention, "SourceNS" | "DestinationNS" | "SourcePeer">>;
-export const sourceOf = (one: IntentionEnds): string => qualified(one.SourceName, one.SourceNS);
+  Partial<Pick<Intention, "SourceNS" | "DestinationNS" | "SourcePeer" | "SourcePartition" | "SourceSamenessGroup">>;
+export const sourceOf = (one: IntentionEnds): string => qualified(one.SourceName, one.SourceNS, one.SourcePartition);
+/** The peer or the sameness group of a source; undefined for a single service of this datacenter. */
+export const originOf = ({ SourcePeer, SourceSamenessGroup }: IntentionEnds): string | undefined =>
+  SourcePeer ? `peer ${SourcePeer}` : SourceSamenessGroup ? `group ${SourceSamenessGroup}` : undefined;
 export const destinationOf = (one: IntentionEnds): string => qualified(one.DestinationName, one.DestinationNS);
 
 /** What tokens and roles get their rights from. */

@@ -1,25 +1,29 @@
 import { useEffect, useState } from "react";
-import { agent, datacenter, hasNamespaces, namespace, reasonOf, send, token, url } from "../data/agent";
+import { agent, datacenter, hasNamespaces, namespace, partition, reasonOf, send, token, url } from "../data/agent";
 import { useLive } from "../data/live";
 import { ACLToken } from "../data/schema";
 import { remembered, useStore } from "../data/store";
 import { Dialog } from "../parts/Dialog";
 import { Field, Form } from "../parts/Form";
 import { asksForLogin, Notice } from "../parts/Loaded";
+import { homeOf } from "./NamespaceSwitch";
 import { go, mayLeave, pageIn } from "./route";
 
 const method = remembered("auth-method");
 const pendingLogin = "proconsul.login";
 export const callbackPath = `${agent.root}oidc/callback`;
 
-/** A method is in the default namespace, unless it is written `NAMESPACE/NAME`. */
-const ofMethod = (path: string): string =>
-  hasNamespaces ? path + url`?ns=${/^(.*)\//.exec(method.value)?.[1] ?? "default"}` : path;
+/** A method is in the agent's default namespace, unless it is written `[PARTITION/]NAMESPACE/NAME`. */
+function ofMethod(path: string): string {
+  const [, ns = "default", home = agent.partition] = method.value.split("/").reverse();
+  return hasNamespaces ? path + url`?ns=${ns}&partition=${home}` : path;
+}
 
-/** A token of a team sees nothing outside its namespace. */
+/** A token of a team sees nothing outside its namespace or partition. */
 function goHome(own: ACLToken | null): void {
-  if (!own?.Namespace || ["default", namespace.value].includes(own.Namespace)) return;
-  go(pageIn({ namespace: own.Namespace }, "overview"), true);
+  const home = homeOf(own);
+  if (home.partition === partition.value && ["default", namespace.value].includes(home.namespace)) return;
+  go(pageIn(home, "overview"), true);
 }
 
 async function visitProvider(): Promise<void> {

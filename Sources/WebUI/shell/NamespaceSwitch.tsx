@@ -1,7 +1,7 @@
 import { useEffect } from "react";
-import { hasACLs, namespace, token } from "../data/agent";
+import { hasACLs, namespace, partition, token } from "../data/agent";
 import { useLive } from "../data/live";
-import { ACLToken, Namespace } from "../data/schema";
+import { ACLToken, Namespace, Partition } from "../data/schema";
 import { useStore } from "../data/store";
 import { List } from "../parts/List";
 import { Page } from "../parts/Page";
@@ -10,6 +10,31 @@ import { go, pageIn, usePath } from "./route";
 const useNames = (): string[] =>
   useLive<Namespace[]>("/v1/namespaces?stale", "seldom").value?.map(({ Name }) => Name) ?? [];
 
+/** Where a token works: one of the default partition does so in any. */
+export function homeOf(own?: ACLToken | null): { partition: string; namespace: string } {
+  const home = own?.Partition && own.Partition !== "default" ? own.Partition : partition.value;
+  return { partition: home, namespace: (own?.Partition === home && own.Namespace) || "default" };
+}
+
+/** Chooses the partition of the address. It is hidden while there is only the default. */
+export function PartitionSwitch(): JSX.Element | null {
+  const [current, path] = [useStore(partition), usePath()];
+  const listed = useLive<Partition[]>("/v1/partitions?stale", "seldom").value?.map(({ Name }) => Name) ?? [];
+  const names = [...new Set([...listed, current])];
+  if (names.join() === "default") return null;
+  return (
+    <select
+      aria-label="Partition"
+      value={current}
+      onChange={({ target }) => go(pageIn({ partition: target.value, namespace: "default" }, path[0] ?? ""))}
+    >
+      {names.map((name) => (
+        <option key={name}>{name}</option>
+      ))}
+    </select>
+  );
+}
+
 /** Chooses the namespace of the address. An address without one gets that of the token. */
 export function NamespaceSwitch(): JSX.Element {
   const [current, secret, path, names] = [useStore(namespace), useStore(token), usePath(), useNames()];
@@ -17,7 +42,7 @@ export function NamespaceSwitch(): JSX.Element {
   const { value: own, failure } = useLive<ACLToken>(asksToken ? "/v1/acl/token/self?stale" : undefined, "rarely");
   const isKnown = !asksToken || own !== undefined || !!failure;
   useEffect(() => {
-    if (!current && isKnown) go(pageIn({ namespace: own?.Namespace ?? "default" }, ...path) + location.search, true);
+    if (!current && isKnown) go(pageIn(homeOf(own), ...path) + location.search, true);
   });
   return (
     <select

@@ -1,12 +1,12 @@
 import { Component, ReactNode, useEffect, useLayoutEffect } from "react";
-import { agent, datacenter, hasACLs, hasNamespaces, namespace, outage, reasonOf } from "../data/agent";
+import { agent, datacenter, hasACLs, hasNamespaces, namespace, outage, partition, reasonOf } from "../data/agent";
 import { useLive } from "../data/live";
 import { remembered, useStore } from "../data/store";
 import { Notice } from "../parts/Loaded";
 import { Banners } from "./Banners";
 import { Keyboard } from "./Keyboard";
 import { Account, callbackPath, LoginCallback } from "./Login";
-import { NamespaceChoice, NamespaceSwitch } from "./NamespaceSwitch";
+import { NamespaceChoice, NamespaceSwitch, PartitionSwitch } from "./NamespaceSwitch";
 import { places } from "./places";
 import { go, page, pageIn, usePath } from "./route";
 
@@ -27,7 +27,7 @@ export function Shell(): JSX.Element {
   const [name = "", ...path] = usePath();
   const [here, gone, colours] = [useStore(datacenter), useStore(outage), useStore(theme)];
   const datacenters = useLive<string[]>("/v1/catalog/datacenters", "seldom").value ?? [];
-  const scope = useStore(namespace);
+  const [scope, home] = [useStore(namespace), useStore(partition)];
   const place = places.find((place) => place.path === name);
   useLayoutEffect(() => void (document.documentElement.dataset.theme = colours), [colours]);
   useEffect(() => {
@@ -55,7 +55,8 @@ export function Shell(): JSX.Element {
             <option key={name}>{name}</option>
           ))}
         </select>
-        {hasNamespaces && <NamespaceSwitch />}
+        {hasNamespaces && <PartitionSwitch />}
+        {hasNamespaces && <NamespaceSwitch key={home} />}
         <a className="button finder" href={page("search")}>
           Search <kbd className="wide-only">Ctrl K</kbd>
         </a>
@@ -84,7 +85,7 @@ export function Shell(): JSX.Element {
       </nav>
       <main className={gone && "stale"}>
         <Banners />
-        <Boundary key={`${scope}/${here}/${name}`}>
+        <Boundary key={`${home}/${scope}/${here}/${name}`}>
           {place && scope === "*" && !place.spansNamespaces?.(path) ? (
             <NamespaceChoice title={place.title} />
           ) : place ? (

@@ -6,7 +6,7 @@ import { ConfigEntries } from "../views/config/ConfigEntries";
 import { Intentions } from "../views/intentions/Intentions";
 import { Keys } from "../views/keys/Keys";
 import { Mesh } from "../views/mesh/Mesh";
-import { Namespaces } from "../views/namespaces/Namespaces";
+import { Namespaces, Partitions } from "../views/namespaces/Namespaces";
 import { Nodes } from "../views/nodes/Nodes";
 import { Overview } from "../views/overview/Overview";
 import { Peers } from "../views/peers/Peers";
@@ -39,7 +39,10 @@ export const places: Place[] = [
   { path: "sessions", title: "Sessions", key: "l", View: Sessions },
   { path: "peers", title: "Peers", key: "p", View: Peers },
   ...(hasNamespaces
-    ? [{ path: "namespaces", title: "Namespaces", key: "e", View: Namespaces, spansNamespaces: always }]
+    ? [
+        { path: "namespaces", title: "Namespaces", key: "e", View: Namespaces, spansNamespaces: always },
+        { path: "partitions", title: "Partitions", key: "r", View: Partitions, spansNamespaces: always },
+      ]
     : []),
   { path: "cluster", title: "Cluster", key: "m", View: Cluster, spansNamespaces: always },
   { path: "search", title: "Search", key: "f", View: Search },

@@ -1,5 +1,5 @@
 import { useEffect } from "react";
-import { agent, datacenter, hasNamespaces, namespace } from "../data/agent";
+import { agent, datacenter, hasNamespaces, namespace, partition } from "../data/agent";
 import { Store, useStore } from "../data/store";
 import { fromConsul } from "./bookmarks";
 
@@ -11,22 +11,33 @@ function decoded(part: string): string {
   }
 }
 
-/** As in Consul's interface, a namespace precedes the datacenter, after a `~`. */
-function withoutNamespace(parts: string[]): [namespace: string, rest: string[]] {
-  const place = parts[0] === "_default" ? 1 : 0;
-  return hasNamespaces && parts[place]?.startsWith("~")
-    ? [parts[place].slice(1).toLowerCase(), parts.slice(place + 1)]
-    : ["", parts];
+interface Scope {
+  partition: string;
+  namespace: string;
 }
 
-const joined = (scope: string, parts: string[]): string =>
-  agent.root + [...(scope ? [`~${scope}`] : []), ...parts].map(encodeURIComponent).join("/");
-const partsOf = (path: string) => withoutNamespace(path.slice(agent.root.length).split("/").map(decoded));
+/** As in Consul's interface, the datacenter follows a partition after `_`, and a namespace after `~`. */
+function withoutScope(parts: string[]): [Scope, rest: string[]] {
+  const rest = [...parts];
+  const take = (mark: string) => (hasNamespaces && rest[0]?.startsWith(mark) ? rest.shift()?.slice(1).toLowerCase() : "");
+  return [{ partition: take("_") || agent.partition, namespace: take("~") ?? "" }, rest];
+}
+
+const joined = (scope: Scope, parts: string[]): string =>
+  agent.root +
+  [
+    ...(scope.partition === agent.partition ? [] : [`_${scope.partition}`]),
+    ...(scope.namespace ? [`~${scope.namespace}`] : []),
+    ...parts,
+  ]
+    .map(encodeURIComponent)
+    .join("/");
+const partsOf = (path: string) => withoutScope(path.slice(agent.root.length).split("/").map(decoded));
 
 /** Replaces an address of Consul's interface, whose early releases had the path after `#`. */
 function followBookmark(): void {
   const path = location.pathname.slice(agent.root.length) || location.hash.replace(/^#\/?/, "");
-  const [scope, parts] = withoutNamespace(path.split("/").map(decoded));
+  const [scope, parts] = withoutScope(path.split("/").map(decoded));
   const own = fromConsul(parts, agent.datacenter);
   if (own.join("/") === parts.join("/") && !location.hash.startsWith("#/")) return;
   history.replaceState(null, "", joined(scope, own) + location.search);
@@ -34,7 +45,8 @@ function followBookmark(): void {
 
 function read(): URL {
   const [scope, [first, second]] = partsOf(location.pathname);
-  namespace.set(scope);
+  partition.set(scope.partition);
+  namespace.set(scope.namespace);
   if (first && !(first === "oidc" && second === "callback")) datacenter.set(first);
   return new URL(location.href);
 }
@@ -64,9 +76,13 @@ export function listQuery(): string {
   return String(query) && `?${query}`;
 }
 
-/** The address of a page. Without a namespace or datacenter, it is in the current one. */
-export const pageIn = (place: { namespace?: string; datacenter?: string }, ...parts: string[]): string =>
-  joined(hasNamespaces ? place.namespace || namespace.value : "", [place.datacenter || datacenter.value, ...parts]);
+/** The address of a page. Without a partition, namespace or datacenter, it is in the current one. */
+export function pageIn(place: Partial<Scope> & { datacenter?: string }, ...parts: string[]): string {
+  const scope = hasNamespaces
+    ? { partition: place.partition || partition.value, namespace: place.namespace || namespace.value }
+    : { partition: agent.partition, namespace: "" };
+  return joined(scope, [place.datacenter || datacenter.value, ...parts]);
+}
 export const page = (...parts: string[]): string => pageIn({}, ...parts);
 
 export function go(to: string, replaces = false): void {

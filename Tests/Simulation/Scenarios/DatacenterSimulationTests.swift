@@ -87,7 +87,7 @@ import Testing
     #expect(figures.views > 0 && figures.expiredKeys > 0 && figures.histories > 0)
   }
 
-  @Test func namespacesStayApartAndDeletionsEnd() throws {
+  @Test func namespacesAndPartitionsStayApartAndDeletionsEnd() throws {
     let figures = try run(.namespaces, defaultCount: 16)
     #expect(figures.vacated > 0 && figures.snapshots > 0)
   }

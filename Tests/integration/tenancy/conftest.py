@@ -1,8 +1,12 @@
 """A datacenter with namespaces, ACLs and TLS. Tests use it through its client agent."""
+import contextlib
+import itertools
+
 import pytest
 from harness import wait_until
 from harness.secured import https_cluster
 
+from .partitions import agent_in, wait_until_joined
 from .teams import ENABLED
 
 
@@ -17,3 +21,16 @@ def cluster(binary, tmp_path):
 @pytest.fixture
 def agent(cluster):
     return cluster.clients[0]
+
+
+@pytest.fixture
+def join(cluster):
+    """Starts a client agent in a partition that exists. All of them have the node name `worker`."""
+    numbers = itertools.count(10)
+    with contextlib.ExitStack() as agents:
+        def start(partition):
+            agent = agents.enter_context(agent_in(cluster, partition, f"127.53.{next(numbers)}.1"))
+            wait_until_joined(agent)
+            return agent
+
+        yield start

@@ -1,10 +1,11 @@
-"""The switch between namespaces, the view across all, and their pages."""
+"""The switches between namespaces and between partitions, the view across all namespaces, and their pages."""
 import re
 
 import pytest
 from harness import Agent
 from playwright.sync_api import expect
-from tenancy.teams import ENABLED, Team
+from tenancy.partitions import create_partition
+from tenancy.teams import ENABLED, NODE, Team
 
 from .browser import Browser
 from .datacenter import CONFIG, IP, MANAGEMENT
@@ -74,3 +75,34 @@ def test_a_namespace_is_made_edited_and_deleted(browser, agent):
     assert "Budget" not in stored and stored["ACLs"]["PolicyDefaults"][0]["Name"] == "builtin/global-read-only"
     browser.press("Delete…", "Delete")
     browser.sees("1 namespace")
+
+
+def test_a_partition_is_made_and_shows_its_own_services(browser, agent):
+    browser.open("partitions")
+    browser.press("New partition")
+    browser.fill("Name", "east")
+    browser.fill("Instances", "10")
+    browser.save()
+    browser.sees("0 of 10")
+    agent.put("/v1/catalog/register?partition=east", NODE | {"Service": {"Service": "eastern"}})
+    agent.put("/v1/connect/intentions/exact?partition=east&source=default/default/web&destination=eastern", {"Action": "allow"})
+    browser.press("Show its services")
+    expect(browser.page).to_have_url(re.compile("/ui/_east/~default/dc1/services$"))
+    browser.page.reload()
+    browser.sees("eastern")
+    browser.press("Intentions")
+    browser.sees("default/default/web")
+    browser.press("Services")
+    browser.choose("Partition", "default")
+    browser.sees("consul")
+    browser.misses("eastern")
+
+
+def test_the_administrator_of_a_partition_lands_in_it_and_makes_a_namespace(browser, agent):
+    browser.use(create_partition(agent, "east"))
+    browser.open("namespaces")
+    expect(browser.page).to_have_url(re.compile("/ui/_east/~default/dc1/namespaces$"))
+    browser.press("New namespace")
+    browser.fill("Name", "shop")
+    browser.save()
+    assert agent.get("/v1/namespace/shop?partition=east")["Partition"] == "east"

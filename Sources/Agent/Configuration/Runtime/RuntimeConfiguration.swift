@@ -53,6 +53,10 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var experiments: [String]
   package var peeringEnabled: Bool
   package var hasTenancy: Bool
+  /// The default namespace of the agent's partition.
+  package var scope: Scope
+  /// Whether `/v1/agent/self` reports the version of Consul Enterprise.
+  package var claimsEnterprise: Bool
   package var readReplica: Bool
 
   // MARK: Components

@@ -284,7 +284,7 @@ extension SettingTable {
   static let enterprise: [Setting] = [
     Setting("segment", .string, default: "", debug: "SegmentName", "Network segment of the agent. Not supported."),
     Setting("segments", .blocks(segment), "Network segments of the servers. Not supported."),
-    Setting("partition", .string, default: "", traits: [.enterprise], "Admin partition of the agent."),
+    Setting("partition", .string, default: "", "Admin partition of a client agent. Needs `tenancy.enabled`."),
     Setting(
       "snapshot_agent", .object, inert: .unnecessary("only `consul snapshot agent` reads it"),
       "Options of the snapshot agent."),

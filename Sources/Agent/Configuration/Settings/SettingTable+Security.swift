@@ -16,7 +16,12 @@ extension SettingTable {
     Setting("acl.token_ttl", .duration, default: "30s", "How long resolved tokens are cached."),
     Setting("acl.policy_ttl", .duration, default: "30s", "How long resolved policies are cached."),
     Setting("acl.role_ttl", .duration, default: "0s", "How long resolved roles are cached; 0: the same as policies."),
-    Setting("tenancy.enabled", .bool, default: false, "Enables namespaces. Set it on every agent, the servers first."),
+    Setting(
+      "tenancy.enabled", .bool, default: false,
+      "Enables namespaces and admin partitions. Set it on every agent, the servers first."),
+    Setting(
+      "tenancy.claim_enterprise", .bool, default: false,
+      "Adds `+ent` to the version in `/v1/agent/self`. Nomad places jobs with a `partition` only beside such an agent."),
     Setting(
       "acl.enable_key_list_policy", .bool, default: false, debug: "ACLEnableKeyListPolicy",
       "Requires `list` permission on the prefix for recursive key reads."),

@@ -4,7 +4,7 @@ enum EnterpriseSettings {
   private static let names: [(shown: String, paths: [String])] = [
     ("acl.msp_disable_bootstrap", ["acl.msp_disable_bootstrap"]),
     ("acl.tokens.managed_service_provider", ["acl.tokens.managed_service_provider"]),
-    ("partition", ["partition"]),
+
     ("audit", ["audit.enabled", "audit.rpc_enabled"]),
     ("license_path", ["license_path"]),
     ("reporting.license.enabled", ["reporting.license.enabled"]),

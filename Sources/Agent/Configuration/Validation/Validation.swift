@@ -117,8 +117,10 @@ enum Validation {
       throw .invalid("node_meta invalid: \(problem)")
     }
     guard configuration.settings.string("segment").isEmpty, configuration.settings.list("segments").isEmpty else {
-      throw .invalid("network segments are not supported: remove segment and segments")
+      throw .invalid(
+        "network segments are not supported: remove segment and segments. Admin partitions also separate gossip")
     }
+    try checkTenancy(configuration)
   }
 
   private static func nodeNameWarning(_ name: String) -> String? {
@@ -181,4 +183,18 @@ enum Validation {
       }
     }
   }
+}
+
+private func checkTenancy(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
+  let scope = Scope(partition: configuration.settings.string("partition"))
+  if configuration.claimsEnterprise, !configuration.hasTenancy {
+    throw .invalid("tenancy.claim_enterprise needs tenancy.enabled")
+  }
+  if scope.isDefault { return }
+  // Otherwise its services would join those of the default partition.
+  guard configuration.hasTenancy else {
+    throw .invalid("partition needs tenancy.enabled, on this agent and on the servers")
+  }
+  if configuration.isServer { throw .invalid("servers are in the default partition: remove partition") }
+  if let problem = scope.nameProblem { throw .invalid("partition: \(problem)") }
 }

@@ -35,7 +35,7 @@ package struct BackendCatalog: DNSCatalog {
     _ completion: @escaping @Sendable (CatalogAnswer) -> Void
   ) {
     var options = options
-    options.scope = lookup.scope
+    options.scope = lookup.scope ?? options.scope.defaultNamespace
     switch lookup {
     case .node(let name, let place):
       var query = CatalogNodeServices(node: name)
@@ -55,6 +55,14 @@ package struct BackendCatalog: DNSCatalog {
         service: lookup.name, tags: lookup.tag.map { [$0] } ?? [], connect: lookup.kind == .mesh)
       query.ingress = lookup.kind == .ingress
       query.peer = lookup.place.peer
+      guard lookup.place.group.isEmpty else {
+        if options.onlyPassing { query.health = .passing }
+        return askCached(
+          GroupServiceNodes(query, group: lookup.place.group, needsDefault: true), "", options, loop, completion
+        ) {
+          $0.map { .instances($0) } ?? .notFound
+        }
+      }
       askCached(query, lookup.place.datacenter, options, loop, completion) { .instances($0) }
     case .virtualAddress(let service, let place):
       findVirtualAddress(of: service, place, options, loop, completion)
@@ -231,12 +239,15 @@ extension Duration {
 }
 
 extension CatalogLookup {
-  fileprivate var scope: Scope {
+  /// Nil for the partition of the caller.
+  fileprivate var scope: Scope? {
     switch self {
     case .service(let lookup): lookup.place.scope
     case .virtualAddress(_, let place): place.scope
     case .allVirtualAddresses(_, let scope): scope
-    case .node, .preparedQuery, .reverse, .place: .default
+    case .node(_, let place): place.scope
+    case .reverse: nil
+    case .preparedQuery, .place: .default
     }
   }
 }

@@ -63,6 +63,8 @@ package struct CatalogPlace: Hashable, Sendable {
   package var datacenter: String
   /// The peer from which the entries were imported; "" for none.
   package var peer: String
+  /// The sameness group whose first member with healthy instances answers; "" for none.
+  package var group = ""
   package var scope = Scope.default
 
   package init(datacenter: String = "", peer: String = "") {
@@ -82,12 +84,15 @@ package struct CatalogReadOptions: Hashable, Sendable {
   /// The caller's own token; nil for the agent's.
   package var token: String?
   var scope = Scope.default
+  var onlyPassing: Bool
 
   init(_ settings: DNSSettings) {
+    onlyPassing = settings.onlyPassing
     allowStale = settings.allowStale
     maxStale = settings.maxStale
     useCache = settings.useCache
     cacheMaxAge = settings.cacheMaxAge
+    scope = settings.scope
   }
 }
 

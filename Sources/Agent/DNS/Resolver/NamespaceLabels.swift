@@ -1,8 +1,8 @@
 import Model
 
-/// How names select a namespace:
+/// How names select a namespace and a partition:
 ///
-///     web.service.NAMESPACE.ns[.default.ap][.DATACENTER.dc].consul
+///     web.service.NAMESPACE.ns[.PARTITION.ap][.DATACENTER.dc].consul
 ///     web.service.NAMESPACE.DATACENTER.consul
 package enum NamespaceLabels: Sendable, Equatable {
   /// Namespaces are disabled.
@@ -15,14 +15,14 @@ package enum NamespaceLabels: Sendable, Equatable {
 
   /// Removes the labels that name a namespace or a partition.
   ///
-  /// - Parameter usual: the namespace if they name none.
+  /// - Parameter usual: for what they do not name.
   /// - Returns: nil if they name one that cannot exist.
   func takeScope(from labels: inout [String], usual: Scope) -> Scope? {
     if self == .refused { return .default }
     // From the end, since a namespace may be named like a keyword.
     var pairs: [String: String] = [:]
     var end = labels.count
-    while end >= 2, ["ns", "ap", "dc", "peer"].contains(labels[end - 1]), pairs[labels[end - 1]] == nil,
+    while end >= 2, ["ns", "ap", "dc", "peer", "sg"].contains(labels[end - 1]), pairs[labels[end - 1]] == nil,
       Self.canEnd(labels[..<(end - 2)], before: labels[end - 2])
     {
       pairs[labels[end - 1]] = labels[end - 2]
@@ -31,9 +31,8 @@ package enum NamespaceLabels: Sendable, Equatable {
     }
     // Resolvers that minimise their questions ask for each name on the way (RFC 9156).
     if end == 1, labels[0] == "ns" || labels[0] == "ap" { labels.removeFirst() }
-    guard pairs["ap", default: Scope.defaultName] == Scope.defaultName else { return nil }
-    let scope =
-      (pairs["ns"] ?? (pairs.isEmpty ? takeUnlabelled(from: &labels) : nil)).map(Scope.init(namespace:)) ?? usual
+    let namespace = pairs["ns"] ?? (pairs.isEmpty ? takeUnlabelled(from: &labels) : nil)
+    let scope = usual.changed(namespace: namespace ?? "", partition: pairs["ap"] ?? "")
     return scope.nameProblem == nil ? scope : nil
   }
 

@@ -153,11 +153,19 @@ extension Resolver {
     }
   }
 
+  /// "" if the name of the node needs none.
+  private func partitionLabel(of node: Node) -> String {
+    if node.partition.isEmpty { return configuration.settings.scope.isDefault ? "" : Scope.defaultName }
+    return configuration.settings.namespaceLabels == .refused ? "" : node.partition
+  }
+
   private mutating func appendService(_ instance: ServiceInstance, _ answer: ServiceAnswer) {
     guard let endpoint = endpoint(of: instance, answer.question) else { return }
     let datacenter = instance.node.value.datacenter
     let name = instance.node.value.node
-    let suffixes = answer.zone.suffixes(datacenter: datacenter, peer: answer.place.peer)
+    let suffixes = answer.zone.suffixes(
+      datacenter: datacenter, peer: answer.place.group.isEmpty ? answer.place.peer : instance.node.value.peerName,
+      partition: partitionLabel(of: instance.node.value))
     let nodeName = AnswerName.labels(name, suffixes.node)
     let hasName = DNSName.canHold(labels: name, before: suffixes.node)
     let target: AnswerName

@@ -135,7 +135,9 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
   }
 
   private mutating func exists(_ place: CatalogPlace) -> Bool {
-    if place == .local || place == CatalogPlace(datacenter: configuration.settings.datacenter.lowercased()) {
+    if place == .local || !place.group.isEmpty
+      || place == CatalogPlace(datacenter: configuration.settings.datacenter.lowercased())
+    {
       return true
     }
     if case .exists = find(.place(place)) { return true }

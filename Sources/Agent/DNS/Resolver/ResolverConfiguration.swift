@@ -97,7 +97,13 @@ final class Zone: Sendable {
   }
 
   /// The suffixes of names in a datacenter or of a peer.
-  func suffixes(datacenter: String, peer: String) -> Suffixes {
+  func suffixes(datacenter: String, peer: String, partition: String = "") -> Suffixes {
+    if !partition.isEmpty {
+      let (kind, name) = peer.isEmpty ? ("dc", datacenter.isEmpty ? self.datacenter : datacenter) : ("peer", peer)
+      let place = domain.prefixed(by: kind.utf8)?.prefixed(by: name.utf8)?.prefixed(by: "ap".utf8)?.prefixed(
+        by: partition.utf8)
+      return place.flatMap { Suffixes($0, addresses: domain) } ?? local
+    }
     if peer.isEmpty {
       if datacenter.isEmpty || datacenter == self.datacenter { return local }
       return domain.prefixed(by: datacenter.utf8).flatMap { Suffixes($0) } ?? local

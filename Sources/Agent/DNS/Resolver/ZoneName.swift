@@ -23,7 +23,7 @@ enum ZoneName: Equatable {
     if !scope.isDefault { select(scope) }
   }
 
-  /// Nodes, addresses and prepared queries are the same in all namespaces.
+  /// Nodes are the same in all namespaces of a partition; addresses and prepared queries are the same everywhere.
   private mutating func select(_ scope: Scope) {
     switch self {
     case .service(var lookup):
@@ -35,7 +35,10 @@ enum ZoneName: Equatable {
     case .virtual(let service, var place, let port):
       place.scope = scope
       self = .virtual(service, place, port: port)
-    case .node, .preparedQuery, .address, .parent: break
+    case .node(let name, var place):
+      place.scope = scope.defaultNamespace
+      self = .node(name, place)
+    case .preparedQuery, .address, .parent: break
     }
   }
 
@@ -68,7 +71,7 @@ enum ZoneName: Equatable {
       self.init(labels[..<index], keyword: labels[index], suffix: labels[(index + 1)...])
       return
     }
-    if labels == ["dc"] || labels == ["peer"] || labels == ["port"] {
+    if labels.count == 1, ["dc", "peer", "sg", "port"].contains(labels[0]) {
       self = .parent(.local)
       return
     }
@@ -100,6 +103,7 @@ enum ZoneName: Equatable {
 
   private init?(_ parts: ArraySlice<String>, keyword: String, suffix: ArraySlice<String>) {
     guard let place = CatalogPlace(labels: suffix, alonePeer: keyword == "virtual") else { return nil }
+    guard place.group.isEmpty || keyword == "service" || keyword == "connect" else { return nil }
     guard let last = parts.last else {
       self = .parent(place)
       return
@@ -162,7 +166,7 @@ enum ZoneName: Equatable {
 }
 
 extension CatalogPlace {
-  /// Parses the labels after the keyword: none, `<datacenter>`, `<datacenter>.dc` or `<peer>.peer`.
+  /// Parses the labels after the keyword: none, `<datacenter>`, `<datacenter>.dc`, `<peer>.peer` or `<group>.sg`.
   fileprivate init?(labels: ArraySlice<String>, alonePeer: Bool) {
     guard let first = labels.first, let last = labels.last else {
       self = .local
@@ -172,6 +176,9 @@ extension CatalogPlace {
     case (1, _): self = alonePeer ? CatalogPlace(peer: first) : CatalogPlace(datacenter: first)
     case (2, "dc"): self = CatalogPlace(datacenter: first)
     case (2, "peer"): self = CatalogPlace(peer: first)
+    case (2, "sg"):
+      self = .local
+      group = first
     default: return nil
     }
   }

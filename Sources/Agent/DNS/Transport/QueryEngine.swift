@@ -71,7 +71,7 @@ final class QueryEngine {
   ///   - delivery: returns the receiver of a late response; called only for `.later`.
   func handle(
     _ bytes: UnsafeRawBufferPointer, over transport: DNSTransport, from client: @autoclosure () -> DNSAddress?,
-    token: String? = nil, in scope: Scope = .default, delivery: () -> Delivery
+    token: String? = nil, in scope: Scope? = nil, delivery: () -> Delivery
   ) -> Outcome {
     let start = environment.observer == nil ? nil : ContinuousClock.now
     switch DNSRequest(bytes) {
@@ -82,8 +82,8 @@ final class QueryEngine {
       return .ready
     case .query(let query):
       var configuration = environment.configuration
-      if token != nil || !scope.isDefault {
-        configuration = ResolverConfiguration(configuration, token: token, in: scope)
+      if token != nil || scope != nil {
+        configuration = ResolverConfiguration(configuration, token: token, in: scope ?? configuration.readOptions.scope)
       }
       if let version = query.extension?.version, version > 0 {
         draft.removeAll()

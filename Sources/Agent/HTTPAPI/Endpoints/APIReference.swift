@@ -72,8 +72,9 @@ enum APIReference {
     let scope: [String] =
       switch route.level {
       case .datacenter: []
-      case .namespace: ["ns"]
-      case .namespaceOrAll: ["ns", "ns=*"]
+      case .partition: ["partition"]
+      case .namespace: ["ns", "partition"]
+      case .namespaceOrAll: ["ns", "ns=*", "partition"]
       }
     let parameters = (doc.parameters + scope).map { "`\($0)`" }.joined(separator: ", ")
     return "| \(name) | \(doc.summary) | \(doc.needs.isEmpty ? "none" : doc.needs) | \(parameters) |"

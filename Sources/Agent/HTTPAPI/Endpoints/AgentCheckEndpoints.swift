@@ -55,8 +55,8 @@ extension Endpoints {
 enum AgentChecks {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     var all = exchange.localAgents.map { (checks: $0.agent.checks(), permissions: $0.permissions) }
-    if !exchange.localAgents.contains(where: \.agent.scope.isDefault) {
-      all.insert((api.local.checks().filter(\.serviceID.isEmpty), exchange.permissions.in(.default)), at: 0)
+    if !exchange.localAgents.contains(where: \.agent.scope.isDefaultNamespace) {
+      all.insert((api.local.checks().filter(\.serviceID.isEmpty), exchange.permissions.in(api.ownScope)), at: 0)
     }
     let visible = Visible(
       all.map {

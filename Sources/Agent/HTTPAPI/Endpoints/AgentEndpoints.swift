@@ -72,7 +72,7 @@ extension Endpoints {
     Endpoint(
       "/v1/agent/members", [],
       Route(
-        .get, .handler, in: .datacenter, Agent.members,
+        .get, .handler, in: .partition, Agent.members,
         doc: .init(
           "Lists the members of the LAN or WAN gossip pool.", needs: "node:read",
           parameters: ["wan", "segment", "filter"]))),
@@ -91,7 +91,7 @@ extension Endpoints {
     Endpoint(
       "/v1/agent/force-leave/", [],
       Route(
-        .put, operatorWrite, in: .datacenter, Agent.forceLeave,
+        .put, operatorWrite, in: .partition, Agent.forceLeave,
         doc: .init(
           "Marks a failed member as left; `prune` removes it entirely.", suffix: ":node", needs: "operator:write",
           parameters: ["wan", "prune"]))),
@@ -140,7 +140,7 @@ enum Agent {
   static func proxies(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let filter = try FilterParameter<ConnectedProxy>(request)
     let proxies = api.control.proxies.filter {
-      $0.scope == request.scope || request.scope == .allNamespaces
+      $0.scope == request.scope || request.scope.isAllNamespaces
     }.filter { !exchange.permissions.in($0.scope).isOutsider }
     filter.select(from: proxies, for: exchange) { found in
       exchange.json { $0.array(found) { $1.encodeJSON(&$0) } }
@@ -169,13 +169,22 @@ enum Agent {
       throw .server("Network segments are not supported; omit ?segment")
     }
     let permissions = exchange.permissions
-    guard let members = api.control.members(wan: request.isWAN) else { return exchange.json { $0.null() } }
+    try requireKnownPool(of: request, api)
+    guard let members = api.control.members(wan: request.isWAN, in: request.scope) else {
+      return exchange.json { $0.null() }
+    }
     let visible = Visible(members, permissions) { [.nodeRead($0.name)] }
     filter.select(from: visible.elements, for: exchange) { found in
       var head = ResponseHead()
       head.isFiltered = visible.isFiltered
       exchange.json(head) { $0.array(found) { $1.encodeJSON(&$0) } }
     }
+  }
+
+  private static func requireKnownPool(of request: borrowing Request, _ api: API) throws(HTTPError) {
+    if request.scope == api.ownScope || api.control.isServer { return }
+    throw .badRequest(
+      "A client agent knows only the members of its own partition, \(api.ownScope.partition.goQuoted); ask a server")
   }
 
   static func join(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -187,9 +196,11 @@ enum Agent {
   }
 
   static func forceLeave(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try requireKnownPool(of: request, api)
     exchange.respond(
       api.control.forceLeave(
-        request.suffix, wan: request.query.has("wan"), prune: request.query.has("prune"), on: exchange.loop))
+        request.suffix, in: request.scope, wan: request.query.has("wan"), prune: request.query.has("prune"),
+        on: exchange.loop))
   }
 
   static func reload(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

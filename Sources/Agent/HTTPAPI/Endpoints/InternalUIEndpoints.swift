@@ -66,7 +66,7 @@ extension Endpoints {
     Endpoint(
       "/v1/internal/ui/exported-services", .metaOnFailure,
       Route(
-        .get, .servers, in: .datacenter, InternalUI.exportedServices,
+        .get, .servers, in: .partition, InternalUI.exportedServices,
         doc: .init(
           "Lists exported services for the web interface.", needs: "service:read, or mesh:read without a peer",
           parameters: ["peer"]))),

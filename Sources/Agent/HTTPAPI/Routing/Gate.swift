@@ -30,8 +30,8 @@ struct AdmittedRequest {
   let endpoint: Int
   let route: Route
   var observer: RequestObserver?
-  /// The namespace in its parameters or headers.
-  var askedScope: Scope?
+  /// What its parameters or headers name.
+  var askedScope = AskedScope()
 }
 
 /// Routes each request and enforces the rules that apply to all endpoints.
@@ -134,7 +134,7 @@ final class Gate: Sendable {
       return .respond(DirectResponse(HTTPError(.forbidden, "Access is restricted")))
     }
     var options = QueryOptions(in: .default)
-    var askedScope: Scope?
+    var askedScope = AskedScope()
     if !endpoint.traits.contains(.outsideAPI) {
       if !api.hasTenancy, let refusal = Namespaces.refusal(query, head, memory) {
         return .respond(DirectResponse(refusal))
@@ -236,7 +236,7 @@ final class Gate: Sendable {
       duration: admitted.route.duration, calls: calls[admitted.endpoint])
   }
 
-  /// Takes the first namespace that is given: in the body, in the parameters or headers, or by the token.
+  /// Takes the first namespace and the first partition that are given: in the body, in the parameters or headers, or by the token.
   private func chooseScope(of admitted: inout AdmittedRequest, token: String) throws(HTTPError) {
     let level = admitted.route.level
     if level == .datacenter { return }
@@ -245,25 +245,34 @@ final class Gate: Sendable {
     if admitted.route.bodyLimit == .standard, admitted.request.body.readableBytes > 0,
       let body = try? admitted.request.json(), body.object != nil
     {
-      named = try Namespaces.asked(inBody: body) ?? named
+      named = try Namespaces.asked(inBody: body).completed(by: named)
     }
-    var scope = named ?? .default
+    if level == .partition { named.namespace = Scope.defaultName }
+    if router.endpoints[admitted.endpoint].path.hasPrefix("/v1/agent/"), level != .partition {
+      if let other = named.partition, other != api.ownScope.partition {
+        throw .badRequest(
+          "This agent is in partition \(api.ownScope.partition.goQuoted); ask one in \(other.goQuoted), or name none")
+      }
+      named.partition = api.ownScope.partition
+    }
+    var ownScope = Scope.default
     if infersScope(admitted) {
       let failsLikeRead = router.endpoints[admitted.endpoint].traits.contains(.metaOnFailure)
       let resolved = ResolvedToken(
         resolver: api.resolver, token: token, in: .default, unknownToken: admitted.route.unknownToken,
         failsLikeRead: failsLikeRead)
       let permissions = try resolved.permissions()
-      scope = named ?? permissions.authorizer.ownScope
+      ownScope = permissions.authorizer.ownScope
       admitted.request.options.mayStream = !permissions.isOutsider
     }
 
-    if scope == .allNamespaces, level != .namespaceOrAll {
+    let scope = Scope(namespace: named.namespace, partition: named.partition, token: ownScope, agent: api.ownScope)
+    if scope.isAllNamespaces, level != .namespaceOrAll {
       throw .badRequest("This route is about one namespace; name it instead of *")
     }
     admitted.request.options.scope = scope
     if !scope.isDefault { admitted.observer?.audited?.chose(scope) }
-    admitted.request.namesScope = named != nil
+    admitted.request.namesScope = named.namespace != nil
     admitted.request.acceptsNamespaces = true
   }
 
@@ -279,8 +288,10 @@ final class Gate: Sendable {
     case .open, .servers: return nil
     case .requires, .handler: break
     }
+    // The agent itself, and so what its own routes show, is in a partition.
+    let scope = admitted.route.level == .datacenter ? api.ownScope : admitted.request.scope
     return ResolvedToken(
-      resolver: api.resolver, token: token, in: admitted.request.scope, unknownToken: admitted.route.unknownToken,
+      resolver: api.resolver, token: token, in: scope, unknownToken: admitted.route.unknownToken,
       failsLikeRead: router.endpoints[admitted.endpoint].traits.contains(.metaOnFailure))
   }
 
@@ -301,10 +312,11 @@ final class Gate: Sendable {
       if case .requires(let permission) = admitted.route.authorization,
         let permission = permission(api, admitted.request)
       {
-        let isAcross = admitted.request.scope == .allNamespaces
+        let isAcross = admitted.request.scope.isAllNamespaces
         // The servers check this one in each namespace. Any other is needed in the default.
         if !isAcross || permission != .aclRead {
-          let permissions = isAcross ? exchange.permissions.in(.default) : exchange.permissions
+          let permissions =
+            isAcross ? exchange.permissions.in(admitted.request.scope.defaultNamespace) : exchange.permissions
           if let refusal = permissions.refusal(of: permission) { return exchange.failRead(refusal) }
           if !isAcross { exchange.needs(permission) }
         }

@@ -76,7 +76,9 @@ private enum InterfaceViews {
         let nodes = answer.value.filter(\.node.value.peerName.isEmpty).map { CatalogCheckup.Entry($0) }
         // The token may read a member if it may read the node of that name.
         let readable = Set(nodes.map(\.name.folded))
-        let members = (api.control.members(wan: false) ?? []).filter { readable.contains($0.name.folded) }.map {
+        let members = (api.control.members(wan: false, in: exchange.scope.defaultNamespace) ?? []).filter {
+          readable.contains($0.name.folded)
+        }.map {
           CatalogCheckup.Member(name: $0.name, status: $0.status, id: $0.tags["id"], role: $0.tags["role"])
         }
         return Diagnosis(CatalogCheckup(nodes: nodes, members: members).findings)

@@ -74,7 +74,9 @@ struct UIServiceSummary: Record {
     for link in linked.compactMap(\.link) where link.port != 0 {
       let hosts =
         link.hosts.isEmpty
-        ? ["\(link.service.name).ingress.\(link.service.scope.isDefault ? "" : "\(link.service.scope).")\(zone)"]
+        ? [
+          "\(link.service.name).ingress.\(link.service.scope.isDefaultNamespace ? "" : "\(link.service.namespace).")\(zone)"
+        ]
         : link.hosts
       addresses[link.service, default: []].formUnion(hosts.map { $0.contains(":") ? $0 : "\($0):\(link.port)" })
     }

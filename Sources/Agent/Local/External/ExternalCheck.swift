@@ -44,8 +44,8 @@ struct ExternalCheck: Sendable, Equatable {
     var obsolete: [HealthCheck] = []
     for node in nodes.lazy.map(\.value) where owner(of: node.node, among: agents) == agent {
       let own = checksByNode[node.node.folded] ?? []
-      assigned += own.filter { $0.checkID != pingID || !$0.scope.isDefault }.compactMap(ExternalCheck.init)
-      let ping = own.first { $0.checkID == pingID && $0.scope.isDefault }
+      assigned += own.filter { $0.checkID != pingID || !$0.scope.isDefaultNamespace }.compactMap(ExternalCheck.init)
+      let ping = own.first { $0.checkID == pingID && $0.scope.isDefaultNamespace }
       if node.meta[pingMark] == "true" {
         assigned.append(ExternalCheck(stored: ping ?? newPing(of: node), work: .ping(host: node.address)))
       } else if let ping {

@@ -11,7 +11,7 @@ import Synchronization
 package final class ExternalChecks: Sendable {
   package struct Settings: Sendable {
     var pingInterval: GoDuration
-    /// `Scope.allNamespaces` on an agent that has them.
+    /// All namespaces of the agent's partition, if it has tenancy.
     package var scope = Scope.default
     var token: @Sendable () -> String
     var agents: @Sendable () -> [String]
@@ -76,7 +76,7 @@ package final class ExternalChecks: Sendable {
   package func start() {
     let external = NodeSelection(nodeMeta: [ExternalCheck.nodeMark: "true"])
     let queries = [
-      follow(CatalogNodes(selection: external), in: .default, into: { $0.nodes = $1 }),
+      follow(CatalogNodes(selection: external), in: settings.scope.defaultNamespace, into: { $0.nodes = $1 }),
       follow(HealthChecksInState(status: "any", selection: external), in: settings.scope, into: { $0.checks = $1 }),
     ]
     let timer = loop.scheduleRepeatedTask(initialDelay: Self.pollInterval, delay: Self.pollInterval) { [self] _ in
@@ -179,6 +179,7 @@ package final class ExternalChecks: Sendable {
   private func write(_ verb: CatalogVerb, _ check: HealthCheck) {
     var operation = TxnOp()
     operation.check = Boxed(TxnCheckOp(verb, check))
+    operation.scope = check.scope.with(partition: settings.scope.partition)
     backend.write(
       TxnApply([operation]), in: .default, datacenter: backend.datacenter, token: settings.token(), on: loop
     ) { [self] in

@@ -19,7 +19,7 @@ package struct SidecarRegistration: Sendable, Equatable {
     throws(LocalAgentError)
   {
     guard let definition = parent.connect.value.sidecarService?.value ?? managed?.sidecar else { return nil }
-    guard definition.scope.isDefault || definition.scope == parent.scope else {
+    guard definition.scope.isDefaultNamespace || definition.scope.namespace == parent.scope.namespace else {
       throw .sidecarInvalid("a sidecar is in the namespace of its service")
     }
     isManaged = managed != nil

@@ -192,7 +192,7 @@ final class AntiEntropy: Sendable {
       for attempt in next { attempt() }
     }
     // The node does not depend on whether the namespace exists.
-    let scope = action == .updateNode ? .default : host.scope
+    let scope = action == .updateNode ? host.scope.defaultNamespace : host.scope
     send(write.request, in: scope, token: write.token) { [self] result in
       if case .failure(let error) = result, error.leavesFallback, let fallback = write.fallback {
         send(fallback, in: scope, token: write.fallbackToken ?? write.token) { [logger] result in

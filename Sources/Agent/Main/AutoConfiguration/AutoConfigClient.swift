@@ -72,6 +72,7 @@ struct AutoConfigClient: Sendable {
     var request = AutoConfigRequest()
     request.datacenter = configuration.datacenter
     request.node = configuration.nodeName
+    request.partition = configuration.scope.partitionOrEmpty
     request.jwt = try token()
     request.csr = signingRequest
     return try await call.initialConfiguration(request, at: server)
@@ -107,6 +108,7 @@ extension AutoEncryption.Names {
   /// The names in an agent's certificate.
   init(_ configuration: RuntimeConfiguration) {
     self.init(datacenter: configuration.datacenter, node: configuration.nodeName)
+    partition = configuration.scope.partition
     let encrypt = configuration.autoEncrypt
     let config = configuration.autoConfig
     dnsNames = config.enabled ? config.dnsSANs : encrypt.dnsSANs

@@ -1,5 +1,5 @@
-import Logging
 import Model
+import Logging
 import NIOCore
 import ProconsulAgentConfiguration
 import ProconsulGossip
@@ -25,6 +25,10 @@ final class GossipPools: Sendable {
   let members: MemberTable
   private let gateways: GatewayFederation?
   private let events: UserEvents
+  /// Set on a client agent of another partition than the default.
+  private let partitionKey: PartitionKey?
+  /// Empty except on servers.
+  let partitions: PartitionPools
   private let leaderElected: @Sendable () -> Void
   private let shutDown: @Sendable () -> Void
   let lanDiscovery: ServerDiscovery
@@ -38,7 +42,7 @@ final class GossipPools: Sendable {
   ///     to join failed.
   init(
     _ setup: GossipSetup, members: MemberTable, gateways: GatewayFederation?, events: UserEvents,
-    leaderElected: @escaping @Sendable () -> Void,
+    partitionKey: PartitionKey?, leaderElected: @escaping @Sendable () -> Void,
     shutDown: @escaping @Sendable () -> Void
   ) {
     self.leaderElected = leaderElected
@@ -46,6 +50,8 @@ final class GossipPools: Sendable {
     self.members = members
     self.gateways = gateways
     self.events = events
+    self.partitionKey = partitionKey
+    partitions = PartitionPools(setup, members: members)
     self.shutDown = shutDown
     lanDiscovery = ServerDiscovery("retry_join", setup.configuration.join.lan)
     wanDiscovery = ServerDiscovery("retry_join_wan", setup.configuration.join.wan)
@@ -63,7 +69,11 @@ final class GossipPools: Sendable {
   ///
   /// - Throws: `AgentError.listen` if a port cannot be opened.
   func start(on group: any EventLoopGroup) async throws(AgentError) {
-    let lan = try await open(try setup.lan(), .lan, group)
+    let options =
+      if let partitionKey { try setup.pool(ofPartition: configuration.scope, key: try partitionKey.initial()) } else {
+        try setup.lan()
+      }
+    let lan = try await open(options, .lan, group)
     var wan: GossipPool?
     if var options = try setup.wan() {
       options.tunnel = gateways
@@ -76,14 +86,15 @@ final class GossipPools: Sendable {
     }
     events.setBroadcaster(GossipBroadcaster(lan))
     running.withLock { [wan] in $0 = Running(lan: lan, wan: wan) }
-    members.setForceLeave { [lan, wan, configuration] name in
-      lan.forceLeave(name)
+    members.setForceLeave { [lan, wan, partitions, configuration] name in
+      for pool in [lan] + partitions.all { pool.forceLeave(name) }
       wan?.forceLeave("\(name).\(configuration.datacenter)")
     }
     let join = configuration.join
     var loops = [
       RetryJoin(
-        pool: lan, network: "LAN", discovery: lanDiscovery, interval: join.lanInterval, attempts: join.lanMaxAttempts)
+        pool: lan, network: "LAN", discovery: lanDiscovery, interval: join.lanInterval, attempts: join.lanMaxAttempts,
+        key: partitionKey)
     ]
     var tasks: [Task<Void, Never>] = []
     if let wan {
@@ -163,9 +174,9 @@ final class GossipPools: Sendable {
 
   /// Announces that this agent leaves, and waits until the message has spread.
   func leave() async {
-    async let wide: Void = leave(wan)
-    await leave(lan)
-    await wide
+    await withTaskGroup(of: Void.self) { group in
+      for pool in [lan, wan] + partitions.all { group.addTask { await self.leave(pool) } }
+    }
   }
 
   /// Does nothing if the agent is alone.
@@ -184,6 +195,7 @@ final class GossipPools: Sendable {
     for join in was.joins { join.cancel() }
     for task in was.tasks { task.cancel() }
     gateways?.serve(nil)
+    await partitions.stop()
     await was.wan?.stop()
     await was.lan.stop()
   }
@@ -200,6 +212,7 @@ final class GossipPools: Sendable {
     if isWAN, gateways != nil {
       throw .configuration("datacenters that are federated through mesh gateways join by primary_gateways")
     }
+    if let problem = await partitionKey?.refresh(pool, from: [address]) { throw .configuration(problem) }
     let result = await pool.join([address], ignoresOldEvents: true)
     guard result.joinedCount == 0 else { return }
     let reasons = result.failures.map { "\t* \($0)\n" }.joined()
@@ -207,10 +220,18 @@ final class GossipPools: Sendable {
   }
 
   /// - Throws: `AgentError.configuration` for unknown names.
-  func forceLeave(_ name: String, wan isWAN: Bool, prune: Bool) throws(AgentError) {
+  func forceLeave(_ name: String, in scope: Scope, wan isWAN: Bool, prune: Bool) throws(AgentError) {
+    if scope != configuration.scope, !isWAN {
+      guard let known = members.members(ofPartition: scope).first(where: { $0.name.isSameName(as: name) }) else {
+        throw .configuration("agent: No node found with name '\(name)'")
+      }
+      partitions[scope]?.forceLeave(known.name, prune: prune)
+      return
+    }
     let known = members.member(named: name, in: isWAN ? .wan : .lan)
     guard let known else { throw .configuration("agent: No node found with name '\(name)'") }
     (isWAN ? wan : lan)?.forceLeave(known.name, prune: prune)
+    if !isWAN, ServerMember(known) != nil { for pool in partitions.all { pool.forceLeave(known.name, prune: prune) } }
     // Servers have a different name in the WAN pool.
     if !isWAN { wan?.forceLeave("\(known.name).\(configuration.datacenter)", prune: prune) }
   }
@@ -219,7 +240,9 @@ final class GossipPools: Sendable {
   func announceLeader() {
     guard let lan else { return }
     do throws(GossipError) {
-      try lan.fire(Self.newLeaderEvent, payload: Array(configuration.nodeName.utf8))
+      for pool in [lan] + partitions.all {
+        try pool.fire(Self.newLeaderEvent, payload: Array(configuration.nodeName.utf8))
+      }
     } catch {
       logger.warning("failed to announce the new leader", metadata: ["error": "\(error)"])
     }

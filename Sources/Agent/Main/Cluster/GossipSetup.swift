@@ -1,5 +1,5 @@
-import Basics
 import Model
+import Basics
 import ProconsulAgentConfiguration
 import ProconsulGossip
 import ProconsulServer
@@ -27,6 +27,22 @@ struct GossipSetup: Sendable {
     var options = try options(settings, bind: it.addresses.serfLANBind, port: it.ports.serfLAN, wan: false)
     options.refusal = Admission.agents(name: own.name, nodeID: nodeID, datacenter: it.datacenter)
     return options
+  }
+
+  /// The pool of a partition other than the default, on the port of the LAN pool.
+  func pool(ofPartition scope: Scope, key: [UInt8]) throws(AgentError) -> GossipPool.Options {
+    var options = try lan()
+    try apply([key], configuration.addresses.serfLANAllowed, to: &options.settings)
+    options.settings.label = scope.partition
+    options.settings.verifiesIncoming = true
+    options.settings.verifiesOutgoing = true
+    options.persistKeys = nil
+    options.snapshotPath = snapshotPath(ofPartition: scope)
+    return options
+  }
+
+  func snapshotPath(ofPartition scope: Scope) -> String? {
+    dataDirectory.map { "\($0)/serf/partition-\(scope.partition).snapshot" }
   }
 
   /// The WAN pool; nil if disabled.

@@ -15,6 +15,8 @@ struct RetryJoin: Sendable {
   let attempts: Int
   /// If set, the primary datacenter is joined through them instead.
   var gateways: GatewayFederation?
+  /// Set for the pool of a partition.
+  var key: PartitionKey?
   private let logger = LogOutput.logger("agent")
 
   private var pause: Duration { .nanoseconds(max(interval.nanoseconds, 1_000_000)) }
@@ -32,7 +34,8 @@ struct RetryJoin: Sendable {
       await gateways?.discoverPrimaryGateways()
       let addresses = if let gateways { gateways.joinAddresses } else { await discovery.addresses() }
       if Task.isCancelled { break }
-      let result = await pool.join(addresses, ignoresOldEvents: true)
+      let problem = addresses.isEmpty ? nil : await key?.refresh(pool, from: addresses)
+      let result = await pool.join(problem == nil ? addresses : [], ignoresOldEvents: true)
       if result.joinedCount > 0 {
         logger.info("(\(network)) joined", metadata: ["number_of_nodes": "\(result.joinedCount)"])
         if isAlone {
@@ -43,7 +46,7 @@ struct RetryJoin: Sendable {
       }
       attempt += 1
       let reasons =
-        addresses.isEmpty ? "No servers to join" : result.failures.map(\.description).joined(separator: "; ")
+        addresses.isEmpty ? "No servers to join" : problem ?? result.failures.map(\.description).joined(separator: "; ")
       if attempts > 0, attempt >= attempts {
         logger.critical(
           "(\(network)) gave up joining the cluster, shutting down",

@@ -23,6 +23,7 @@ extension AnswerKeeper {
     settings.ageMax = options.ageMax
     settings.sizeMax = options.sizeMax
     settings.services = options.services
+    settings.partition = configuration.scope
     settings.downPolicy = acl.enabled ? DownPolicy(rawValue: acl.downPolicy) ?? .extendCache : nil
     settings.scope = "\(configuration.datacenter) \(acl.enabled ? acl.defaultPolicy : "open") \(acl.downPolicy)"
     let isEnabled = options.enabled && !configuration.isServer && settings.downPolicy != .deny
@@ -60,6 +61,7 @@ extension FirstHand {
   fileprivate init(_ local: LocalAgent, _ table: MemberTable) {
     self.init()
     nodeName = local.nodeName
+    partition = local.scope.partitionOrEmpty
     for agent in local.inAllNamespaces {
       serviceIDs[agent.scope] = Set(agent.services().map(\.id.folded))
       checks += agent.checks()

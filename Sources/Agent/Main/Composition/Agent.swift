@@ -158,7 +158,7 @@ package final class Agent: Sendable {
     }
     access?.setRecoveryToken(Secret(configuration.acl.tokens.agentRecovery))
     var localSettings = LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory)
-    localSettings.clusterSize = { [members] in members.count }
+    localSettings.clusterSize = { [members] in members.datacenterSize }
     local = LocalAgent(
       localSettings, backend: cluster.backend, on: loop, logger: LogOutput.logger("agent"),
       checks: { [configuration, group, security] aliases in
@@ -169,6 +169,9 @@ package final class Agent: Sendable {
         configuration: configuration, nodeID: nodeID, usesTLS: usesTLS, keyrings: keyrings, dataDirectory: dataDirectory
       ),
       members: members, gateways: cluster.gateways, events: local.events,
+      partitionKey: PartitionKey(
+        configuration, dataDirectory: dataDirectory, servers: cluster.backend, members: members,
+        credentials: credentials, on: loop),
       leaderElected: { [local] in local.serversAvailable() },
       shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
     dns = try DNSServer.make(
@@ -189,6 +192,7 @@ package final class Agent: Sendable {
     cluster.observeServers { [local] in local.serversAvailable() }
     try await pools.start(on: loops.gossip)
     cluster.backend.gossip.set(pools)
+    if let server, configuration.hasTenancy { pools.partitions.follow(server.store, beside: pools.lan) }
     cluster.form(configuration, on: group.next())
     cluster.balance(on: group.next())
     server?.observeLeadership { [pools] in pools.announceLeader() }
@@ -257,7 +261,7 @@ package final class Agent: Sendable {
       agents: { [members] in
         members.members().filter { $0.status == .alive && $0.tags[ClusterMember.externalChecksTag] != nil }.map(\.name)
       })
-    if cluster.backend.hasTenancy { settings.scope = .allNamespaces }
+    if cluster.backend.hasTenancy { settings.scope = configuration.scope.allNamespaces }
     let checks = ExternalChecks(settings, backend: cluster.backend, environment: environment)
     state.withLock { $0.externalChecks = checks }
     checks.start()
@@ -266,8 +270,10 @@ package final class Agent: Sendable {
   private func coordinateSender(_ configuration: RuntimeConfiguration) -> Task<Void, Never>? {
     guard !configuration.disableCoordinates, let pool = pools.lan else { return nil }
     let sender = CoordinateSender(
-      nodeName: configuration.nodeName, pool: pool, backend: backend, datacenter: configuration.datacenter,
-      token: { [credentials] in credentials.agent }, settings: configuration.coordinates)
+      nodeName: configuration.nodeName, scope: configuration.scope, pool: pool, backend: backend,
+      datacenter: configuration.datacenter,
+      token: { [credentials] in credentials.agent }, agentCount: { [members] in members.datacenterSize },
+      settings: configuration.coordinates)
     return Task { [loop = group.next()] in await sender.run(on: loop) }
   }
 

@@ -185,7 +185,7 @@ struct ClusterConnections: Sendable {
 
   /// Likely server addresses, derived from the join addresses: these are gossip addresses, and the server port is assumed to be
   /// the same as this agent's.
-  private static func serverAddresses(_ joined: [String], _ configuration: RuntimeConfiguration) -> [String] {
+  static func serverAddresses(_ joined: [String], _ configuration: RuntimeConfiguration) -> [String] {
     joined.map { address in
       HostAndPort.join(HostAndPort(address)?.host ?? address, configuration.ports.server)
     }
@@ -252,7 +252,7 @@ struct ClusterConnections: Sendable {
   /// Switches to another server periodically, and as soon as the current one fails.
   func balance(on loop: any EventLoop) {
     backend.startMonitoring(on: loop)
-    backend.startRebalancing(on: loop) { [members] in members.count }
+    backend.startRebalancing(on: loop) { [members] in members.datacenterSize }
   }
 
   /// Applies a reloaded configuration.

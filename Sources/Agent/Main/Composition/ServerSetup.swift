@@ -223,6 +223,7 @@ extension RemoteTokenResolver.Settings {
     let acl = configuration.acl
     guard acl.enabled else { return nil }
     self.init(nodeName: configuration.nodeName)
+    scope = configuration.scope
     fallback = acl.defaultPolicy == "deny" ? .deny : .allow
     downPolicy = DownPolicy(rawValue: acl.downPolicy) ?? .extendCache
     tokenTTL = acl.tokenTTL

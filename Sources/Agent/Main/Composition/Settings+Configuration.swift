@@ -29,6 +29,7 @@ extension LocalAgentSettings {
     datacenter = configuration.datacenter
     isDualStack = configuration.isDualStack
     hasTenancy = configuration.hasTenancy
+    scope = configuration.scope
     self.dataDirectory = dataDirectory
     checkUpdateInterval = configuration.checkSettings.updateInterval
     discardsCheckOutput = configuration.checkSettings.discardOutput
@@ -141,6 +142,7 @@ extension HTTPSettings {
     downPolicy = configuration.acl.downPolicy
     enableKeyListPolicy = configuration.acl.enableKeyListPolicy
     hasTenancy = configuration.hasTenancy
+    scope = configuration.scope
   }
 }
 
@@ -163,6 +165,7 @@ extension DNSSettings {
     nodeName = configuration.nodeName
     datacenter = configuration.datacenter
     isDualStack = configuration.isDualStack
+    scope = configuration.scope
     if configuration.hasTenancy { namespaceLabels = configuration.dns.prefersNamespace ? .preferred : .understood }
     domain = dns.domain
     alternativeDomain = dns.altDomain.isEmpty ? nil : dns.altDomain

@@ -1,4 +1,5 @@
-import Model
+import ProconsulGossip
+package import Model
 package import NIOCore
 import ProconsulAgentConfiguration
 package import ProconsulHTTPAPI
@@ -25,9 +26,12 @@ extension Agent: AgentControl {
     ClusterMember(configuration, nodeID: nodeID, usesTLS: security.usesTLSForRPC)
   }
 
-  package func members(wan: Bool) -> [AgentMember]? {
+  package func members(wan: Bool, in partition: Scope) -> [AgentMember]? {
     if wan, !isServer { return nil }
-    let all = members.members(of: wan ? .wan : .lan)
+    let isOwn = wan || partition == configuration.scope
+    let all =
+      isOwn
+      ? members.members(of: wan ? .wan : .lan) : pools.partitions[partition]?.members.map(ClusterMember.init) ?? []
     // The agent itself comes first.
     let own = wan ? "\(nodeName).\(configuration.datacenter)" : nodeName
     return (all.filter { $0.name == own } + all.filter { $0.name != own }).map { AgentMember($0) }
@@ -37,9 +41,11 @@ extension Agent: AgentControl {
     loop.makeFutureWithTask { [pools] in try await pools.join(address, wan: wan) }
   }
 
-  package func forceLeave(_ node: String, wan: Bool, prune: Bool, on loop: any EventLoop) -> EventLoopFuture<Void> {
+  package func forceLeave(_ node: String, in partition: Scope, wan: Bool, prune: Bool, on loop: any EventLoop)
+    -> EventLoopFuture<Void>
+  {
     do throws(AgentError) {
-      try pools.forceLeave(node, wan: wan, prune: prune)
+      try pools.forceLeave(node, in: partition, wan: wan, prune: prune)
       return loop.makeSucceededVoidFuture()
     } catch {
       return loop.makeFailedFuture(error)

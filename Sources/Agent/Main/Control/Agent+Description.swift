@@ -17,9 +17,9 @@ extension Agent {
       [
         ("Datacenter", .string(it.datacenter)), ("PrimaryDatacenter", .string(it.primaryDatacenter)),
         ("NodeName", .string(it.nodeName)), ("NodeID", .string(nodeID)), ("Revision", .string(Commit.revision)),
-        ("Server", .bool(it.isServer)), ("Version", .string(Release.version)),
+        ("Server", .bool(it.isServer)), ("Version", .string(Release.version + (it.claimsEnterprise ? "+ent" : ""))),
         ("BuildDate", .string(Commit.date)),
-      ], &writer)
+      ] + (it.hasTenancy ? [("Partition", .string(it.scope.partition))] : []), &writer)
     writer.member("DebugConfig")
     Dynamic.object(it.debugConfiguration(nodeID: nodeID, version: Release.version)).encodeJSON(&writer, [])
     if !it.disableCoordinates {

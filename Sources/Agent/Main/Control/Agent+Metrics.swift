@@ -85,7 +85,7 @@ extension Agent {
       registry.gauge("autopilot.healthy").set(state.isHealthy ? 1 : 0)
       registry.gauge("autopilot.failure_tolerance").set(Double(state.failureTolerance))
     }
-    let members = members(wan: false) ?? []
+    let members = members(wan: false, in: configuration.scope) ?? []
     let datacenter = [MetricLabel("datacenter", configuration.datacenter)]
     let servers = members.filter { $0.status == 1 && $0.tags["role"] == "consul" }.count
     registry.gauge("members.servers", datacenter).set(Double(servers))

@@ -1,3 +1,4 @@
+import ProconsulStore
 import Basics
 import Model
 package import NIOCore
@@ -35,6 +36,10 @@ extension Agent {
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       return Examination(
         reports: reports.sorted { $0.name < $1.name }, members: members.members(),
+        partitions: Dictionary(
+          uniqueKeysWithValues: (server?.store.current.tables.partitions.dropFirst() ?? []).map {
+            ($0.partition, members.members(ofPartition: $0))
+          }),
         discoveries: pools.lanDiscovery.reports + pools.wanDiscovery.reports
           + (cluster.gateways?.discovery.reports ?? []), now: own.time, proxies: proxies,
         peerings: await peerings,
@@ -46,7 +51,7 @@ extension Agent {
 
   /// Without a leader the query would be held, and the other findings matter more.
   private func peerings(token: String, on loop: any EventLoop) async -> [Peering] {
-    var options = QueryOptions(in: .default)
+    var options = QueryOptions(in: configuration.scope)
     options.token = token
     let answer = loop.makePromise(of: [Peering].self)
     let pending = cluster.backend.query(PeeringList(), options, on: loop) { result in

@@ -116,6 +116,7 @@ extension ControlPlane.Settings {
     nodeName = configuration.nodeName
     isDualStack = configuration.isDualStack
     hasTenancy = configuration.hasTenancy
+    scope = configuration.scope
     domain = configuration.domainName
     allowsByDefault = configuration.allowsIntentionsByDefault
     servesCatalog = configuration.isServer

@@ -58,9 +58,12 @@ enum ACLFormat: Sendable {
     return lines
   }
 
-  /// Nothing for the default namespace.
+  /// Nothing for the defaults.
   static func namespace(_ scope: Scope, indent: String = "", width: Int = 14) -> [String] {
-    scope.isDefault ? [] : [indent + "Namespace:" + String(repeating: " ", count: width - 10) + scope.namespace]
+    let names =
+      (scope.isDefaultPartition ? [] : [("Partition:", scope.partition)])
+      + (scope.isDefault ? [] : [("Namespace:", scope.namespace)])
+    return names.map { indent + $0 + String(repeating: " ", count: width - 10) + $1 }
   }
 
   private static func datacenters(_ names: [String]) -> String { names.isEmpty ? "all" : names.joined(separator: ", ") }

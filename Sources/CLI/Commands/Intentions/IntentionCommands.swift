@@ -179,6 +179,12 @@ extension Intention {
   /// With their namespaces, unless both are in the default or name none.
   var shownEnds: (source: String, destination: String) {
     if source.scope.isDefault, destination.scope.isDefault { return (sourceName, destinationName) }
+    if !source.scope.isDefaultPartition || !destination.scope.isDefaultPartition {
+      return (
+        "\(source.partition)/\(source.namespace)/\(sourceName)",
+        "\(destination.partition)/\(destination.namespace)/\(destinationName)"
+      )
+    }
     return (
       sourceNS.isEmpty ? sourceName : "\(sourceNS)/\(sourceName)",
       destinationNS.isEmpty ? destinationName : "\(destinationNS)/\(destinationName)"

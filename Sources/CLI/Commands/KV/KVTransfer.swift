@@ -174,7 +174,7 @@ private struct TransferredEntry: Record {
     switch Base64.decode(entry.value ?? "") {
     case .success(let value):
       var pair = KVPair(key: key, value: value, flags: entry.flags)
-      pair.namespace = named("namespace")?.string.flatMap { Scope(namespace: $0).isDefault ? nil : $0 }
+      pair.namespace = named("namespace")?.string.flatMap { Scope.default.with(namespace: $0).isDefault ? nil : $0 }
       return pair
     case .failure(let error): throw CommandFailure("Error base 64 decoding value for key \(key): \(error)")
     }

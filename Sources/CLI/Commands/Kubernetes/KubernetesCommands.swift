@@ -43,7 +43,7 @@ enum KubernetesCommands {
   /// Nil without `-mirror-namespaces`.
   static func prefixOfMirror(_ invocation: Invocation) throws(CommandFailure) -> String? {
     guard invocation[mirrors] else { return nil }
-    if let problem = Scope(namespace: invocation[mirrorPrefix] + "a").nameProblem {
+    if let problem = Scope.default.with(namespace: invocation[mirrorPrefix] + "a").nameProblem {
       throw CommandFailure("Invalid -mirror-prefix: \(problem)")
     }
     return invocation[mirrorPrefix]

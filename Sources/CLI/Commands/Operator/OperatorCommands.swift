@@ -20,6 +20,8 @@ enum OperatorCommands {
       .group("usage", "Shows usage statistics", UsageCommands.group),
     ],
     unsupported: [
+      "area":
+        "There are no network areas: connect datacenters with \"consul peering\", or federate them with retry_join_wan.",
       "feature": "There are no feature gates: whatever this release supports is on.",
       "utilization":
         "There is no licence to report on. For the numbers of services, run \"consul operator usage instances\".",

@@ -45,7 +45,8 @@ extension SnapshotCommands {
 
   private static func line(_ type: String, _ data: String, in scope: Scope = .default) -> String {
     let namespace = scope.isDefault ? "" : #""Namespace":\#(Dynamic.string(scope.namespace).json),"#
-    return #"{"Data":\#(data),\#(namespace)"Type":"\#(type)"}"#
+    let partition = scope.isDefaultPartition ? "" : #""Partition":\#(Dynamic.string(scope.partition).json),"#
+    return #"{"Data":\#(data),\#(namespace)\#(partition)"Type":"\#(type)"}"#
   }
 
   /// Records of known types are shown in API form, others as stored in the file.

@@ -15,8 +15,12 @@ struct ServerView {
     /// - Parameter cluster: `[HASH~][SUBSET.]SERVICE.NAMESPACE.DATACENTER.internal.TRUST-DOMAIN`
     init?(cluster: String) {
       let labels = cluster.split(separator: "~").last?.split(separator: ".") ?? []
-      guard let mark = labels.lastIndex(of: "internal"), mark >= 3 else { return nil }
-      service = ServiceName(String(labels[mark - 3]), in: Scope(namespace: String(labels[mark - 2]))).label
+      guard let mark = labels.lastIndex(where: { $0 == "internal" || $0 == "internal-v1" }) else { return nil }
+      let hasPartition = labels[mark] != "internal"
+      let start = mark - (hasPartition ? 4 : 3)
+      guard start >= 0 else { return nil }
+      let scope = Scope(namespace: String(labels[start + 1]), partition: hasPartition ? String(labels[start + 2]) : "")
+      service = ServiceName(String(labels[start]), in: scope).label
       datacenter = String(labels[mark - 1])
     }
   }
@@ -122,7 +126,10 @@ struct ServerView {
   private func instances(of service: String, _ options: QueryOptions) async throws -> String {
     let service = ServiceName(label: service)
     var options = options
-    if !service.scope.isDefault { options.namespace = service.namespace }
+    if !service.scope.isDefault {
+      options.namespace = service.namespace
+      options.partition = service.partition
+    }
     let response = try await client.perform(APIRequest("GET", "/v1/health/connect/\(service.name)", options))
     let all = try response.json().array ?? []
     let healthy = all.count { instance in

@@ -54,16 +54,16 @@
 
     /// The first handler of a connection to another service, or to its sidecar. Nothing is sent unless the peer is that service.
     ///
-    /// - Parameter namespace: that of the destination; nil for this service's own.
-    public func clientHandler(to destination: String, in namespace: String? = nil) throws -> NIOSSLClientHandler {
+    /// - Parameters:
+    ///   - namespace: that of the destination; nil for this service's own.
+    ///   - partition: the same.
+    public func clientHandler(to destination: String, in namespace: String? = nil, partition: String? = nil) throws
+      -> NIOSSLClientHandler
+    {
       let credentials = try credentials()
-      let scope = namespace.map(Scope.init(namespace:)) ?? credentials.leaf.scope
+      let scope = credentials.leaf.scope.changed(namespace: namespace ?? "", partition: partition ?? "")
       let verification = verification(by: credentials.trust, as: .server) { identity in
-        // spiffe://DOMAIN/ns/NAMESPACE/dc/DATACENTER/svc/NAME
-        let parts = identity.split(separator: "/", omittingEmptySubsequences: false)
-        guard parts.count == 9, parts[3...5] == ["ns", scope.namespace[...], "dc"], parts[7] == "svc",
-          parts[8] == destination
-        else {
+        guard SPIFFEIdentity(uri: identity)?.service == ServiceName(destination, in: scope) else {
           throw Refusal(description: "the peer is \(identity), not the service \(destination)")
         }
       }

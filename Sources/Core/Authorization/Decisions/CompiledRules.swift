@@ -20,6 +20,7 @@ package final class CompiledRules: Sendable {
   private let acl, keyring, mesh, `operator`, peering: RuleTable.Outcome?
 
   let namespaceAccess: NamespaceAccess
+  let reachesPartition: Bool
   /// Nil except in the rules for the default namespace.
   private let others: RulesByNamespace?
 
@@ -68,6 +69,9 @@ package final class CompiledRules: Sendable {
     // Who may write a node may remove whatever is on it.
     let grantsAny = origins.contains {
       $0.rule.resource.isNamespaced ? $0.rule.level != .deny : $0.rule.resource == .node && $0.rule.level == .write
+    }
+    reachesPartition = origins.contains {
+      [.node, .mesh, .peering, .operator].contains($0.rule.resource) && $0.rule.level != .deny
     }
     let isMember = isOwnScope || grantsAny || fallback == .allow || rules.namespaceLevel == .read
     namespaceAccess = rules.namespaceLevel == .write ? .owner : isMember ? .member : .outsider
@@ -230,6 +234,7 @@ package final class PolicyAuthorizer: Authorizer {
   package var isUnlimited: Bool { rules.isUnlimited }
   package var identity: RulesIdentity? { defaultRules.identity }
   package var namespaceAccess: NamespaceAccess { rules.namespaceAccess }
+  package var reachesPartition: Bool { rules.reachesPartition }
   package func allows(_ permission: Permission) -> Bool { rules.allows(permission) }
   package func allowsReadingKeys(under prefix: String) -> Bool? { rules.allowsReadingKeys(under: prefix) }
 }

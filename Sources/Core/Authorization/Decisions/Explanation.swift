@@ -19,14 +19,21 @@ package struct Explanation: Sendable, Equatable {
   package init(_ permission: Permission, _ authorizer: PolicyAuthorizer, in scope: Scope) {
     self.init(permission, authorizer.rules(in: scope))
     let resource = permission.target.resource
-    if !authorizer.ownScope.isDefault, !isAllowed,
+    if !isAllowed, !authorizer.ownScope.isDefaultPartition,
+      resource.isOfDatacenter || !scope.isInSamePartition(as: authorizer.ownScope)
+    {
+      remedy = "a token of partition \(authorizer.ownScope.partition) has no permissions outside it"
+    } else if !authorizer.ownScope.isDefaultNamespace, !isAllowed,
       resource.isNamespaced ? scope != authorizer.ownScope : permission.target.access == .write || resource != .node
     {
       remedy = "a token of namespace \(authorizer.ownScope) gets this only from the default policies of that namespace"
-    } else if scope != authorizer.ownScope, resource.isNamespaced,
-      remedy.hasPrefix(resource.rawValue) || remedy.hasPrefix("service")
-    {
-      remedy = "namespace \"\(scope)\" { \(remedy) }"
+    } else if remedy.hasPrefix(resource.rawValue) || remedy.hasPrefix("service") {
+      if resource.isNamespaced, scope.namespace != authorizer.ownScope.namespace {
+        remedy = "namespace \"\(scope.namespace)\" { \(remedy) }"
+      }
+      if !resource.isOfDatacenter, !scope.isInSamePartition(as: authorizer.ownScope) {
+        remedy = "partition \"\(scope.partition)\" { \(remedy) }"
+      }
     }
   }
 }

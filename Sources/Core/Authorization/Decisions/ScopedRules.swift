@@ -6,6 +6,7 @@ import Synchronization
 /// They come in layers, and a layer is asked only about what no earlier one has a rule for: the rules for exactly this
 /// namespace, those of `namespace_prefix` blocks from the longest to the shortest, and then the same for the defaults of
 /// the token's namespace.
+/// Partition blocks are ordered likewise, and count before the blocks in them.
 struct ScopedRules {
   private(set) var origins: [RuleOrigin] = []
   /// The `policy` of the block that decides.
@@ -20,7 +21,7 @@ struct ScopedRules {
   }
 
   private static func layers(of policies: [PolicySource], in scope: Scope) -> [[PolicySource]] {
-    var layers: [Int: [PolicySource]] = [:]
+    var layers: [Rank: [PolicySource]] = [:]
     for policy in policies {
       let ranked = policy.rules.compactMap { policy.ranked($0, in: scope) }
       for (rank, rules) in Dictionary(grouping: ranked, by: \.rank) {
@@ -31,14 +32,13 @@ struct ScopedRules {
   }
 
   private static func namespaceLevel(of policies: [PolicySource], in scope: Scope) -> AccessLevel? {
-    var best: (specificity: Int, level: AccessLevel)?
-    for policy in policies where policy.scope.isDefault || policy.scope == scope {
-      for case (let block, let level?) in policy.blocks where block.contains(scope) {
-        let wins = best.map {
-          block.specificity > $0.specificity
-            || (block.specificity == $0.specificity && level.takesPrecedence(over: $0.level))
-        }
-        if wins ?? true { best = (block.specificity, level) }
+    var best: (rank: Rank, level: AccessLevel)?
+    for policy in policies
+    where policy.scope.isDefault || policy.scope == scope || policy.scope == scope.defaultNamespace {
+      for case (let block, let level?) in policy.blocks where block.contains(scope, from: policy.scope) {
+        let rank = Rank(partition: block.partition?.specificity ?? .max, namespace: block.specificity)
+        let wins = best.map { rank > $0.rank || (rank == $0.rank && level.takesPrecedence(over: $0.level)) }
+        if wins ?? true { best = (rank, level) }
       }
     }
     return best?.level
@@ -60,24 +60,46 @@ struct ScopedRules {
   }
 }
 
+/// The higher layer is asked first.
+private struct Rank: Hashable, Comparable {
+  var partition: Int
+  var namespace: Int
+
+  static func < (a: Rank, b: Rank) -> Bool { (a.partition, a.namespace) < (b.partition, b.namespace) }
+}
+
 extension PolicySource {
   /// The rule as it holds in a namespace, with the rank of its layer; nil if it does not hold there.
-  fileprivate func ranked(_ rule: Rule, in target: Scope) -> (rank: Int, rule: Rule)? {
+  fileprivate func ranked(_ rule: Rule, in target: Scope) -> (rank: Rank, rule: Rule)? {
     var rule = rule
-    if !scope.isDefault {
-      // Templates have rules that a policy of such a namespace could not have.
+    // Templates have rules that a policy of their partition or namespace could not have.
+    if !scope.isDefault, !target.isInSamePartition(as: scope) || rule.resource.isOfDatacenter { return nil }
+    if !scope.isDefaultNamespace {
       if rule.resource == .node, rule.level == .write { rule.level = .read }
       guard rule.fitsInNamespace else { return nil }
       // Nodes are read in the default namespace.
-      if rule.resource == .node, target.isDefault { return (.max, rule) }
+      if rule.resource == .node, target.isDefaultNamespace { return (Rank(partition: .max, namespace: .max), rule) }
       guard target == scope else { return nil }
     }
-    if let block = rule.block, !block.contains(target) { return nil }
+    // In an earlier layer, a rule for the operator would hide those for the mesh.
+    if rule.resource.isOfDatacenter { return (Rank(partition: -1, namespace: -1), rule) }
+    guard let partition = partitionRank(of: rule, in: target), let namespace = namespaceRank(of: rule, in: target)
+    else { return nil }
+    return (Rank(partition: partition, namespace: namespace), rule)
+  }
+
+  private func partitionRank(of rule: Rule, in target: Scope) -> Int? {
+    if let block = rule.partition { return block.contains(target) ? block.specificity : nil }
+    return target.isInSamePartition(as: scope) ? .max : reach == .everywhere ? 0 : nil
+  }
+
+  private func namespaceRank(of rule: Rule, in target: Scope) -> Int? {
+    if let block = rule.block, !block.containsName(of: target) { return nil }
     // In a layer of their own, a rule that reads all nodes would hide one that writes some.
-    guard rule.resource.isNamespaced else { return (.max, rule) }
-    if let block = rule.block { return (block.specificity, rule) }
-    if target == scope { return (.max, rule) }
-    return reach == .everywhere || (reach == .servicesEverywhere && rule.resource == .service) ? (0, rule) : nil
+    guard rule.resource.isNamespaced else { return .max }
+    if let block = rule.block { return block.specificity }
+    if target.namespace == scope.namespace { return .max }
+    return reach == .everywhere || (reach == .servicesEverywhere && rule.resource == .service) ? 0 : nil
   }
 }
 
@@ -85,12 +107,16 @@ extension PolicySource {
 final class RulesByNamespace: Sendable {
   /// What the rules in a namespace depend on.
   private struct Selection: Hashable {
-    var blocks: [NamespaceBlock]
+    var partitions: [PartitionBlock]
+    var namespaces: [NamespaceBlock]
     var isOwn: Bool
+    var isOwnPartition: Bool
+    var isDefaultNamespace: Bool
   }
 
   private let policies: [PolicySource]
   private let ownScope: Scope
+  private let partitionBlocks: [PartitionBlock]
   private let exactBlocks: Set<NamespaceBlock>
   private let prefixBlocks: [NamespaceBlock]
   private let compiled = Mutex<[Selection: CompiledRules]>([:])
@@ -98,15 +124,21 @@ final class RulesByNamespace: Sendable {
   init(_ policies: [PolicySource], ownScope: Scope) {
     self.policies = policies
     self.ownScope = ownScope
-    let blocks = Set(policies.flatMap(\.blocks.keys))
+    let all = policies.flatMap(\.blocks.keys)
+    partitionBlocks = Array(Set(all.compactMap(\.partition)))
+    let blocks = Set(all.map { NamespaceBlock(name: $0.name, isPrefix: $0.isPrefix) })
     exactBlocks = blocks.filter { !$0.isPrefix }
     prefixBlocks = Array(blocks.filter(\.isPrefix))
   }
 
   func rules(in scope: Scope, fallback: CompiledRules.Fallback) -> CompiledRules {
-    var selection = Selection(blocks: prefixBlocks.filter { $0.contains(scope) }, isOwn: scope == ownScope)
+    var selection = Selection(
+      partitions: partitionBlocks.filter { $0.contains(scope) },
+      namespaces: prefixBlocks.filter { $0.containsName(of: scope) },
+      isOwn: scope == ownScope, isOwnPartition: scope.isInSamePartition(as: ownScope),
+      isDefaultNamespace: scope.isDefaultNamespace)
     let exact = NamespaceBlock(name: scope.namespace, isPrefix: false)
-    if exactBlocks.contains(exact) { selection.blocks.append(exact) }
+    if exactBlocks.contains(exact) { selection.namespaces.append(exact) }
     if let known = compiled.withLock({ $0[selection] }) { return known }
     let rules = CompiledRules(
       ScopedRules(policies, in: scope), isOwnScope: selection.isOwn, fallback: fallback, others: nil)

@@ -33,6 +33,41 @@ package enum BuiltinPolicies {
     return policy
   }
 
+  /// The same for each new partition.
+  package static func partitionManagement(id: String) -> ACLPolicy {
+    var policy = ACLPolicy()
+    policy.id = id
+    policy.name = "partition-management"
+    policy.description = "Everything within this partition"
+    policy.rules = """
+      mesh    = "write"
+      peering = "write"
+      agent_prefix "" {
+        policy = "write"
+      }
+      node_prefix "" {
+        policy = "write"
+      }
+      namespace_prefix "" {
+        policy = "write"
+        acl    = "write"
+        key_prefix "" {
+          policy = "write"
+        }
+        session_prefix "" {
+          policy = "write"
+        }
+        service_prefix "" {
+          policy     = "write"
+          intentions = "write"
+        }
+      }
+      """
+    policy.appliesNamespaceBlocks = true
+    policy.hash = policy.contentHash
+    return policy
+  }
+
   private static func policy(id: String, name: String, description: String, level: AccessLevel) -> ACLPolicy {
     var policy = ACLPolicy()
     policy.id = id

@@ -36,6 +36,9 @@ package enum RuleResource: String, Sendable, CaseIterable {
   /// Resources with names, exact or by prefix: `node_prefix "web-" { policy = "read" }`.
   static let named: [RuleResource] = [.agent, .event, .identity, .key, .node, .query, .service, .session]
 
+  /// Whether the datacenter has only one, for all partitions.
+  var isOfDatacenter: Bool { [.event, .keyring, .operator, .query].contains(self) }
+
   /// Whether each namespace has its own.
   package var isNamespaced: Bool {
     switch self {

@@ -15,6 +15,8 @@ package struct Rule: Sendable, Equatable {
   package var position = HCLPosition.start
   /// The block around it; nil if it is about the namespace of its policy.
   package var block: NamespaceBlock?
+  /// The partition block around it; nil if it is about the partition of its policy.
+  package var partition: PartitionBlock?
 
   package init(_ resource: RuleResource, _ level: AccessLevel) {
     self.resource = resource
@@ -28,9 +30,28 @@ package struct NamespaceBlock: Sendable, Hashable {
   package var name: String
   package var isPrefix: Bool
 
-  func contains(_ scope: Scope) -> Bool { isPrefix ? scope.namespace.hasPrefix(name) : scope.namespace == name }
+  /// The block around it.
+  var partition: PartitionBlock?
+
+  /// - Parameter own: the scope of its policy.
+  func contains(_ scope: Scope, from own: Scope) -> Bool {
+    (partition?.contains(scope) ?? scope.isInSamePartition(as: own)) && containsName(of: scope)
+  }
+
+  func containsName(of scope: Scope) -> Bool { isPrefix ? scope.namespace.hasPrefix(name) : scope.namespace == name }
 
   /// Of the blocks that contain a namespace, the one with the highest is asked first.
+  var specificity: Int { isPrefix ? name.utf8.count : .max }
+}
+
+/// `partition "name" { … }` or `partition_prefix "name" { … }`.
+package struct PartitionBlock: Sendable, Hashable {
+  /// In lower case.
+  var name: String
+  var isPrefix: Bool
+
+  func contains(_ scope: Scope) -> Bool { isPrefix ? scope.partition.hasPrefix(name) : scope.partition == name }
+
   var specificity: Int { isPrefix ? name.utf8.count : .max }
 }
 
@@ -60,8 +81,17 @@ package struct PolicyRules: Sendable, Equatable {
   /// - Throws: for the first rule or block with which a policy of this namespace would reach beyond it.
   package func requireConfined(to scope: Scope) throws(RuleError) {
     if scope.isDefault { return }
+    if let other = blocks.keys.lazy.compactMap(\.partition).first(where: { !$0.contains(scope) }) {
+      throw .otherPartition(other.name, own: scope)
+    }
+    if scope.isDefaultNamespace {
+      if let rule = rules.first(where: \.resource.isOfDatacenter) { throw .beyondPartition(rule) }
+      return
+    }
     if let rule = rules.first(where: { !$0.fitsInNamespace }) { throw .beyondNamespace(rule) }
-    if let other = blocks.keys.first(where: { !$0.contains(scope) }) { throw .otherNamespace(other.name, own: scope) }
+    if let other = blocks.keys.first(where: { !$0.containsName(of: scope) }) {
+      throw .otherNamespace(other.name, own: scope)
+    }
   }
 }
 

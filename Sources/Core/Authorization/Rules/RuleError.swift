@@ -17,7 +17,8 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
   /// A rule about the whole datacenter, where only those about one namespace may be.
   case beyondNamespace(Rule)
   case otherNamespace(String, own: Scope)
-  case otherPartition(String, HCLPosition)
+  case beyondPartition(Rule)
+  case otherPartition(String, own: Scope)
 
   package var description: String {
     switch self {
@@ -38,8 +39,11 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
         + "Put it into a policy of the default namespace, outside any namespace block"
     case .otherNamespace(let name, let own):
       "A policy in namespace \(own.namespace.goQuoted) cannot have rules for \(name.goQuoted): put them into a policy of the default namespace"
-    case .otherPartition(let name, let position):
-      "At \(position): there is no partition \(name.goQuoted): use \"default\""
+    case .beyondPartition(let rule):
+      "Invalid \(rule.resource.rawValue) policy at \(rule.position): it reaches beyond one partition. "
+        + "Put it into a policy of the default partition, outside any partition block"
+    case .otherPartition(let name, let own):
+      "A policy in partition \(own.partition.goQuoted) cannot have rules for \(name.goQuoted): put them into a policy of the default partition"
     }
   }
 }

@@ -16,6 +16,7 @@ struct RuleParser {
   private let readsBlocks: Bool
   /// The block that is being read.
   private var block: NamespaceBlock?
+  private var partition: PartitionBlock?
 
   init(readsBlocks: Bool) { self.readsBlocks = readsBlocks }
 
@@ -84,7 +85,8 @@ struct RuleParser {
       case nil where key == "policy" && block != nil:
         guard seen.insert(key).inserted else { throw .repeated(name: entry.key, place(entry.position)) }
         try readBlockPolicy(entry)
-      case nil where readsBlocks && block == nil && Self.blockKinds.contains(key): try readBlocks(key, entry)
+      case nil where readsBlocks && block == nil && Self.blockKinds.prefix(partition == nil ? 4 : 2).contains(key):
+        try readBlocks(key, entry)
       case nil: warnings.append("At \(place(entry.position)): \"\(entry.key)\" is not a resource and grants nothing")
       }
     }
@@ -107,17 +109,19 @@ struct RuleParser {
   }
 
   private mutating func readBlock(_ kind: String, _ name: String, _ entry: HCLEntry) throws(RuleError) {
-    var named = NamespaceBlock(name: name.folded, isPrefix: kind.hasSuffix("_prefix"))
+    let isPrefix = kind.hasSuffix("_prefix")
     let isPartition = kind.hasPrefix("partition")
-    if isPartition {
-      guard named.contains(.default) else { throw .otherPartition(name, place(entry.position)) }
-      // The rules directly in it are about the default namespace.
-      named = NamespaceBlock(name: Scope.defaultName, isPrefix: false)
+    if isPartition { partition = PartitionBlock(name: name.folded, isPrefix: isPrefix) }
+    defer {
+      block = nil
+      if isPartition { partition = nil }
     }
+    // The rules directly in a partition block are about its default namespace.
+    let named = NamespaceBlock(
+      name: isPartition ? Scope.defaultName : name.folded, isPrefix: isPrefix && !isPartition, partition: partition)
     guard blocks.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
     if blocks[named] == nil { blocks[named] = .some(nil) }
     block = isPartition ? nil : named
-    defer { block = nil }
     for body in try objects(in: entry.value, of: kind) { try read(body) }
   }
 
@@ -242,8 +246,10 @@ struct RuleParser {
   private mutating func add(_ rule: Rule) throws(RuleError) {
     guard rules.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
     if block != nil, !rule.fitsInNamespace { throw .beyondNamespace(rule) }
+    if partition?.contains(.default) == false, rule.resource.isOfDatacenter { throw .beyondPartition(rule) }
     var rule = rule
     rule.block = block
+    rule.partition = partition
     rules.append(rule)
   }
 

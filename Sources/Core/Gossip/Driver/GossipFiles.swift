@@ -3,16 +3,23 @@ import NIOPosix
 
 /// Writes the files of a pool, in order, on its own thread.
 final class GossipFiles: Sendable {
-  private let thread = NIOThreadPool(numberOfThreads: 1)
+  private let thread: NIOThreadPool
+  private let ownsThread: Bool
   private let snapshot: SnapshotFile?
   private let keep: (@Sendable ([String]) -> String?)?
   private let logger: Logger
 
-  init(snapshotPath: String?, persistKeys: (@Sendable ([String]) -> String?)?, logger: Logger) {
+  /// - Parameter host: lends its thread, and is closed later.
+  init(
+    snapshotPath: String?, persistKeys: (@Sendable ([String]) -> String?)?, logger: Logger,
+    beside host: GossipFiles? = nil
+  ) {
+    thread = host?.thread ?? NIOThreadPool(numberOfThreads: 1)
+    ownsThread = host == nil
     snapshot = snapshotPath.map { SnapshotFile($0) }
     keep = persistKeys
     self.logger = logger
-    thread.start()
+    if ownsThread { thread.start() }
   }
 
   /// Persists the keys. `done` receives the error, nil on success or if there is no keyring file, on any thread.
@@ -52,6 +59,6 @@ final class GossipFiles: Sendable {
   func close() async {
     // Work runs in order: once this is done, so is everything before it.
     try? await thread.runIfActive {}
-    try? await thread.shutdownGracefully()
+    if ownsThread { try? await thread.shutdownGracefully() }
   }
 }

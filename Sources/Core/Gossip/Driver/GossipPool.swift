@@ -23,6 +23,8 @@ package final class GossipPool: Sendable {
     package var refusal: @Sendable ([Member]) -> String? = { _ in nil }
     /// Nil: all members are reached at their addresses.
     package var tunnel: (any GossipTunnel)?
+    /// The pool whose sockets and threads this one uses instead of its own. Their packets differ in `settings.label`.
+    package var host: GossipPool?
 
     package init(_ settings: GossipSettings, bind: NodeAddress) {
       self.settings = settings
@@ -61,14 +63,15 @@ package final class GossipPool: Sendable {
     _ options: Options, group: any EventLoopGroup, logger: Logger,
     listener: @escaping @Sendable (GossipEvent) -> Void
   ) async throws(GossipError) -> GossipPool {
-    let files = GossipFiles(snapshotPath: options.snapshotPath, persistKeys: options.persistKeys, logger: logger)
+    let files = GossipFiles(
+      snapshotPath: options.snapshotPath, persistKeys: options.persistKeys, logger: logger, beside: options.host?.files)
     do throws(GossipError) {
       var snapshot: SerfSnapshot?
       if let path = options.snapshotPath {
         snapshot = SerfSnapshot(
           try SnapshotFile.read(path), rejoinsAfterLeave: options.settings.rejoinsAfterLeave)
       }
-      let pool = GossipPool(options.settings, loop: group.next(), files: files)
+      let pool = GossipPool(options.settings, loop: options.host?.loop ?? group.next(), files: files)
       try await pool.open(options, snapshot, logger, listener)
       return pool
     } catch {
@@ -112,6 +115,12 @@ package final class GossipPool: Sendable {
           }
         }, listener: listener)
       box.value = reactor
+      if let host = options.host {
+        return loop.makeCompletedFuture {
+          guard let host = host.reactor.value else { throw GossipError.notRunning }
+          try reactor.start(beside: host)
+        }
+      }
       return Self.bind(reactor, bind, on: loop).flatMapThrowing { datagrams, server in
         guard let reactor = box.value else { throw GossipError.notRunning }
         try reactor.start(datagrams: datagrams, server: server)
@@ -276,6 +285,9 @@ package final class GossipPool: Sendable {
   ///
   /// - Parameter prune: remove it immediately.
   package func forceLeave(_ name: String, prune: Bool = false) { enqueue { $0.forceLeave(name, prune: prune) } }
+
+  /// Replaces the keys of this node alone.
+  package func setKeyring(_ keyring: GossipKeyring) { enqueue { $0.setKeyring(keyring) } }
 
   /// Broadcasts new tags of this node.
   ///

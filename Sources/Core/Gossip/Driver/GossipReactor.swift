@@ -29,6 +29,10 @@ final class GossipReactor {
   private var datagrams: (any Channel)?
   private var server: (any Channel)?
   private var isVersion6 = false
+  /// Those that use this one's sockets, by their labels.
+  private var guests: [[UInt8]: GossipReactor] = [:]
+  /// The one whose sockets this one uses.
+  private weak var host: GossipReactor?
   private var asked: [StreamID: any Channel] = [:]
   private var served: [StreamID: any Channel] = [:]
   private var largeStreams: Set<StreamID> = []
@@ -81,6 +85,24 @@ final class GossipReactor {
     carryOut()
   }
 
+  func start(beside host: GossipReactor) throws(GossipError) {
+    self.host = host
+    host.guests[Array(core.settings.label.utf8)] = self
+    datagrams = host.datagrams
+    isVersion6 = host.isVersion6
+    let now = now
+    try core.start(now)
+    carryOut()
+  }
+
+  /// The pool that a packet or a stream is for, if that is another than this one.
+  func guest(for bytes: [UInt8]) -> GossipReactor? {
+    guests.isEmpty ? nil : bytes.withUnsafeBytes { try? Label.split($0).label }.flatMap { guests[$0] }
+  }
+
+  /// Passes an incoming stream on to a guest, without closing it.
+  func release(_ stream: StreamID) { closed(stream, .serving) }
+
   func stop() -> EventLoopFuture<Void> {
     isStopped = true
     timer?.task.cancel()
@@ -98,6 +120,10 @@ final class GossipReactor {
     leaving = []
     core.flushSnapshot()
     for effect in core.drain() { carryOut(effect) }
+    if let host {
+      host.guests[Array(core.settings.label.utf8)] = nil
+      return loop.makeSucceededVoidFuture()
+    }
     let closing = [datagrams, server].compactMap { $0?.close() }
     return EventLoopFuture.andAllComplete(closing, on: loop)
   }
@@ -200,6 +226,12 @@ final class GossipReactor {
 
   func received(_ packet: [UInt8], from sender: NodeAddress) {
     isReading = true
+    if let guest = guest(for: packet) {
+      guest.received(packet, from: sender)
+      // This one sends the answers, too.
+      guest.isReading = false
+      return
+    }
     metrics.packetBytesReceived.increment(by: packet.count)
     do throws(GossipError) {
       let content = try codec.open(packet)
@@ -403,6 +435,8 @@ final class GossipReactor {
   func forceLeave(_ name: String, prune: Bool) {
     step { core, now in core.forceLeave(name, prune: prune, now) }
   }
+
+  func setKeyring(_ keyring: GossipKeyring) { step { core, _ in core.swim.codec.keyring = keyring } }
 
   func setTags(_ tags: [String: String]) {
     attempt("tags") { (core, now) throws(GossipError) in try core.setTags(tags, now) }

@@ -16,6 +16,8 @@ final class GossipStream {
   private let channel: any Channel
   private var bytes: [UInt8] = []
   private var isDone = false
+  /// Set once the label has shown that the stream is for another pool on the same port.
+  private var successor: GossipStream?
   private var deadline: Scheduled<Void>?
 
   init(_ reactor: GossipReactor, _ id: StreamID, _ role: Role, on channel: any Channel, timeout: TimeAmount) {
@@ -27,12 +29,22 @@ final class GossipStream {
   }
 
   func received(_ data: ByteBuffer) {
+    if let successor { return successor.received(data) }
     guard !isDone else { return }
     bytes += data.readableBytesView
+    if role == .serving, let guest = reactor.guest(for: bytes) {
+      isDone = true
+      deadline.take()?.cancel()
+      reactor.release(id)
+      successor = guest.serve(channel)
+      successor?.received(ByteBuffer(bytes: exchange(&bytes, with: [])))
+      return
+    }
     if role == .serving, !reactor.admits(bytes.count, on: id) { abort(.connection("too many large requests")) }
   }
 
   func readingEnded() {
+    if let successor { return successor.readingEnded() }
     guard !isDone, !bytes.isEmpty else { return }
     do throws(GossipError) {
       guard let message = try reactor.codec.openStream(bytes, fromOpener: role == .serving) else { return }
@@ -51,6 +63,7 @@ final class GossipStream {
   }
 
   func closed() {
+    if let successor { return successor.closed() }
     deadline.take()?.cancel()
     fail(.connection("EOF"))
     reactor.closed(id, role)

@@ -87,7 +87,22 @@ package struct Reader: Sendable {
 
   /// Whether the token has no permission in the namespace of the request.
   package var isOutsider: Bool { !isUnlimited && authorizer.isOutsider(in: access.scope) }
+  /// The same for the whole partition of that namespace.
+  package var isOutsideOfPartition: Bool {
+    isOutsider && !authorizer.reachesPartition && !ownScope.isInSamePartition(as: scope)
+  }
+
   package var scope: Scope { access.scope }
+
+  /// The namespace that the token itself is in.
+  package var ownScope: Scope { authorizer.ownScope }
+
+  /// Whether it may read what other partitions export to the partition of `scope`.
+  package func mayImport(into scope: Scope) -> Bool {
+    let authorizer = authorizer.in(ownScope.isInSamePartition(as: scope) ? ownScope : scope)
+    return authorizer.allows(.serviceWriteAny)
+      || (authorizer.allows(.serviceReadAll) && authorizer.allows(.nodeReadAll))
+  }
   package var ownsNamespace: Bool { authorizer.namespaceAccess == .owner }
 
   /// The same token in another namespace.
@@ -98,7 +113,7 @@ package struct Reader: Sendable {
   /// Refuses an outsider before any other error can tell it what the namespace has.
   package func requireMembership() throws(ServerError) {
     if isOutsider {
-      throw .permissionDenied("the token has no permission in namespace \(access.scope.namespace.goQuoted)")
+      throw .permissionDenied("the token has no permission in namespace \(access.scope.description.goQuoted)")
     }
   }
 

@@ -30,7 +30,10 @@ extension WriteRequest {
   /// - Throws: what `prepare` throws; `ServerError.denied` or `.permissionDenied` if a permission is missing.
   package func authorized(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
     if !Self.isNamespaced {
-      guard context.state.scope.isDefault else { throw .notNamespaced(Self.method) }
+      let scope = context.state.scope
+      guard scope.isDefault || (Self.isPartitioned && scope.isDefaultNamespace) else {
+        throw .notNamespaced(Self.method)
+      }
     } else if !Self.isOpenToOutsiders, context.state.tables.hasNamespaces || !context.state.scope.isDefault {
       try context.reader()?.requireMembership()
     }

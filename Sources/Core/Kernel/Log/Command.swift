@@ -42,7 +42,8 @@ package struct Command: Sendable, Equatable {
 
   /// What a server must support to apply this command correctly.
   package var features: [LogFeature] {
-    (usesNamespaces ? [.namespaces] : []) + (body.commandType.isIgnorable ? [] : body.requiredFeatures)
+    (usesNamespaces ? [.namespaces] : []) + (scope.isDefaultPartition ? [] : [.partitions])
+      + (body.commandType.isIgnorable ? [] : body.requiredFeatures)
   }
 
   package func encode() -> [UInt8] {
@@ -67,7 +68,7 @@ struct CommandEnvelope: Record {
   var command = Bytes()
 
   static let schema = Schema<CommandEnvelope>("CommandEnvelope") {
-    $0.field("Namespace", \.scope)
+    $0.scope(\.scope, .omitEmptyOnWire)
     $0.field("Command", \.command)
   }
 }

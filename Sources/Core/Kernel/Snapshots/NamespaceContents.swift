@@ -12,7 +12,7 @@ package struct NamespaceContents: Record {
   package init() {}
 
   package static let schema = Schema<NamespaceContents>("NamespaceContents") {
-    $0.field("Namespace", \.scope)
+    $0.scope(\.scope, .omitEmptyOnWire)
     $0.field("Records", \.records)
   }
 }

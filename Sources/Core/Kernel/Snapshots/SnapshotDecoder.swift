@@ -30,7 +30,7 @@ package struct SnapshotDecoder: ~Copyable {
   package consuming func finish() throws(SnapshotError) -> RestoredState {
     try decode(isEnd: true)
     guard let header else { throw .truncated(offset: offset) }
-    for scope in transaction.tables.scopes {
+    for scope in transaction.tables.allScopes {
       for section in format.sections where scope.isDefault || section.isNamespaced {
         if let finish = section.finish { try transaction.within(scope, finish) }
       }
@@ -120,7 +120,7 @@ package struct SnapshotDecoder: ~Copyable {
 
   private mutating func restore(_ contents: NamespaceContents) throws(SnapshotError) {
     hasNamespaceContents = true
-    let name = contents.scope.namespace.goQuoted
+    let name = contents.scope.description.goQuoted
     guard transaction.tables.contains(contents.scope) else {
       throw .inconsistent("the snapshot has the contents of namespace \(name), but not its record")
     }

@@ -16,7 +16,9 @@ extension StateSnapshot {
   package func write(_ section: SnapshotSection, to sink: (UnsafeRawBufferPointer) throws -> Void) throws {
     try withoutActuallyEscaping(sink) { sink in
       var writer = SnapshotWriter(sink: sink)
-      for scope in section.isNamespaced ? tables.scopes : [.default] { try writer.write(tables.in(scope), [section]) }
+      for scope in section.isNamespaced ? tables.allScopes : [.default] {
+        try writer.write(tables.in(scope), [section])
+      }
     }
   }
 }
@@ -48,7 +50,7 @@ package struct SnapshotWriter {
 
   fileprivate mutating func write(_ tables: Tables, _ format: SnapshotFormat) throws {
     let names = format.sections.flatMap(\.indexes)
-    let lastIndex = tables.scopes.lazy.map(tables.in).flatMap { names.map($0.index(of:)) }.max()
+    let lastIndex = tables.allScopes.lazy.map(tables.in).flatMap { names.map($0.index(of:)) }.max()
     SnapshotHeader(lastIndex: lastIndex ?? 0).encode(&writer)
     for section in format.sections {
       type = section.type
@@ -75,7 +77,7 @@ package struct SnapshotWriter {
   private mutating func addNamespaces(_ tables: Tables, _ sections: [SnapshotSection]) throws {
     type = SnapshotRecord.namespaceContents
     if hasOptInField || writer.hasOptInField { try add(NamespaceContents()) }
-    for scope in tables.scopes.dropFirst() {
+    for scope in tables.allScopes.dropFirst() {
       try flush()
       // Pieces end between records.
       var inner = SnapshotWriter { [sink] records in

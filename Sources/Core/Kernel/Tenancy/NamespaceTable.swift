@@ -2,21 +2,22 @@ package import Model
 package import ProconsulStore
 
 extension Tables {
-  /// The records of all namespaces. The default has one only once it was edited.
+  /// The records of all namespaces. A default one has one only once it was edited.
   package var namespaceRecords: Table<Row<Namespace>> {
     _read { yield self[shared: Schemas.namespaces] }
     _modify { yield &self[shared: Schemas.namespaces] }
   }
 
-  package func record(of scope: Scope) -> Namespace? { namespaceRecords[exact: scope.namespace]?.value }
+  package func record(of scope: Scope) -> Namespace? { namespaceRecords[exact: scope.description]?.value }
 
-  /// Not counted in the default namespace, which has no budget.
+  /// Not counted in the default namespace of the default partition, which has no budget.
   package var usage: NamespaceUsage { self[Schemas.usage] }
 }
 
 extension Schemas {
-  fileprivate static let namespaces = TableKey<Row<Namespace>>(primary: { .exact($0.value.name) })
+  fileprivate static let namespaces = TableKey<Row<Namespace>>(primary: { .exact($0.value.scope.description) })
   fileprivate static let usage = StateKey(initially: NamespaceUsage())
+  fileprivate static let partitionUsage = StateKey(initially: NamespaceUsage())
 }
 
 extension IndexName {
@@ -32,21 +33,35 @@ extension LogFeature {
   package static let namespaces = LogFeature(name: "a namespace", consul: nil, own: ReleaseNumber(0, 4))
 }
 
-/// Why a namespace does not take a write.
+/// What has a budget, and can be deleted.
+package enum Tenant: Sendable, Hashable, CustomStringConvertible {
+  case namespace(Scope)
+  case partition(String)
+
+  /// What follows the phrase of a refusal, each of which ends with the word "namespace".
+  package var description: String {
+    switch self {
+    case .namespace(let scope): "\"\(scope)\""
+    case .partition(let name): "\"*\" of partition \"\(name)\""
+    }
+  }
+}
+
+/// Why a namespace or its partition does not take a write.
 package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
-  case missing(Scope)
-  case beingDeleted(Scope)
-  case overBudget(Scope, of: String, limit: Int)
-  case overWriteRate(Scope, limit: Int)
+  case missing(Tenant)
+  case beingDeleted(Tenant)
+  case overBudget(Tenant, of: String, limit: Int)
+  case overWriteRate(Tenant, limit: Int)
 
   package var description: String {
     switch self {
-    case .missing(let scope): "\(MatchedPhrase.unwritableNamespace) \"\(scope)\": it does not exist"
-    case .beingDeleted(let scope): "\(MatchedPhrase.unwritableNamespace) \"\(scope)\": it is being deleted"
-    case .overBudget(let scope, let name, let limit):
-      "\(MatchedPhrase.overBudget) \"\(scope)\": it may hold \(limit) \(name). Remove some, or ask an operator for more"
-    case .overWriteRate(let scope, let limit):
-      "\(MatchedPhrase.overWriteRate) \"\(scope)\": it may write \(limit) times a second. Slow down, or ask an operator for more"
+    case .missing(let tenant): "\(MatchedPhrase.unwritableNamespace) \(tenant): it does not exist"
+    case .beingDeleted(let tenant): "\(MatchedPhrase.unwritableNamespace) \(tenant): it is being deleted"
+    case .overBudget(let tenant, let name, let limit):
+      "\(MatchedPhrase.overBudget) \(tenant): it may hold \(limit) \(name). Remove some, or ask an operator for more"
+    case .overWriteRate(let tenant, let limit):
+      "\(MatchedPhrase.overWriteRate) \(tenant): it may write \(limit) times a second. Slow down, or ask an operator for more"
     }
   }
 
@@ -64,18 +79,56 @@ package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
 }
 
 extension Tables {
-  /// The record of a namespace other than the default that takes writes.
-  package func writableNamespace(_ scope: Scope) throws(NamespaceRefusal) -> Namespace {
-    guard let namespace = record(of: scope) else { throw .missing(scope) }
-    if namespace.deletedAt != nil { throw .beingDeleted(scope) }
-    return namespace
+  /// - Throws: unless the namespace and its partition exist, and neither is being deleted.
+  package func requireWritable(_ scope: Scope) throws(NamespaceRefusal) {
+    if !scope.isDefaultPartition {
+      guard let partition = partition(of: scope) else { throw .missing(.partition(scope.partition)) }
+      if partition.deletedAt != nil { throw .beingDeleted(.partition(scope.partition)) }
+    }
+    if scope.isDefaultNamespace { return }
+    guard let namespace = record(of: scope) else { throw .missing(.namespace(scope)) }
+    if namespace.deletedAt != nil { throw .beingDeleted(.namespace(scope)) }
+  }
+
+  package func isWritable(_ scope: Scope) -> Bool { (try? requireWritable(scope)) != nil }
+
+  /// The budgets that a write into these namespaces counts against, each once.
+  func budgets(toWrite scopes: [Scope]) throws(NamespaceRefusal) -> [(tenant: Tenant, budget: NamespaceBudget)] {
+    var budgets: [(tenant: Tenant, budget: NamespaceBudget)] = []
+    for scope in scopes {
+      try requireWritable(scope)
+      if let budget = record(of: scope)?.budget { budgets.append((.namespace(scope), budget)) }
+      if let budget = partition(of: scope)?.budget,
+        !budgets.contains(where: { $0.tenant == .partition(scope.partition) })
+      {
+        budgets.append((.partition(scope.partition), budget))
+      }
+    }
+    return budgets
+  }
+
+  package func usage(of tenant: Tenant) -> NamespaceUsage {
+    switch tenant {
+    case .namespace(let scope): self.in(scope)[Schemas.usage]
+    case .partition(let name): self.in(Scope(partition: name))[Schemas.partitionUsage]
+    }
   }
 }
 
 extension StateTransaction {
   /// Subjects call it whenever they add or remove something that budgets limit.
   @inline(__always) package mutating func countUsage(_ change: (inout NamespaceUsage) -> Void) {
-    if !scope.isDefault { change(&tables[Schemas.usage]) }
+    if scope.isDefault { return }
+    change(&tables[Schemas.usage])
+    if !scope.isDefaultPartition { change(&tables[ofPartition: Schemas.partitionUsage]) }
+  }
+
+  /// Call it before the tables of the current namespace are dropped, so that its partition has room again.
+  package mutating func releaseUsage() {
+    let held = tables.usage
+    countUsage { usage in
+      for (_, count) in NamespaceUsage.counts { usage[keyPath: count] -= held[keyPath: count] }
+    }
   }
 
   /// Runs a command that writes into these namespaces. It changes nothing if it takes one of them past a limit.
@@ -84,18 +137,18 @@ extension StateTransaction {
   mutating func writing(into scopes: [Scope], _ body: (inout StateTransaction) throws -> CommandResult) throws
     -> CommandResult
   {
-    let limited = try scopes.map(tables.writableNamespace).filter { $0.budget?.limits.isEmptyValue == false }
+    let limited = try tables.budgets(toWrite: scopes).filter { !$0.budget.limits.isEmptyValue }
     if limited.isEmpty { return try body(&self) }
-    let before = limited.map { tables.in($0.scope).usage }
+    let before = limited.map { tables.usage(of: $0.tenant) }
     return try attempt { transaction in
       let result = try body(&transaction)
-      for (namespace, before) in zip(limited, before) {
-        let after = transaction.tables.in(namespace.scope).usage
+      for ((tenant, budget), before) in zip(limited, before) {
+        let after = transaction.tables.usage(of: tenant)
         for (name, count) in NamespaceUsage.counts {
-          let limit = namespace.budget?.limits[keyPath: count] ?? 0
+          let limit = budget.limits[keyPath: count]
           // A namespace whose limit was lowered can still replace and remove what it has.
           if limit > 0, after[keyPath: count] > max(limit, before[keyPath: count]) {
-            throw NamespaceRefusal.overBudget(namespace.scope, of: name, limit: limit)
+            throw NamespaceRefusal.overBudget(tenant, of: name, limit: limit)
           }
         }
       }

@@ -9,7 +9,20 @@ extension NamespacedQuery {
   package static var isNamespaced: Bool { true }
 }
 
-/// The same for a write. Its command is applied in that namespace.
+/// A query about what each partition has to itself. It is evaluated on the tables of that partition's default namespace.
+package protocol PartitionedQuery: ReadQuery {}
+
+extension PartitionedQuery {
+  package static var isPartitioned: Bool { true }
+}
+
+package protocol PartitionedWrite: WriteRequest {}
+
+extension PartitionedWrite {
+  package static var isPartitioned: Bool { true }
+}
+
+/// A write about what each namespace has to itself. Its command is applied in that namespace.
 package protocol NamespacedWrite: WriteRequest {}
 
 extension NamespacedWrite {
@@ -27,15 +40,19 @@ extension ServerError {
 }
 
 extension Scope {
-  /// No namespace can have this name.
-  fileprivate static let nowhere = Scope(namespace: "-")
+  /// No namespace or partition can have this name.
+  fileprivate static let impossibleName = "-"
 }
 
 extension StateSnapshot {
   /// A namespace as a reader may know it. To an outsider it is empty, so that no index, count or error tells of it.
   package func `in`(_ scope: Scope, for reader: Reader?) -> StateSnapshot {
-    self.in(reader?.isOutsider == true ? .nowhere : scope)
+    guard let reader, reader.isOutsider else { return self.in(scope) }
+    return reader.isOutsideOfPartition ? nowhere : self.in(scope.with(namespace: Scope.impossibleName))
   }
+
+  /// An empty partition.
+  fileprivate var nowhere: StateSnapshot { self.in(Scope(partition: Scope.impossibleName)) }
 }
 
 extension ReadQuery {
@@ -46,18 +63,49 @@ extension ReadQuery {
   package func answer(_ state: StateSnapshot, in scope: Scope, for reader: Reader?) throws(ServerError)
     -> LimitedResult<Reply>
   {
-    if scope.isDefault, reader?.isOutsider != true || !Self.isNamespaced { return try answer(state, for: reader) }
-    guard Self.isNamespaced else { throw .notNamespaced(Self.method) }
-    return try scope == .allNamespaces ? answerInAll(state, for: reader) : answerInOne(state, scope, for: reader)
+    if scope.isDefault, reader?.isOutsider != true, importer == nil { return try answer(state, for: reader) }
+    return try answerElsewhere(state, scope, for: reader)
   }
 
   @inline(never)
-  private func answerInOne(_ state: StateSnapshot, _ scope: Scope, for reader: Reader?) throws(ServerError)
+  private func answerElsewhere(_ state: StateSnapshot, _ scope: Scope, for reader: Reader?) throws(ServerError)
     -> LimitedResult<Reply>
   {
-    let state = state.in(scope, for: reader)
+    guard Self.isNamespaced else {
+      guard scope.isDefault || (Self.isPartitioned && scope.isDefaultNamespace) else {
+        throw .notNamespaced(Self.method)
+      }
+      let isHidden = Self.isPartitioned && reader?.isOutsideOfPartition == true
+      return try answer(from: isHidden ? state.nowhere : state.in(scope), for: reader)
+    }
+    if scope.isAllNamespaces { return try answerInAll(state.in(scope.defaultNamespace), for: reader) }
+    if let found = try answerToImporter(state, scope, for: reader) { return found }
+    return try answer(from: state.in(scope, for: reader), for: reader)
+  }
+
+  private func answer(from state: StateSnapshot, for reader: Reader?) throws(ServerError) -> LimitedResult<Reply> {
     var found = try answer(state, for: reader)
     found.result.watch = found.result.watch.map { $0.in(state.scope) }
+    return found
+  }
+
+  /// The answer to another partition, which sees what is exported to it; nil for readers who go by their own permissions.
+  private func answerToImporter(_ state: StateSnapshot, _ scope: Scope, for reader: Reader?) throws(ServerError)
+    -> LimitedResult<Reply>?
+  {
+    let home = importer.map(Scope.init(partition:)) ?? (reader?.isUnlimited == false ? reader?.ownScope : nil)
+    guard let home, !home.isInSamePartition(as: scope),
+      let isExported = isExported(to: home.partition, by: state.in(scope))
+    else { return nil }
+    var found: LimitedResult<Reply>
+    if isExported, reader?.mayImport(into: home) ?? true {
+      found = try answer(from: state.in(scope), for: nil)
+    } else if importer == nil {
+      found = try answer(from: state.in(scope, for: reader), for: reader)
+    } else {
+      found = try answer(from: state.nowhere, for: nil)
+    }
+    found.result.followExports(in: state)
     return found
   }
 
@@ -69,9 +117,10 @@ extension ReadQuery {
     for scope in state.tables.scopes {
       let reader = reader?.in(scope)
       // The default namespace has the nodes, which outsiders may read too.
-      if reader?.isOutsider == true, !scope.isDefault { continue }
+      if reader?.isOutsider == true, !scope.isDefaultNamespace { continue }
       do throws(ServerError) {
-        parts.append(try (scope.isDefault ? self : withoutNodes).answerInOne(state, scope, for: reader))
+        parts.append(
+          try (scope.isDefaultNamespace ? self : withoutNodes).answer(from: state.in(scope, for: reader), for: reader))
       } catch {
         guard error.isRefusal else { throw error }
         refusal = refusal ?? error
@@ -81,7 +130,7 @@ extension ReadQuery {
     guard let value = Self.joined(parts.map(\.result.value)) else {
       throw .invalid("\(Self.method) cannot read all namespaces at once")
     }
-    let index = parts.reduce(state.tables.index(of: IndexName.namespaceRemoval)) { max($0, $1.result.index) }
+    let index = parts.reduce(state.tables.sharedIndex(of: IndexName.namespaceRemoval)) { max($0, $1.result.index) }
     return LimitedResult(
       QueryResult(index: index, value: value, watch: parts.flatMap(\.result.watch) + [.namespaces]),
       isFiltered: parts.contains(where: \.isFiltered))

@@ -5,6 +5,8 @@ extension ChainCompilation {
   private struct Resolution {
     let address: TargetAddress
     let entry: ServiceResolver?
+    /// The further members, if a redirect leads to a sameness group.
+    var alternatives: [Resolution] = []
   }
 
   /// Creates the node of a resolver, or of the one that it redirects to.
@@ -21,9 +23,10 @@ extension ChainCompilation {
     var resolver = DiscoveryResolver()
     resolver.connectTimeout = target.connectTimeout
     resolver.requestTimeout = entry?.requestTimeout ?? .zero
-    resolver.isDefault = entry?.hasNoEffect ?? true
+
     resolver.target = target.id
     resolver.failover = try failover(resolution)
+    resolver.isDefault = (entry?.hasNoEffect ?? true) && resolver.failover == nil
     node.resolver = resolver
     node.loadBalancer = entry?.loadBalancer
     nodes[node.key] = node
@@ -39,6 +42,7 @@ extension ChainCompilation {
       guard steps <= DiscoveryChainCompiler.stepsMax else {
         throw .tooManySteps(chain: service.label, limit: DiscoveryChainCompiler.stepsMax)
       }
+      guard isInOwnPartition(address.service) else { return try resolveInOtherPartition(address) }
       // The protocol of a peer's service is unknown here. The local entry for the same service name applies to it, too.
       if address.peer.isEmpty { try visit(address.service) }
       order.append(address.id)
@@ -54,8 +58,18 @@ extension ChainCompilation {
       }
       if address.peer.isEmpty { try refuseFeaturesOfExternal(entry) }
       if let redirect = entry.redirect {
+        let named = leading(
+          from: entry, as: address.service, to: redirect.service, in: redirect.namespace, redirect.partition)
+        if !redirect.samenessGroup.isEmpty {
+          let twins = twins(
+            of: address.changed(service: named, home: settings.datacenter),
+            source.members(ofGroup: redirect.samenessGroup))
+          guard var first = twins.first else { throw .missingGroup(redirect.samenessGroup) }
+          first.alternatives = Array(twins.dropFirst())
+          return first
+        }
         let next = address.changed(
-          service: leading(from: entry, as: address.service, to: redirect.service, in: redirect.namespace),
+          service: named,
           subset: redirect.serviceSubset, datacenter: redirect.datacenter,
           peer: redirect.peer, home: settings.datacenter)
         if next != address {
@@ -75,21 +89,76 @@ extension ChainCompilation {
     }
   }
 
-  /// The failover targets: resolved like any other target, but without their own failover.
+  /// The entries of another partition cannot redirect this one's traffic, and are none of its business. Only the subsets of an
+  /// exported service apply, since its gateways route by them.
+  private func resolveInOtherPartition(_ address: TargetAddress) throws(DiscoveryChainError) -> Resolution {
+    let resolution = subsetResolution(address)
+    guard address.subset.isEmpty || resolution.address.subset == address.subset else {
+      throw .missingSubset(service: address.service.label, subset: address.subset)
+    }
+    return resolution
+  }
+
+  /// Resolves only the subset. One that the service does not have is replaced by its default.
+  private func subsetResolution(_ address: TargetAddress) -> Resolution {
+    let isVisible =
+      isInOwnPartition(address.service)
+      || source.in(address.service.scope).partitions(importing: address.service.name).contains(service.partition)
+    let stored = isVisible && address.peer.isEmpty ? source.entry(ServiceResolver.self, address.service) : nil
+    var entry = ServiceResolver()
+    entry.subsets = stored?.subsets ?? [:]
+    var address = address
+    if entry.subsets[address.subset] == nil { address.subset = stored?.defaultSubset ?? "" }
+    return Resolution(address: address, entry: entry)
+  }
+
+  /// The same service at each member of a sameness group.
+  private func twins(of address: TargetAddress, _ members: [SamenessGroupMember]) -> [Resolution] {
+    members.map { member in
+      var twin = address.changed(peer: member.peer, home: settings.datacenter)
+      twin.service = member.twin(of: address.service)
+      return subsetResolution(twin)
+    }
+  }
+
   private mutating func failover(_ resolution: Resolution) throws(DiscoveryChainError) -> DiscoveryFailover? {
-    guard let entry = resolution.entry,
-      let definition = entry.failover[resolution.address.subset] ?? entry.failover["*"]
-    else { return nil }
+    let definition = resolution.entry.flatMap { $0.failover[resolution.address.subset] ?? $0.failover["*"] }
     var failover = DiscoveryFailover()
     var known: Set<String> = [resolution.address.id]
-    for address in resolution.address.alternatives(definition, of: entry, home: settings.datacenter)
-    where address != resolution.address {
-      let target = target(try resolve(address))
-      if known.insert(target.id).inserted { failover.targets.append(target.id) }
+    for alternative in try alternatives(to: resolution, definition) where known.insert(alternative.address.id).inserted
+    {
+      failover.targets.append(target(alternative).id)
     }
     guard !failover.targets.isEmpty else { return nil }
-    failover.policy = definition.policy ?? proxyDefaults?.failoverPolicy
+    failover.policy = definition?.policy ?? proxyDefaults?.failoverPolicy
     return failover
+  }
+
+  /// The failover targets: resolved like any other target, but without their own failover.
+  private mutating func alternatives(to resolution: Resolution, _ definition: ServiceResolverFailover?)
+    throws(DiscoveryChainError) -> [Resolution]
+  {
+    let address = resolution.address
+    guard let entry = resolution.entry, let definition else {
+      if !resolution.alternatives.isEmpty { return resolution.alternatives }
+      // A target that names a place has been chosen for that place.
+      guard address == self.address(address.service, subset: address.subset), isInOwnPartition(address.service),
+        source.entry(ServiceDefaults.self, address.service)?.externalSNI.isEmpty ?? true
+      else { return [] }
+      return twins(of: address, source.defaultGroup?.orderedMembers ?? [])
+    }
+    let listed = address.alternatives(definition, of: entry, home: settings.datacenter)
+    guard definition.samenessGroup.isEmpty else {
+      let members = source.members(ofGroup: definition.samenessGroup)
+      if members.isEmpty { throw .missingGroup(definition.samenessGroup) }
+      return listed.flatMap { twins(of: $0, members) }
+    }
+    var resolved: [Resolution] = []
+    for other in listed where other != address {
+      let next = try resolve(other)
+      resolved += [next] + next.alternatives
+    }
+    return resolved
   }
 
   private mutating func target(_ resolution: Resolution) -> DiscoveryTarget {
@@ -100,6 +169,7 @@ extension ChainCompilation {
     target.id = address.id
     target.service = address.service.name
     target.namespace = address.service.namespace
+    target.partition = address.service.partition
     target.serviceSubset = address.subset
     target.datacenter = address.datacenter
     target.peer = address.peer
@@ -109,10 +179,13 @@ extension ChainCompilation {
     target.sni = target.name
     let preferences = [entry?.prioritizeByLocality, proxyDefaults?.prioritizeByLocality]
     target.prioritizeByLocality = preferences.compactMap(\.self).first { !$0.mode.isEmpty }
-    let defaults = source.entry(ServiceDefaults.self, address.service)
+    // As for peers, the local entry for the same name applies to a service of another partition.
+    let namesake = ServiceName(address.service.name, in: address.service.scope.with(partition: service.partition))
+    let defaults = source.entry(ServiceDefaults.self, namesake)
     target.transparentProxy.dialedDirectly =
       defaults?.transparentProxy.dialedDirectly == true || proxyDefaults?.transparentProxy.dialedDirectly == true
-    if let external = defaults?.externalSNI, !external.isEmpty, address.peer.isEmpty {
+    if let external = defaults?.externalSNI, !external.isEmpty, address.peer.isEmpty, isInOwnPartition(address.service)
+    {
       target.external = true
       target.sni = external
     } else {
@@ -156,14 +229,15 @@ extension TargetAddress {
     if !failover.targets.isEmpty {
       return failover.targets.map {
         changed(
-          service: leading(from: entry, as: service, to: $0.service, in: $0.namespace), subset: $0.serviceSubset,
+          service: leading(from: entry, as: service, to: $0.service, in: $0.namespace, $0.partition),
+          subset: $0.serviceSubset,
           datacenter: $0.datacenter, peer: $0.peer, home: home)
       }
     }
     let datacenters = failover.datacenters.isEmpty ? [""] : failover.datacenters
     return datacenters.map {
       changed(
-        service: leading(from: entry, as: service, to: failover.service, in: failover.namespace),
+        service: leading(from: entry, as: service, to: failover.service, in: failover.namespace, ""),
         subset: failover.serviceSubset, datacenter: $0, home: home)
     }
   }

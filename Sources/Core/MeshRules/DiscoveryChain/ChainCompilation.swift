@@ -33,6 +33,7 @@ struct ChainCompilation<Source: ConfigEntrySource> {
     var chain = CompiledDiscoveryChain()
     chain.serviceName = service.name
     chain.namespace = service.namespace
+    chain.partition = service.partition
     chain.datacenter = settings.datacenter
     chain.startNode = start
     chain.nodes = flattening.reached
@@ -66,6 +67,8 @@ struct ChainCompilation<Source: ConfigEntrySource> {
     return used
   }
 
+  func isInOwnPartition(_ other: ServiceName) -> Bool { other.scope.isInSamePartition(as: service.scope) }
+
   func address(_ service: ServiceName, subset: String = "") -> TargetAddress {
     TargetAddress(service: service, subset: subset, datacenter: settings.datacenter)
   }
@@ -82,8 +85,10 @@ struct ChainCompilation<Source: ConfigEntrySource> {
 }
 
 /// What a reference in an entry leads to. Without a name, it keeps the spelling by which the entry was found.
-func leading(from entry: some ChainEntry, as own: ServiceName, to name: String, in namespace: String) -> ServiceName {
-  entry.service(name.isEmpty ? own.name : name, in: namespace)
+func leading(
+  from entry: some ChainEntry, as own: ServiceName, to name: String, in namespace: String, _ partition: String
+) -> ServiceName {
+  entry.service(name.isEmpty ? own.name : name, in: namespace, partition)
 }
 
 // MARK: Routers and splitters
@@ -110,7 +115,9 @@ extension ChainCompilation {
       var route = DiscoveryRoute()
       route.definition = definition
       let destination = definition.destination
-      let next = leading(from: router, as: service, to: destination?.service ?? "", in: destination?.namespace ?? "")
+      let next = leading(
+        from: router, as: service, to: destination?.service ?? "", in: destination?.namespace ?? "",
+        destination?.partition ?? "")
       route.nextNode = try splitterOrResolver(
         next, subset: destination?.serviceSubset ?? "", depth: 0)
       node.routes.append(route)
@@ -137,7 +144,9 @@ extension ChainCompilation {
   private mutating func splitterOrResolver(
     _ service: ServiceName, subset: String, depth: Int
   ) throws(DiscoveryChainError) -> String {
-    if subset.isEmpty, !ignoresAdvancedRouting, let entry = source.entry(ServiceSplitter.self, service) {
+    if subset.isEmpty, !ignoresAdvancedRouting, isInOwnPartition(service),
+      let entry = source.entry(ServiceSplitter.self, service)
+    {
       return try splitter(entry, depth: depth)
     }
     return try resolver(address(service, subset: subset))
@@ -159,7 +168,7 @@ extension ChainCompilation {
       var split = DiscoverySplit()
       split.definition = definition
       split.weight = definition.weight
-      let next = entry.service(definition.service, in: definition.namespace)
+      let next = entry.service(definition.service, in: definition.namespace, definition.partition)
       split.nextNode =
         next == entry.service
         ? try resolver(address(next, subset: definition.serviceSubset))

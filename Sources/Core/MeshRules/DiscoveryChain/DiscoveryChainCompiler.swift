@@ -48,6 +48,7 @@ package enum DiscoveryChainError: Error, Equatable, CustomStringConvertible {
   /// All services of a chain must have the same protocol.
   case inconsistentProtocols(chain: String, service: String, protocol: String, expected: String)
   case missingSubset(service: String, subset: String)
+  case missingGroup(String)
   /// The target ids in the cycle, from the first one back to itself.
   case circularRedirect([String])
   /// The node keys in the cycle, from the first one back to itself.
@@ -70,6 +71,7 @@ package enum DiscoveryChainError: Error, Equatable, CustomStringConvertible {
         + "\(expected.goQuoted); give both the same Protocol in their service-defaults"
     case .missingSubset(let service, let subset):
       "\(service.goQuoted) has no subset \(subset.goQuoted); define it in the service-resolver of that service"
+    case .missingGroup(let name): "there is no sameness-group named \(name); write that entry first"
     case .circularRedirect(let targets):
       "resolver redirects form a loop: [\(targets.joined(separator: " -> "))]; remove one of them"
     case .circularReference(let nodes):

@@ -6,6 +6,10 @@ extension ConfigEntry {
     for (place, namespace, partition) in self.as(ServiceResolver.self)?.references ?? [] {
       try refuseUnsupported([("Namespace", namespace), ("Partition", partition)], place)
     }
+    for member in self.as(SamenessGroup.self)?.members ?? [] {
+      try require(
+        Scope(partition: member.partition).isDefault, "the group names a partition: set tenancy.enabled on all servers")
+    }
     let isIgnored = kind == .serviceRouter || kind == .serviceSplitter
     try require(
       scope.isDefault && !record.common.namesNamespaces && (isIgnored || otherScopes.isEmpty),
@@ -15,29 +19,29 @@ extension ConfigEntry {
   /// The rules with them.
   func checkNamespaces() throws(ConfigEntryError) {
     try require(
-      scope.isDefault || kind.traits.isNamespaced, "\(kind.rawValue) holds for all namespaces; remove Namespace")
+      scope.isDefaultNamespace || kind.traits.isNamespaced,
+      "\(kind.rawValue) holds for all namespaces; remove Namespace")
     try require(
-      scope != .allNamespaces || (kind == .serviceIntentions && name == anyService),
+      !scope.isAllNamespaces || (kind == .serviceIntentions && name == anyService),
       "only the service-intentions named \"*\" can have the Namespace \"*\"; name one namespace")
-    for other in otherScopes.sorted() where other != .allNamespaces || wildcardReferences.isEmpty {
-      if let problem = other.nameProblem { throw ConfigEntryError(problem) }
+    for other in otherScopes.sorted() {
+      let isWildcard = other.isAllNamespaces && !wildcardReferences.isEmpty
+      if let problem = (isWildcard ? other.defaultNamespace : other).nameProblem { throw ConfigEntryError(problem) }
+      try require(
+        other.isInSamePartition(as: scope) || Self.kindsAcrossPartitions.contains(kind),
+        "\(kind.rawValue) cannot name another partition; name a service whose service-resolver redirects there")
     }
-    for reference in wildcardReferences.lazy.map({ $0.target(from: scope) }) where reference.scope == .allNamespaces {
+    for reference in wildcardReferences.lazy.map({ $0.target(from: scope) }) where reference.scope.isAllNamespaces {
       try require(
         reference.name == anyService,
         "\(reference.name.goQuoted) is in the Namespace \"*\"; name its namespace, or use \"*\" as the Name too")
     }
-    for partition in partitions {
-      try require(
-        Scope(namespace: partition).isDefault,
-        "there is no partition \(partition.goQuoted); use \"default\", or name none")
-    }
-    for service in self.as(ExportedServices.self)?.services ?? [] {
-      try require(
-        Scope(namespace: service.namespace).isDefault,
-        "only services of the default namespace can be exported; remove the Namespace of \(service.name.goQuoted)")
-    }
+    for service in self.as(ExportedServices.self)?.services ?? [] { try service.checkScopes() }
   }
+
+  private static let kindsAcrossPartitions: Set<ConfigEntryKind> = [
+    .serviceIntentions, .serviceDefaults, .serviceRouter, .serviceSplitter, .serviceResolver,
+  ]
 
   /// The references that may stand for all services of all namespaces.
   private var wildcardReferences: [any NamespaceReference] {
@@ -49,14 +53,6 @@ extension ConfigEntry {
     }
   }
 
-  private var partitions: [String] {
-    switch record {
-    case let router as ServiceRouter: router.routes.compactMap(\.destination?.partition)
-    case let splitter as ServiceSplitter: splitter.splits.map(\.partition)
-    case let resolver as ServiceResolver: resolver.references.map(\.partition)
-    default: []
-    }
-  }
 }
 
 extension ServiceResolver {
@@ -68,5 +64,20 @@ extension ServiceResolver {
       references += failover.targets.enumerated().map { ("\(place).Targets[\($0)]", $1.namespace, $1.partition) }
     }
     return references
+  }
+}
+
+extension ExportedService {
+  fileprivate func checkScopes() throws(ConfigEntryError) {
+    let place = Scope.default.with(namespace: namespace)
+    try require(
+      place.isDefault || consumers.allSatisfy(\.peer.isEmpty),
+      "only services of the default namespace can be exported to peers; remove the Namespace of \(name.goQuoted)")
+    try require(
+      !place.isAllNamespaces || name == anyService,
+      "\(name.goQuoted) is in the Namespace \"*\"; name its namespace, or use \"*\" as the Name too")
+    for scope in (place.isAllNamespaces ? [] : [place]) + consumers.map({ Scope(partition: $0.partition) }) {
+      if let problem = scope.nameProblem { throw ConfigEntryError(problem) }
+    }
   }
 }

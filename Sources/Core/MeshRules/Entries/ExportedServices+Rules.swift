@@ -2,7 +2,8 @@ import Model
 
 extension ExportedServices: EntryRules {
   func validate() throws(ConfigEntryError) {
-    try require(name == "default", "there is a single exported-services entry; name it \"default\"")
+    try require(
+      name == scope.partition, "there is a single exported-services entry; name it \(scope.partition.goQuoted)")
     try checkMeta()
     for (index, service) in services.enumerated() { try service.check("Services[\(index)]") }
   }
@@ -17,15 +18,9 @@ extension ExportedService {
       try require(
         [consumer.partition, consumer.peer, consumer.samenessGroup].count { !$0.isEmpty } < 2,
         "\(place): a consumer is a single Peer, Partition or SamenessGroup; list them separately")
-      try require(consumer.samenessGroup.isEmpty, "\(place): sameness groups are not supported; list the peers instead")
+
       try require(consumer.partition != "*", "\(place): Partition cannot be a wildcard; name it")
       try require(consumer.peer != "*", "\(place): Peer cannot be a wildcard; list each peer")
     }
-  }
-}
-
-extension SamenessGroup: EntryRules {
-  func validate() throws(ConfigEntryError) {
-    throw ConfigEntryError("sameness groups are not supported; list peers in failover targets and exports instead")
   }
 }

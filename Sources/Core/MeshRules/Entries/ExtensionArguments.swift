@@ -46,6 +46,6 @@ extension ExtensionArguments {
   package func service(from own: Scope) -> String {
     let namespace = self["Namespace"]
     return self["Name"].isEmpty
-      ? "" : ServiceName(self["Name"], in: namespace.isEmpty ? own : Scope(namespace: namespace)).label
+      ? "" : ServiceName(self["Name"], in: own.changed(namespace: namespace, partition: "")).label
   }
 }

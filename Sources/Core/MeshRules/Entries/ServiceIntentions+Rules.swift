@@ -20,7 +20,7 @@ extension ServiceIntentions: EntryRules {
     let hasWildcardDestination = name == "*"
     for (index, source) in sources.enumerated() {
       try source.check(SourcePlace(index: index), hasWildcardDestination: hasWildcardDestination)
-      if seen.insert(SourceName(peer: source.peer, namespace: source.namespace, name: source.name)).inserted {
+      if seen.insert(SourceName(source)).inserted {
         continue
       }
       let who = source.peer.isEmpty ? "" : "peer(\(source.peer.goQuoted)) "
@@ -31,9 +31,15 @@ extension ServiceIntentions: EntryRules {
 }
 
 private struct SourceName: Hashable {
-  let peer: String
-  let namespace: String
-  let name: String
+  let peer, group, partition, namespace, name: String
+
+  init(_ source: SourceIntention) {
+    peer = source.peer
+    group = source.samenessGroup
+    partition = source.partition
+    namespace = source.namespace
+    name = source.name
+  }
 }
 
 /// Becomes text only in an error, since every change of an intention validates all sources of its entry.
@@ -63,7 +69,8 @@ extension SourceIntention {
     try require(!name.isEmpty, "\(place).Name is required")
     try require(!name.isPartialWildcard, "\(place).\(partialWildcard)")
     try require(
-      samenessGroup.isEmpty, "\(place).SamenessGroup: sameness groups are not supported; add a source for each peer")
+      [partition, peer, samenessGroup].count { !$0.isEmpty } < 2,
+      "\(place) is in a single Partition, Peer or SamenessGroup; list them separately")
     try require(
       !peer.utf8.contains(UInt8(ascii: "*")), "\(place).Peer: wildcards are not supported; add a source for each peer")
     try require(description.utf8.count <= 512, "\(place).Description is too long; shorten it to 512 bytes")

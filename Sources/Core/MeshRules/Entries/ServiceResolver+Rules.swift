@@ -40,17 +40,23 @@ extension ServiceResolver: EntryRules {
     guard let redirect else { return }
     try require(
       failover.isEmpty, "a redirected service never fails over; remove Redirect, or move Failover to its target")
-    try refuseUnsupported(
-      [
-        ("SamenessGroup", redirect.samenessGroup)
-      ], "Redirect")
+    if !redirect.samenessGroup.isEmpty {
+      let others = [redirect.serviceSubset, redirect.partition, redirect.datacenter, redirect.peer]
+      return try require(
+        others.allSatisfy(\.isEmpty),
+        "Redirect: SamenessGroup conflicts with ServiceSubset, Partition, Datacenter and Peer; keep one")
+    }
+    try require(
+      redirect.partition.isEmpty || redirect.peer.isEmpty,
+      "Redirect: a target is either in a partition or at a peer; remove Partition or Peer")
     try require(!redirect.isEmptyValue, "Redirect leads nowhere; set a Service or a Datacenter, or remove it")
     if redirect.service.isEmpty {
       try require(
         redirect.serviceSubset.isEmpty,
         "Redirect.ServiceSubset needs the service that it belongs to; set Redirect.Service")
       try require(redirect.peer.isEmpty, "Redirect.Peer needs a service at that peer; set Redirect.Service")
-    } else if service(redirect.service, in: redirect.namespace) == service, redirect.datacenter.isEmpty,
+    } else if service(redirect.service, in: redirect.namespace, redirect.partition) == service,
+      redirect.datacenter.isEmpty,
       redirect.peer.isEmpty
     {
       try require(
@@ -72,14 +78,17 @@ extension ServiceResolver: EntryRules {
     try require(
       subset == "*" || (!subset.isEmpty && has(subset: subset)),
       "\(place): the key names no subset; add it to Subsets, or use \"*\"")
-    try refuseUnsupported([("SamenessGroup", failover.samenessGroup)], place)
-    if let policy = failover.policy, !policy.isEmptyValue {
-      throw ConfigEntryError("\(place): Policy is not supported; remove it, and list Targets in the order to try")
-    }
+    try require(
+      failover.samenessGroup.isEmpty
+        || (failover.targets.isEmpty && failover.datacenters.isEmpty && failover.serviceSubset.isEmpty),
+      "\(place): SamenessGroup conflicts with Targets, Datacenters and ServiceSubset; keep one")
+    try failover.policy?.check("\(place).Policy")
+    var failover = failover
+    failover.policy = nil
     try require(
       !failover.isEmptyValue,
       "\(place): the failover leads nowhere; set Targets, or a Service, ServiceSubset or Datacenters")
-    try check(subset: failover.serviceSubset, of: service(failover.service, in: failover.namespace), place)
+    try check(subset: failover.serviceSubset, of: service(failover.service, in: failover.namespace, ""), place)
     try require(!failover.datacenters.contains(""), "\(place).Datacenters: a name is empty; remove it")
     guard !failover.targets.isEmpty else { return }
     try require(failover.service.isEmpty, "\(place): Service conflicts with Targets; move it into a target")
@@ -93,10 +102,13 @@ extension ServiceResolver: EntryRules {
   private func check(_ target: ServiceResolverFailoverTarget, _ place: String) throws(ConfigEntryError) {
     if target.peer.isEmpty {
       if target.datacenter.isEmpty {
-        try check(subset: target.serviceSubset, of: service(target.service, in: target.namespace), place)
+        try check(
+          subset: target.serviceSubset, of: service(target.service, in: target.namespace, target.partition), place)
       }
       return
     }
+    try require(
+      target.partition.isEmpty, "\(place): a target is either in a partition or at a peer; remove Partition or Peer")
     try require(
       target.serviceSubset.isEmpty, "\(place): a peer's services have no subsets; remove ServiceSubset or Peer")
     try require(
@@ -121,5 +133,17 @@ extension String {
     }
     return isLowerAlphanumeric(first) && isLowerAlphanumeric(last)
       && utf8.allSatisfy { isLowerAlphanumeric($0) || $0 == UInt8(ascii: "-") }
+  }
+}
+
+extension FailoverPolicy {
+  package static let byLocality = "order-by-locality"
+
+  func check(_ place: String) throws(ConfigEntryError) {
+    try require(
+      ["", "sequential", Self.byLocality].contains(mode),
+      "\(place).Mode is unknown; use sequential or \(Self.byLocality)")
+    try require(
+      regions.isEmpty || mode == Self.byLocality, "\(place).Regions has no effect in this Mode; use \(Self.byLocality)")
   }
 }

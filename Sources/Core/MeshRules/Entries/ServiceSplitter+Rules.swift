@@ -12,7 +12,7 @@ extension ServiceSplitter: EntryRules {
     var seen: Set<[String]> = []
     var total = 0.0
     for split in splits {
-      let service = service(split.service, in: split.namespace).label
+      let service = service(split.service, in: split.namespace, split.partition).label
       try require(
         seen.insert([service, split.serviceSubset, split.namespace, split.partition]).inserted,
         "two splits lead to \(service.goQuoted) (subset \(split.serviceSubset.goQuoted)); merge their weights")

@@ -61,26 +61,29 @@ extension ConfigEntrySource {
 }
 
 extension ChainEntry {
-  fileprivate func own(_ references: [(name: String, namespace: String)]) -> [String] {
-    references.filter { !$0.name.isEmpty && service($0.name, in: $0.namespace).scope == scope }.map(\.name)
+  fileprivate func own(_ references: [(name: String, namespace: String, partition: String)]) -> [String] {
+    references.filter { !$0.name.isEmpty && service($0.name, in: $0.namespace, $0.partition).scope == scope }.map(
+      \.name)
   }
 }
 
 extension ServiceRouter: ChainEntry {
-  package var destinations: [String] { own(routes.compactMap(\.destination).map { ($0.service, $0.namespace) }) }
+  package var destinations: [String] {
+    own(routes.compactMap(\.destination).map { ($0.service, $0.namespace, $0.partition) })
+  }
 }
 
 extension ServiceSplitter: ChainEntry {
-  package var destinations: [String] { own(splits.map { ($0.service, $0.namespace) }) }
+  package var destinations: [String] { own(splits.map { ($0.service, $0.namespace, $0.partition) }) }
 }
 
 extension ServiceResolver: ChainEntry {
   /// Includes services at peers, since local entries for the same names apply to them.
   package var destinations: [String] {
-    var services = redirect.map { [($0.service, $0.namespace)] } ?? []
+    var services = redirect.map { [($0.service, $0.namespace, $0.partition)] } ?? []
     for failover in failover.values {
-      services.append((failover.service, failover.namespace))
-      services += failover.targets.map { ($0.service, $0.namespace) }
+      services.append((failover.service, failover.namespace, ""))
+      services += failover.targets.map { ($0.service, $0.namespace, $0.partition) }
     }
     return own(services)
   }

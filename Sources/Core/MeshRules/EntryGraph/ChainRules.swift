@@ -18,7 +18,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     // Target names are irrelevant here.
     compiler = DiscoveryChainCompiler(datacenter: datacenter, trustDomain: "")
     gateways = source.entries(IngressGateway.self)
-    exports = PeerExports(source.scope.isDefault ? source.entries(ExportedServices.self) : [])
+    exports = PeerExports(source.scope.isDefaultNamespace ? source.exports : [])
   }
 
   /// - Throws: for the first affected chain that cannot be compiled, or conflicts with entries that depend on it.
@@ -68,7 +68,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     switch change.kind {
     case .serviceRouter: services = [change.name]
     case .serviceDefaults, .serviceSplitter, .serviceResolver: services = references.leading(to: change.name)
-    case .proxyDefaults: services = all
+    case .proxyDefaults, .samenessGroup: services = all
     case .serviceIntentions: services = hasPermissions(change.name) ? [change.name] : []
     case .ingressGateway:
       services = source.entry(IngressGateway.self, change.name).map { Set($0.serviceNames) } ?? []
@@ -135,6 +135,7 @@ struct ChainRules<Base: ConfigEntrySource> {
       if let redirect = resolver.redirect {
         if !redirect.datacenter.isEmpty { throw refuse("cross-datacenter resolver redirect") }
         if !redirect.peer.isEmpty { throw refuse("cross-peer resolver redirect") }
+        if !redirect.samenessGroup.isEmpty { throw refuse("redirect to a sameness group") }
       }
       for failover in resolver.failover.values
       where !failover.datacenters.isEmpty || failover.targets.contains(where: { !$0.datacenter.isEmpty }) {
@@ -146,8 +147,10 @@ struct ChainRules<Base: ConfigEntrySource> {
   /// With a layer 4 protocol, callers at peers expect the known identities, so the chain must not add targets. Failover is
   /// exempt, since it does not apply to peers.
   private func checkTargets(ofExported chain: CompiledDiscoveryChain) throws(ConfigEntryError) {
+    // A failover to another partition does not apply to peers.
+    let used = chain.primaryTargets + chain.targets.values.filter { $0.partition == chain.partition }
     try require(
-      !chain.namesNamespaces,
+      used.allSatisfy { $0.serviceName.scope == source.scope },
       "\(chain.serviceName.goQuoted) is exported to a peer and must stay in the default namespace")
     guard !ServiceProtocol.hasRequests(chain.protocol),
       let former = try? compiler.compile(chain.serviceName, in: before)
@@ -175,10 +178,8 @@ private struct PeerExports {
   /// Explicitly exported services.
   let names: Set<String>
 
-  init(_ entries: [ExportedServices]) {
-    let services = entries.flatMap(\.services).filter { service in
-      service.consumers.contains { !$0.peer.isEmpty }
-    }
+  init(_ exports: [Export]) {
+    let services = exports.filter { !$0.peers.isEmpty }.map(\.service)
     includesAll = services.contains { $0.name == "*" }
     names = Set(services.map(\.name)).subtracting(["*"])
   }

@@ -34,10 +34,12 @@ struct ChangedEntries<Base: ConfigEntrySource>: ConfigEntrySource {
 
   var scope: Scope { base.scope }
   var scopes: [Scope] { base.scopes }
+  var allScopes: [Scope] { base.allScopes }
   func `in`(_ scope: Scope) -> Self { Self(base: base.in(scope), change: change) }
 
   private func isChanged(_ kind: ConfigEntryKind) -> Bool {
-    kind == change.kind && (change.scope == scope || !kind.traits.isNamespaced)
+    kind == change.kind
+      && (change.scope == scope || (!kind.traits.isNamespaced && change.scope.isInSamePartition(as: scope)))
   }
 
   func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? {

@@ -18,9 +18,12 @@ package enum EntryGraph {
       try checkPermissiveMode(entry, in: source)
       try checkGatewayName(entry, in: source)
       try checkProviders(of: entry, in: source)
+      try checkGroups(of: entry, in: source)
       try entry.as(ServiceDefaults.self)?.checkLimitedProtocol(in: source)
     case .delete(.jwtProvider, let name, _):
       for scope in source.scopes { try checkUnused(provider: name, in: source.in(scope)) }
+    case .delete(.samenessGroup, let name, _):
+      for scope in source.scopes { try checkUnused(group: name, in: source.in(scope)) }
     case .delete: break
     }
     guard concernsChains(change) else { return }
@@ -40,7 +43,7 @@ package enum EntryGraph {
     } catch {
       let unchanged =
         source.globalProxyDefaults.map { ConfigEntryChange.put(ConfigEntry($0)) }
-        ?? .delete(.proxyDefaults, name: change.name)
+        ?? .delete(.proxyDefaults, name: change.name, in: change.scope)
       guard (try? ChainRules(unchanged, in: source, datacenter: datacenter).check()) != nil else { return }
       throw ConfigEntryError("in namespace \(source.scope): \(error)")
     }
@@ -50,7 +53,7 @@ package enum EntryGraph {
     switch (change.kind, change) {
     case (.serviceDefaults, _), (.proxyDefaults, _), (.serviceRouter, _), (.serviceSplitter, _), (.serviceResolver, _):
       true
-    case (.ingressGateway, .put), (.exportedServices, .put), (.serviceIntentions, .put): true
+    case (.ingressGateway, .put), (.exportedServices, .put), (.samenessGroup, .put), (.serviceIntentions, .put): true
     default: false
     }
   }
@@ -80,6 +83,28 @@ package enum EntryGraph {
         "this \(entry.kind.rawValue.goQuoted) cannot be named \(entry.name.goQuoted), because an entry of kind "
           + "\(kind.rawValue.goQuoted) is; choose another name, or delete that entry")
     }
+  }
+
+  private static func checkGroups(of entry: ConfigEntry, in source: some ConfigEntrySource) throws(ConfigEntryError) {
+    if let missing = entry.groupNames.first(where: { source.entry(SamenessGroup.self, $0) == nil }) {
+      throw ConfigEntryError("there is no sameness-group named \(missing); write that entry first")
+    }
+    guard entry.as(SamenessGroup.self)?.defaultForFailover == true, let other = source.defaultGroup else { return }
+    try require(
+      other.name.isSameName(as: entry.name),
+      "the sameness-group \(other.name) is the default for failover; first remove its DefaultForFailover")
+  }
+
+  /// Without its group, a denial would allow.
+  private static func checkUnused(group: String, in source: some ConfigEntrySource) throws(ConfigEntryError) {
+    let all =
+      source.entries(ServiceIntentions.self).map { ConfigEntry($0) }
+      + source.entries(ServiceResolver.self).map { ConfigEntry($0) }
+      + source.entries(ExportedServices.self).map { ConfigEntry($0) }
+    guard let user = all.first(where: { $0.groupNames.contains { $0.isSameName(as: group) } }) else { return }
+    throw ConfigEntryError(
+      "the sameness-group \(group) is in use; first remove it from the \(user.kind.rawValue) \(user.record.service.label)"
+    )
   }
 
   private static func checkProviders(

@@ -33,7 +33,7 @@ package struct APIGatewayBinding: Sendable {
   ///
   /// - Parameter now: the time of new conditions.
   package mutating func changes(in source: some ConfigEntrySource, now: Timestamp) -> [ConfigEntryChange] {
-    let names = outdated ?? Set(source.scopes.flatMap { Self.routesAndGateways(in: source.in($0)) })
+    let names = outdated ?? Set(source.allScopes.flatMap { Self.routesAndGateways(in: source.in($0)) })
     var gateways = names.filter { $0.kind == .apiGateway }
     let ofRoutes = names.subtracting(gateways).sorted().flatMap {
       bind(route: $0, in: source.in($0.scope), &gateways, now: now)

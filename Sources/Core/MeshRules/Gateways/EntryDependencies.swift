@@ -10,7 +10,7 @@ struct EntryName: Hashable, Comparable, Sendable {
   init(_ kind: ConfigEntryKind, _ name: ServiceName) {
     self.kind = kind
     self.name = name.name.folded
-    scope = kind.traits.isNamespaced ? name.scope : .default
+    scope = kind.traits.isNamespaced ? name.scope : name.scope.defaultNamespace
   }
 
   var service: ServiceName { ServiceName(name, in: scope) }
@@ -40,6 +40,7 @@ struct RecordedEntries<Base: ConfigEntrySource>: ConfigEntrySource {
   var names: Set<EntryName> { lookups.names }
   var scope: Scope { base.scope }
   var scopes: [Scope] { base.scopes }
+  var allScopes: [Scope] { base.allScopes }
 
   func `in`(_ scope: Scope) -> Self {
     var other = self

@@ -36,6 +36,6 @@ extension IngressService {
 extension ServiceName {
   /// The name that resolves to the gateways of a kind that lead to the service.
   package func dnsName(behind gateways: String, domain: String) -> String {
-    "\(name).\(gateways).\(scope.isDefault ? "" : "\(scope).ns.")\(domain)"
+    "\(name).\(gateways).\(scope.isDefaultNamespace ? "" : "\(scope.namespace).ns.")\(domain)"
   }
 }

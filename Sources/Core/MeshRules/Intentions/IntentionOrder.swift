@@ -8,8 +8,10 @@ extension SourceIntention {
   package init(_ intention: Intention) {
     self.init()
     name = intention.sourceName
-    if intention.namesNamespaces, intention.source.scope != intention.destination.scope {
-      namespace = intention.source.namespace
+    if intention.namesNamespaces {
+      let source = intention.source
+      if source.namespace != intention.destination.namespace { namespace = source.namespace }
+      if source.partition != intention.destination.partition { partition = source.partition }
     }
     peer = intention.sourcePeer
     samenessGroup = intention.sourceSamenessGroup
@@ -21,13 +23,14 @@ extension SourceIntention {
 
   /// The precedence: more specific intentions have a higher one (Consul documentation, "Precedence and match order").
   package static func precedence(source: ServiceName, destination: ServiceName) -> Int {
-    func wildcards(_ end: ServiceName) -> Int { end.scope == .allNamespaces ? 2 : end.name == anyService ? 1 : 0 }
+    func wildcards(_ end: ServiceName) -> Int { end.scope.isAllNamespaces ? 2 : end.name == anyService ? 1 : 0 }
     return 9 - 3 * wildcards(destination) - wildcards(source)
   }
 
   /// Whether both have the same source.
   func isSameSource(as other: SourceIntention) -> Bool {
-    name == other.name && namespace == other.namespace && peer == other.peer && samenessGroup == other.samenessGroup
+    name == other.name && namespace == other.namespace && partition == other.partition && peer == other.peer
+      && samenessGroup == other.samenessGroup
   }
 }
 
@@ -44,9 +47,15 @@ extension ServiceIntentions {
   }
 
   /// Those of the `intentions` that concern a local service as their source.
-  package func intentions(from service: ServiceName) -> [Intention] {
-    sources.filter { $0.peer.isEmpty && $0.target(from: scope).covers(service) }
-      .map { Intention($0, of: self) }
+  ///
+  /// - Parameter source: has the sameness groups of the entry's partition.
+  package func intentions(from service: ServiceName, in source: some ConfigEntrySource) -> [Intention] {
+    guard sources.allSatisfy(\.samenessGroup.isEmpty) else {
+      return source.in(scope.defaultNamespace).expandedIntentions(of: self).filter {
+        $0.sourcePeer.isEmpty && $0.source.covers(service)
+      }
+    }
+    return sources.filter { $0.peer.isEmpty && $0.target(from: scope).covers(service) }.map { Intention($0, of: self) }
   }
 }
 
@@ -57,6 +66,7 @@ extension Intention {
     description = source.description
     self.source = source.target(from: entry.scope)
     sourcePeer = source.peer
+    if !source.peer.isEmpty || (!source.samenessGroup.isEmpty && source.partition.isEmpty) { sourcePartition = "" }
     sourceSamenessGroup = source.samenessGroup
     destination = entry.service
     sourceType = source.type
@@ -95,6 +105,7 @@ extension [Intention] {
     sorted { a, b in
       if a.precedence != b.precedence { return a.precedence > b.precedence }
       if a.sourcePeer != b.sourcePeer { return bytewiseLess(a.sourcePeer, b.sourcePeer) }
+      if a.sourcePartition != b.sourcePartition { return bytewiseLess(a.sourcePartition, b.sourcePartition) }
       if a.sourceNS != b.sourceNS { return bytewiseLess(a.sourceNS, b.sourceNS) }
       if a.sourceName != b.sourceName { return bytewiseLess(a.sourceName, b.sourceName) }
       if a.destinationNS != b.destinationNS { return bytewiseLess(a.destinationNS, b.destinationNS) }

@@ -1,8 +1,7 @@
 package import Model
 package import ProconsulHTTPServer
 
-/// Reads the namespace that a request names. What cannot be honoured is refused rather than misinterpreted: any namespace while
-/// they are disabled, and any partition but the default.
+/// Reads the namespace and the partition that a request names. Without tenancy, both are refused rather than misinterpreted.
 package enum Namespaces {
   private static let kinds: [(parameter: String, header: StaticString, shown: String, plural: String)] = [
     ("ns", "x-consul-namespace", "X-Consul-Namespace", "Namespaces"),
@@ -24,56 +23,42 @@ package enum Namespaces {
     return nil
   }
 
-  /// The namespace in the parameters or headers, on an agent with namespaces; nil if there is none.
+  /// What the parameters or headers name, on an agent with tenancy.
   package static func asked(_ query: QueryParameters, _ head: RequestHead, _ memory: UnsafeRawBufferPointer)
-    throws(HTTPError) -> Scope?
+    throws(HTTPError) -> AskedScope
   {
     let names = kinds.map { kind in
       [query[kind.parameter], head.header(kind.header, in: memory)?.text(in: memory)].compactMap(\.self).first {
         !$0.isEmpty
       }
     }
-    try check(partition: names[1] ?? "")
-    guard let name = names[0] else { return nil }
-    return name == "*" ? .allNamespaces : try scope(named: name)
+    return try AskedScope(namespace: names[0], partition: names[1])
   }
 
-  package static func scope(named name: String) throws(HTTPError) -> Scope {
-    let scope = Scope(namespace: name)
+  /// - Throws: 400 for a name that no namespace or partition can have, also for `*`.
+  package static func valid(_ scope: Scope) throws(HTTPError) -> Scope {
     if let problem = scope.nameProblem { throw .badRequest(problem) }
     return scope
   }
 
-  package static func check(partition name: String) throws(HTTPError) {
-    if !name.isEmpty, !name.isSameName(as: Scope.defaultName) {
-      throw .badRequest("Partitions are not supported; use \"default\", or name none")
-    }
-  }
-
-  /// The namespace that the records in a body name as their own; nil if they name none.
+  /// What the records in a body name as their own.
   ///
-  /// - Throws: 400 if they name several.
-  package static func asked(inBody body: Dynamic) throws(HTTPError) -> Scope? {
-    var found: Set<Scope> = []
-    // The checks of a node are in the default namespace, whichever the service beside them is in.
-    for element in body.array ?? [] where element["ServiceID"]?.string != "" {
-      if let scope = try asked(inBody: element) { found.insert(scope) }
+  /// - Throws: 400 if they disagree.
+  package static func asked(inBody body: Dynamic) throws(HTTPError) -> AskedScope {
+    var found = AskedScope()
+    for element in body.array ?? [] {
+      var inner = try asked(inBody: element)
+      // The checks of a node are in the default namespace, whichever the service beside them is in.
+      if element["ServiceID"]?.string == "" { inner.namespace = nil }
+      try found.add(inner)
     }
     for (name, value) in body.object ?? DynamicObject() {
-      if name.isSameName(as: "Partition") { try check(partition: value.string ?? "") }
-      if name.isSameName(as: "Namespace"), let text = value.string, !text.isEmpty {
-        found.insert(text == "*" ? .allNamespaces : try scope(named: text))
-      }
-      if ownParts.contains(where: { name.isSameName(as: $0) }), let scope = try asked(inBody: value) {
-        found.insert(scope)
-      }
+      if ownParts.contains(where: { name.isSameName(as: $0) }) { try found.add(asked(inBody: value)) }
+      guard let text = value.string, !text.isEmpty else { continue }
+      if name.isSameName(as: "Namespace") { try found.add(AskedScope(namespace: text)) }
+      if name.isSameName(as: "Partition") { try found.add(AskedScope(partition: text)) }
     }
-    guard found.count <= 1 else {
-      throw .badRequest(
-        "The body names the namespaces \(found.sorted().map(\.namespace).joined(separator: " and ")); write to one at a time"
-      )
-    }
-    return found.first
+    return found
   }
 
   /// The members of bodies that hold records of the same namespace.

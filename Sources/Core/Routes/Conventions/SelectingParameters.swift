@@ -2,13 +2,13 @@
 /// for, so each is refused unless the route lists it.
 package enum SelectingParameters {
   package static let names: Set = [
-    "at", "filter", "history", "node-meta", "passing", "peer", "sameness-group", "segment", "tag",
+    "at", "filter", "history", "node-meta", "passing", "peer", "sameness-group", "segment", "sg", "tag",
   ]
 
   package static func refusal(_ query: QueryParameters, on route: Route) -> HTTPError? {
     for (name, value) in query.pairs where names.contains(name) && selects(name, value) {
       if route.documentation.parameters.contains(name) { continue }
-      if name == "sameness-group" { return .badRequest("Sameness groups are not supported; remove ?sameness-group") }
+
       return .badRequest("This route cannot select by ?\(name); remove it")
     }
     return nil

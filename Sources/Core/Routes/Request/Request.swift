@@ -15,7 +15,7 @@ package struct Request {
   package var body = ByteBuffer()
   /// Whether the route takes namespaces, and the agent has them. The namespace of the body is then `scope`.
   package var acceptsNamespaces = false
-  /// Whether the request itself names `scope`. If not, that is the namespace of its token.
+  /// Whether the request itself names the namespace of `scope`. If not, that is the namespace of its token.
   package var namesScope = false
   /// The body, if it was spooled to disk; `body` is then empty.
   package var spooled: SpoolFile?

@@ -26,6 +26,8 @@ package final class Route: Sendable {
   package enum ScopeLevel: Sendable {
     /// A namespace in the request is ignored: clients add theirs to every request.
     case datacenter
+    /// Only the partition in the request counts.
+    case partition
     case namespace
     /// `?ns=*` reads all namespaces that the token may read.
     case namespaceOrAll

@@ -71,6 +71,8 @@ package struct HTTPSettings: Sendable {
   package var aclEnabled = false
   /// Whether namespaces are on (`tenancy.enabled`).
   package var hasTenancy = false
+  /// The default namespace of the agent's partition.
+  package var scope = Scope.default
   /// Whether nodes have network coordinates (`disable_coordinates`).
   package var coordinatesEnabled = true
   /// The token of requests that carry none (`acl.tokens.default`). Read for each such request.

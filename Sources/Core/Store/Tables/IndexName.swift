@@ -4,6 +4,6 @@ package enum IndexName {
   package static let restore = "snapshot-restore"
   /// Contains the last term in which a server of Consul led, instead of an index.
   package static let consulTerm = "consul-leader-term"
-  /// The log index at which a namespace was last removed.
+  /// The log index at which a namespace or a partition was last removed.
   package static let namespaceRemoval = "namespace-removal"
 }

@@ -1,6 +1,6 @@
 package import Model
 
-/// The tables of all namespaces but the default.
+/// The tables of all namespaces but the default one of the default partition.
 struct NamespaceTableSets: Sendable {
   final class TableSet: Sendable {
     /// All rows of the namespace share this value.
@@ -27,14 +27,14 @@ struct NamespaceTableSets: Sendable {
   /// See `Tables.prepareNewNamespaces`.
   var preparations: [ObjectIdentifier: NamespacePreparation] = [:]
 
-  subscript(scope: Scope) -> TableSet? { scope.namespace.withWireBytes { sets.value($0) } }
+  subscript(scope: Scope) -> TableSet? { scope.key.withWireBytes { sets.value($0) } }
 
   mutating func put(_ set: TableSet, owner: UInt64) {
-    rowCount += set.rowCount - (sets.insert(.exact(set.scope.namespace), set, owner: owner)?.rowCount ?? 0)
+    rowCount += set.rowCount - (sets.insert(.exact(set.scope.key), set, owner: owner)?.rowCount ?? 0)
   }
 
   mutating func remove(_ scope: Scope, owner: UInt64) {
-    rowCount -= sets.remove(.exact(scope.namespace), owner: owner)?.rowCount ?? 0
+    rowCount -= sets.remove(.exact(scope.key), owner: owner)?.rowCount ?? 0
   }
 }
 
@@ -42,11 +42,17 @@ struct NamespaceTableSets: Sendable {
 package typealias NamespacePreparation = @Sendable (inout Tables, _ index: UInt64) -> Void
 
 extension Tables {
-  /// Whether there is any namespace besides the default.
+  /// Whether there is any namespace or partition besides the default.
   package var hasNamespaces: Bool { !namespaces.sets.isEmpty }
 
-  /// All namespaces by name, after the default.
-  package var scopes: [Scope] { [.default] + namespaces.sets.values.map(\.scope) }
+  /// The namespaces of all partitions. Those of a partition follow its default one.
+  package var allScopes: [Scope] { [.default] + namespaces.sets.values.map(\.scope) }
+
+  /// The namespaces of the current partition by name, after the default.
+  package var scopes: [Scope] {
+    let first = scope.defaultNamespace
+    return [first] + namespaces.sets.values(prefix: .exact(first.key)).map(\.scope).filter { !$0.isDefaultNamespace }
+  }
 
   package func contains(_ scope: Scope) -> Bool { scope.isDefault || namespaces[scope] != nil }
 
@@ -66,7 +72,7 @@ extension Tables {
   package mutating func changeEachNamespace(_ change: (inout Tables) -> Void) {
     let owner = TransactionID.next()
     let original = scope
-    for scope in scopes {
+    for scope in allScopes {
       move(to: scope, owner: owner)
       change(&self)
     }
@@ -86,6 +92,10 @@ extension Tables {
 
   /// Changes of a namespace that does not exist are dropped.
   mutating func keepChanges(owner: UInt64) {
+    if let partitionSlots, let old = namespaces[scope.defaultNamespace] {
+      namespaces.put(
+        .init(old.scope, createIndex: old.createIndex, slots: partitionSlots, index: old.index), owner: owner)
+    }
     guard !scope.isDefault, let old = namespaces[scope] else { return }
     namespaces.put(.init(old.scope, createIndex: old.createIndex, slots: slots, index: index), owner: owner)
   }
@@ -97,7 +107,11 @@ extension Tables {
       index = defaultIndex
     }
     scope = target
+    partitionSlots = nil
     if target.isDefault { return }
+    if !target.isDefaultPartition, !target.isDefaultNamespace {
+      partitionSlots = namespaces[target.defaultNamespace]?.slots ?? []
+    }
     let set = namespaces[target] ?? .init(target, createIndex: 0)
     scope = set.scope
     defaultSlots = exchange(&slots, with: set.slots)

@@ -6,7 +6,8 @@ import Synchronization
 /// The store knows only the index table. Subjects declare theirs as `TableKey`s, and single values as `StateKey`s.
 ///
 /// Each namespace has a set of all tables to itself, and a key leads into the set of `scope`. So code that knows nothing of
-/// namespaces cannot mix them up. What belongs to the whole datacenter is in the set of the default namespace.
+/// namespaces cannot mix them up. What belongs to a whole partition is in the set of its default namespace,
+/// and what belongs to the datacenter is in that of the default partition.
 @usableFromInline package struct Tables: Sendable {
   /// By `StateKey.position`; nil for what was never written.
   @usableFromInline var slots: [AnySlot?] = []
@@ -22,6 +23,8 @@ import Synchronization
   /// Those of the default namespace, while `scope` is another.
   @usableFromInline var defaultSlots: [AnySlot?]?
   var defaultIndex: Table<IndexRow>?
+  /// Those of the partition's default namespace, while `scope` is another namespace of another partition than the default.
+  var partitionSlots: [AnySlot?]?
   var namespaces = NamespaceTableSets()
 
   static let indexSchema = TableSchema<IndexRow>(primary: { .exact($0.name) })
@@ -31,7 +34,22 @@ import Synchronization
     _modify { yield &slots.uniqueSlot(key).value }
   }
 
-  /// The value in the default namespace, whichever `scope` is.
+  /// The value that the namespaces of the current partition share.
+  package subscript<Value>(ofPartition key: StateKey<Value>) -> Value {
+    _read {
+      let slot =
+        partitionSlots?.slot(key) ?? (scope.isDefaultPartition ? defaultSlots?.slot(key) : nil) ?? slots.slot(key)
+      yield slot.value
+    }
+    _modify {
+      let slot =
+        partitionSlots?.uniqueSlot(key) ?? (scope.isDefaultPartition ? defaultSlots?.uniqueSlot(key) : nil)
+        ?? slots.uniqueSlot(key)
+      yield &slot.value
+    }
+  }
+
+  /// The value that the whole datacenter shares, whichever `scope` is.
   @inlinable package subscript<Value>(shared key: StateKey<Value>) -> Value {
     _read {
       let slot = defaultSlots?.slot(key) ?? slots.slot(key)
@@ -49,7 +67,12 @@ import Synchronization
   /// The value of a row in the index table; 0 if it does not exist.
   package func index(of name: String) -> UInt64 { index[exact: name]?.value ?? 0 }
 
-  /// The same in the default namespace.
+  /// The same in the default namespace of the current partition.
+  package func partitionIndex(of name: String) -> UInt64 {
+    scope.isDefaultPartition ? sharedIndex(of: name) : self.in(scope.defaultNamespace).index(of: name)
+  }
+
+  /// The same in that of the default partition.
   package func sharedIndex(of name: String) -> UInt64 { (defaultIndex ?? index)[exact: name]?.value ?? 0 }
 }
 

@@ -74,6 +74,8 @@ struct EnvoyNode: ProtobufMessage {
   var nodeName: String { metadata["node_name"] }
   /// "" for that of the token.
   var namespace: String { metadata["namespace"] }
+  /// The same.
+  var partition: String { metadata["partition"] }
 }
 
 /// `google.protobuf.Struct`, of which only strings are read.

@@ -1,5 +1,5 @@
-import Logging
 import Model
+import Logging
 import NIOCore
 import NIOHPACK
 import ProconsulAuthorization
@@ -22,7 +22,8 @@ package final class ProxylessService: Sendable {
   static let path = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources"
 
   let resolver: any AuthorizerResolver
-  let hasTenancy: Bool
+  /// See `ControlPlane.Settings`.
+  let tenancy: Scope?
   let services: SharedComputations<ServiceName, ServiceOutcome>
   let endpoints: SharedComputations<ProxylessEndpoints, EndpointOutcome>
   let log: ProxylessLog
@@ -30,12 +31,12 @@ package final class ProxylessService: Sendable {
   private let streams = Mutex<[ObjectIdentifier: ProxylessStream]>([:])
   private let readDefaultToken = Mutex<(@Sendable () -> String)?>(nil)
 
-  init(_ watches: QueryWatches, resolver: any AuthorizerResolver, hasTenancy: Bool, overload: Overload?, logger: Logger)
+  init(_ watches: QueryWatches, resolver: any AuthorizerResolver, tenancy: Scope?, overload: Overload?, logger: Logger)
   {
     let log = ProxylessLog(logger)
     self.log = log
     self.resolver = resolver
-    self.hasTenancy = hasTenancy
+    self.tenancy = tenancy
     self.overload = overload
     services = SharedComputations(watches) { Self.outcome(of: $0, from: &$1, log) }
     endpoints = SharedComputations(watches) { Self.outcome(of: $0, from: &$1) }

@@ -25,6 +25,7 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     /// Nil until the first request.
     var nodeID: String?
     var namespace = ""
+    var partition = ""
     /// Nil until the token has been looked up.
     var access: ProxyAccess?
     var isLookingUpToken = false
@@ -76,7 +77,8 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     }
     confined.nodeID = node.id.shortened(to: 256)
     confined.namespace = node.namespace
-    if service.hasTenancy, let problem = Scope(namespace: node.namespace).nameProblem {
+    confined.partition = node.partition
+    if service.tenancy != nil, let problem = Scope(namespace: node.namespace, partition: node.partition).nameProblem {
       throw GRPCStatus(.invalidArgument, problem)
     }
     if confined.token.isEmpty { confined.token = node.metadata[Self.tokenKey] }
@@ -122,7 +124,7 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     let access = ProxyAccess(resolver: service.resolver, token: token)
     access.check(nil, on: call.loop) { [self] _ in
       confined.isLookingUpToken = false
-      self.confined.access = access.in(confined.namespace, hasTenancy: service.hasTenancy)
+      self.confined.access = access.in(confined.namespace, confined.partition, agent: service.tenancy)
       scheduleRefresh()
     }
   }

@@ -11,11 +11,14 @@ struct ProxyAccess: Sendable {
   var scope = Scope.default
 
   /// The same in the namespace that a client names, or else in that of its token, which `check` has fetched.
-  func `in`(_ namespace: String, hasTenancy: Bool) -> ProxyAccess {
-    guard hasTenancy else { return self }
+  ///
+  /// - Parameter agent: the default namespace of the agent's partition; nil without tenancy.
+  func `in`(_ namespace: String, _ partition: String, agent: Scope?) -> ProxyAccess {
+    guard let agent else { return self }
     var access = self
-    access.scope =
-      namespace.isEmpty ? (try? resolver.authorizer(for: token))?.ownScope ?? .default : Scope(namespace: namespace)
+    access.scope = Scope(
+      namespace: namespace.isEmpty ? nil : namespace, partition: partition.isEmpty ? nil : partition,
+      token: (try? resolver.authorizer(for: token))?.ownScope ?? .default, agent: agent)
     return access
   }
 

@@ -130,7 +130,9 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   /// Looks up the proxy's registration and starts building its configuration.
   private func follow(_ node: EnvoyNode, abilities: EnvoyAbilities) {
     let isLocal = plane.isOwn(node.nodeName)
-    let scope = caller.in(node.namespace, hasTenancy: plane.settings.hasTenancy).scope
+    let scope = caller.in(
+      node.namespace, isLocal ? plane.settings.scope.partition : node.partition, agent: plane.settings.tenancy
+    ).scope
     if let problem = scope.nameProblem { return call.finish(GRPCStatus(.invalidArgument, problem)) }
     shared.withLock { $0.status.scope = scope }
     if let refusal = access.refusal(of: nil) { return call.finish(refusal) }

@@ -1,11 +1,12 @@
+import Model
 /// The labels that Envoy derives from the names of its statistics, with the bootstrap configuration of `consul connect envoy`.
 /// Empty labels are left out, which Prometheus takes to be the same, and so are the names from before Consul 1.9.
 enum EnvoyLabels {
   /// Those of every metric.
-  static func source(service: String, namespace: String, datacenter: String) -> String {
+  static func source(service: String, scope: Scope, datacenter: String) -> String {
     join([
-      "local_cluster": service, "consul_source_service": service, "consul_source_namespace": namespace,
-      "consul_source_partition": "default", "consul_source_datacenter": datacenter,
+      "local_cluster": service, "consul_source_service": service, "consul_source_namespace": scope.namespace,
+      "consul_source_partition": scope.partition, "consul_source_datacenter": datacenter,
     ])
   }
 
@@ -17,7 +18,8 @@ enum EnvoyLabels {
     var parts = all.map(String.init)
     let hash = all[0].lastIndex(of: "~").map { String(all[0][..<$0]) } ?? ""
     if !hash.isEmpty { parts[0] = String(all[0].dropFirst(hash.count + 1)) }
-    let subset = parts.count > 6 ? parts.removeFirst() : ""
+    let hasPartition = parts.count > 6 && parts[parts.count - 3] == "internal-v1"
+    let subset = parts.count > (hasPartition ? 7 : 6) ? parts.removeFirst() : ""
     let partition = parts.count > 6 ? parts.remove(at: 2) : ""
     let isInternal = parts[3].hasPrefix("internal")
     return join([

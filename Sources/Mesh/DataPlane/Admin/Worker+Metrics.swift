@@ -27,7 +27,7 @@ extension Worker {
   func addMetrics(to samples: inout PrometheusSamples, isFirst: Bool) {
     assertInEventLoop()
     let source = EnvoyLabels.source(
-      service: configuration.snapshot.service, namespace: configuration.snapshot.scope.namespace,
+      service: configuration.snapshot.service, scope: configuration.snapshot.scope,
       datacenter: configuration.snapshot.datacenter)
     var open: [ObjectIdentifier: OpenTraffic] = [:]
     for downstream in downstreams.values {

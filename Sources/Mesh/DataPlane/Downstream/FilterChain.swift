@@ -67,7 +67,7 @@ final class FilterChain {
     guard let intentions = settings.callers else { return nil }
     guard let peer else { return .denyAll }
     if peer.service == nil {
-      guard acceptsMeshGateway, !isOfPeer(peer) else { return .denyAll }
+      guard acceptsMeshGateway, peer.partition == intentions.partition, !isOfPeer(peer) else { return .denyAll }
       return RBACPolicy { [self] caller in isOfPeer(caller) ? compiled(intentions, for: caller) : .denyAll }
     }
     // A peer's service that came directly has bypassed the routes of the mesh gateway.

@@ -7,11 +7,13 @@ struct PeerIdentity: Equatable {
   let trustDomain: String
   /// Nil for a mesh gateway.
   let service: ServiceName?
+  let partition: String
 
   /// Nil unless the certificate has exactly one URI (X.509-SVID, section 2), and that URI names a service or a mesh gateway.
   init?(uris: [String]) {
     guard uris.count == 1, let identity = SPIFFEIdentity(uri: uris[0]) else { return nil }
     service = identity.service
+    partition = identity.partition
     if service == nil {
       guard case .meshGateway = identity.kind else { return nil }
     }

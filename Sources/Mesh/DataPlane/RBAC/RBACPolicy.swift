@@ -40,8 +40,7 @@ final class RBACPolicy {
   /// - Throws: if a permission has an invalid regular expression. The client must then be denied.
   convenience init(_ rules: CallerPolicy, for peer: PeerIdentity, trustDomain: String) throws(Pattern.Invalid) {
     guard let intention = rules.intention(for: peer, trustDomain: trustDomain) else {
-      let isKnown = ([trustDomain] + rules.peers.map(\.value)).contains { $0.asciiLowercased == peer.trustDomain }
-      self.init(allowsByDefault: rules.allowsByDefault && isKnown && peer.service != nil)
+      self.init(allowsByDefault: rules.allowsByDefault && rules.admits(peer, trustDomain: trustDomain))
       return
     }
     var permissions: [Permission] = []
@@ -82,12 +81,24 @@ final class RBACPolicy {
 }
 
 extension CallerPolicy {
+  /// Whether it is a service of a partition or a peer that the proxy's service is exported to, or of its own partition.
+  fileprivate func admits(_ peer: PeerIdentity, trustDomain: String) -> Bool {
+    guard let service = peer.service else { return false }
+    if trustDomain.asciiLowercased == peer.trustDomain {
+      return service.partition == partition || partitions.contains(service.partition)
+    }
+    return peers.contains {
+      $0.value.asciiLowercased == peer.trustDomain
+        && Scope(partition: peerPartitions[$0.key] ?? "").partition == service.partition
+    }
+  }
+
   fileprivate func intention(for peer: PeerIdentity, trustDomain: String) -> Intention? {
     guard let service = peer.service else { return nil }
     return intentions.first { intention in
       let sourceDomain = intention.sourcePeer.isEmpty ? trustDomain : peers[intention.sourcePeer]
       guard sourceDomain?.asciiLowercased == peer.trustDomain else { return false }
-      return intention.source.covers(service)
+      return source(of: intention).covers(service)
         && (intention.sourceName == "*" || intention.sourceName.isExactly(service.name))
     }
   }

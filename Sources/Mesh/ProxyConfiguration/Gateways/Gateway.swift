@@ -168,7 +168,7 @@ extension Gateway {
     cluster.connectTimeout =
       options.connectTimeoutMs > 0
       ? GoDuration(configured: options.connectTimeoutMs) : DiscoveryChainCompiler.defaultConnectTimeout
-    let isRemote = source.isOutsideMesh || !source.datacenter.isEmpty
+    let isRemote = source.isOutsideMesh || !source.datacenter.isEmpty || !source.importer.isEmpty
     cluster.keepAlive = isRemote && options.enableKeepAlive ? options.keepAlive : nil
     let hosts = endpoints.filter(\.isNamed)
     guard let host = hosts.first(where: \.isHealthy) ?? hosts.first else {

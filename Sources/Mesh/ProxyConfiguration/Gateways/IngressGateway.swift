@@ -17,7 +17,7 @@ extension ProxySnapshot {
         // The wildcard can have settings too.
         guard
           let settings = byName[name.folded] ?? byName[ServiceName("*", in: name.scope)]
-            ?? byName[ServiceName("*", in: .allNamespaces)]
+            ?? byName[ServiceName("*", in: name.scope.allNamespaces)]
         else { return nil }
         let config = settings.upstreamConfig(defaults: entry.defaults)
         return add(name, config, of: gateway, from: &inputs).map {
@@ -80,7 +80,7 @@ private struct IngressServiceParts {
     // DNS resolves these names to the gateways, in every datacenter and under any domain.
     let hosts =
       settings.hosts.isEmpty
-      ? ["\(name.name).ingress.\(name.scope.isDefault ? "" : "\(name.scope).")*"] : settings.hosts
+      ? ["\(name.name).ingress.\(name.scope.isDefaultNamespace ? "" : "\(name.namespace).")*"] : settings.hosts
     var host = VirtualHost(name.label, hosts, port: port, parts.routes)
     host.requestHeaders = settings.requestHeaders
     host.responseHeaders = settings.responseHeaders

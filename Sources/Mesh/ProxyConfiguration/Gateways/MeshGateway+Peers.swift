@@ -16,7 +16,7 @@ extension ProxySnapshot {
       chains += addExports(of: gateway, to: bundles, from: &inputs)
       addImports(of: gateway, from: &inputs)
     }
-    if gateway.scope.settings.peering?.peerThroughMeshGateways == true {
+    if scope.isDefault, gateway.scope.settings.peering?.peerThroughMeshGateways == true {
       chains += addStreams(of: gateway, from: &inputs)
     }
     return chains
@@ -25,15 +25,16 @@ extension ProxySnapshot {
   private mutating func addExports(
     of gateway: Gateway, to bundles: [TrustBundle], from inputs: inout some ProxyInputs
   ) -> [ListenerChain] {
-    let exports = inputs.answerIfKnown(PeeredExports()) ?? [:]
+    let exports = inputs.answerIfKnown(PeeredExports(), of: scope) ?? [:]
     var consumers: [String: [TrustBundle]] = [:]
     for bundle in bundles {
       for service in exports[bundle.peerName] ?? [] { consumers[service.name, default: []].append(bundle) }
     }
     return consumers.sorted { bytewiseLess($0.key, $1.key) }.compactMap { name, peers in
-      guard let chain = try? inputs.answer(DiscoveryChainGet(name), of: .default)?.get() else { return nil }
+      guard let chain = try? inputs.answer(DiscoveryChainGet(name), of: scope)?.get() else { return nil }
       var parts = ChainParts(chain: chain, config: UpstreamConfig(), scope: gateway.scope)
       parts.prefix = "exported~"
+      parts.leavesPartition = false
       return addExport(parts, to: peers, from: &inputs)
     }
   }
@@ -45,7 +46,7 @@ extension ProxySnapshot {
     let name = parts.chain.serviceName
     var chain = ListenerChain()
     chain.label = "mesh_gateway_local_peered.\(parts.id)"
-    chain.match.serverNames = peers.map { parts.scope.names.serverName(exported: ServiceName(name), to: $0.peerName) }
+    chain.match.serverNames = peers.map { parts.scope.names.serverName(exported: parts.chain.service, to: $0.peerName) }
     guard parts.hasRequests else {
       clusters += parts.clusters.map { cluster in
         var plain = cluster
@@ -55,7 +56,7 @@ extension ProxySnapshot {
       chain.cluster = parts.startCluster
       return chain
     }
-    guard let leaf = inputs.certificate(of: LeafCertificates.meshGateway) else {
+    guard let leaf = inputs.certificate(of: ServiceName(LeafCertificates.meshGateway, in: scope)) else {
       problems.append("exported service \(name): for HTTP the gateway needs its own certificate, and so mesh:write")
       return nil
     }
@@ -75,11 +76,11 @@ extension ProxySnapshot {
 
   /// For local proxies in the mode `local`. The last filter chain finds these clusters by SNI.
   private mutating func addImports(of gateway: Gateway, from inputs: inout some ProxyInputs) {
-    for service in inputs.importedServices() {
+    for service in inputs.importedServices(in: scope) {
       let imported = inputs.importedService(service.serviceName, at: service.peer)
       guard let name = imported.serverName else { continue }
       var source = EndpointSource()
-      source.service = service.serviceName.name
+      source.serviceName = service.serviceName
       source.peer = service.peer
       clusters.append(gateway.cluster(name, source, imported.gateways))
     }
@@ -95,7 +96,7 @@ extension ProxySnapshot {
     let own = gateway.scope.names.peeringServerName(datacenter: datacenter)
     var chains = [addStream(own, label: "mesh_gateway_local_peering_server.default.\(datacenter)", servers, gateway)]
     var names: Set = [own]
-    for peering in inputs.answerIfKnown(PeeringList())?.peerings ?? [] where !peering.hasEnded {
+    for peering in inputs.answerIfKnown(PeeringList(), of: .default)?.peerings ?? [] where !peering.hasEnded {
       // The peer has chosen this name, and must not capture other connections with it.
       let name = peering.peerServerName
       let labels = name.split(separator: ".")

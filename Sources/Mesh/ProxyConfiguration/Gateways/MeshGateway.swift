@@ -8,7 +8,7 @@ extension ProxySnapshot {
   /// Forwards connections from other datacenters to local services, and from local proxies to other datacenters'
   /// gateways. TLS stays end to end: the gateway reads only the SNI.
   mutating func addMesh(of gateway: Gateway, from inputs: inout some ProxyInputs) {
-    let everywhere = gateway.registration.hasTenancy ? Scope.allNamespaces : .default
+    let everywhere = gateway.registration.hasTenancy ? scope.allNamespaces : .default
     let services = inputs.answer(CatalogServiceList(), of: everywhere) ?? []
     let resolvers = (inputs.answer(ConfigEntryList(.serviceResolver), of: everywhere)?.entries ?? []).compactMap {
       $0.as(ServiceResolver.self)
@@ -24,7 +24,9 @@ extension ProxySnapshot {
       clusters += gateway.clusters(of: service, byName[service.folded], all, isOutsideMesh: false, from: &inputs)
       clusters += gateway.portClusters(of: service, all, from: &inputs)
     }
-    let gateways = inputs.answerIfKnown(FederationGateways()) ?? [:]
+    // Other datacenters have only the default partition.
+    let gateways = scope.isDefault ? inputs.answerIfKnown(FederationGateways(), of: .default) ?? [:] : [:]
+    let ofPartitions = gateway.registration.hasTenancy ? addPartitions(of: gateway, from: &inputs) : []
     let ofPeers = addPeers(of: gateway, from: &inputs)
     let places = gateways.keys.filter { $0 != datacenter }.sorted(by: bytewiseLess)
     for place in places {
@@ -34,14 +36,27 @@ extension ProxySnapshot {
       let name = gateway.scope.names.serverNameSuffix(datacenter: place)
       clusters.append(gateway.cluster(name, source, source.endpoints(from: &inputs) ?? []))
     }
-    let exposesServers = gateway.registration.service.exposesServers
+    let exposesServers = scope.isDefault && gateway.registration.service.exposesServers
     let ofServers = exposesServers ? addServers(of: gateway, and: places, from: &inputs) : []
     listeners = gateway.listeners(.unspecified, label: "mesh_gateway_local") { address in
       let ofDatacenters = places.map { place in
         let name = gateway.scope.names.serverNameSuffix(datacenter: place)
         return ListenerChain(passing: "*.\(name)", to: name, label: "mesh_gateway_remote.\(address).\(place)")
       }
-      return ofPeers + ofDatacenters + ofServers
+      return ofPeers + ofPartitions + ofDatacenters + ofServers
+    }
+  }
+
+  /// Leads local proxies to the gateways of the partitions that export to this one.
+  private mutating func addPartitions(of gateway: Gateway, from inputs: inout some ProxyInputs) -> [ListenerChain] {
+    (inputs.answer(ExportingPartitions(), of: scope) ?? []).map { partition in
+      var source = EndpointSource()
+      source.scope = Scope(partition: partition)
+      source.importer = scope.partition
+      source.gateways = .remote
+      let name = gateway.scope.names.serverNameSuffix(datacenter: datacenter, partition: partition)
+      clusters.append(gateway.cluster(name, source, source.endpoints(from: &inputs) ?? []))
+      return ListenerChain(passing: "*.\(name)", to: name, label: "mesh_gateway_remote.\(partition).\(datacenter)")
     }
   }
 }

@@ -31,9 +31,9 @@ extension ProxyInputs {
     answer(query, of: scope, in: "", isRequired: true)
   }
 
-  /// The result of a query about the whole datacenter for which no proxy waits.
-  package mutating func answerIfKnown<Query: CacheableQuery>(_ query: Query) -> Query.Reply? {
-    answer(query, of: .default, in: "", isRequired: false)
+  /// The result of a query for which no proxy waits.
+  package mutating func answerIfKnown<Query: CacheableQuery>(_ query: Query, of scope: Scope) -> Query.Reply? {
+    answer(query, of: scope, in: "", isRequired: false)
   }
 
   package mutating func outline(of query: HealthServiceNodes, in scope: Scope) -> InstanceOutline? {

@@ -30,7 +30,7 @@ extension ProxySnapshot {
       for address in destination.addresses {
         var cluster = ProxyCluster()
         cluster.name = sidecar.scope.name(ofDestination: address, of: service)
-        cluster.source = EndpointSource(target, from: datacenter)
+        cluster.source = EndpointSource(target, from: sidecar.scope)
         cluster.service = service.label
         cluster.protocol = chain.protocol
         cluster.connectTimeout = target.connectTimeout

@@ -25,6 +25,7 @@ extension Sidecar {
           ?? settings.first { $0.destinationName == anyService } ?? Upstream()
         upstream.destinationName = service.name
         upstream.destinationNamespace = service.namespace
+        upstream.destinationPartition = service.partition
         upstreams.append(upstream)
       }
       upstreams += importedUpstreams(from: &inputs)
@@ -34,7 +35,7 @@ extension Sidecar {
 
   /// The imported services that have no listener of their own. The peers' intentions are unknown here, so these are all.
   private func importedUpstreams(from inputs: inout some ProxyInputs) -> [Upstream] {
-    inputs.importedServices().compactMap { service in
+    inputs.importedServices(in: scope.namespace).compactMap { service in
       let name = service.serviceName.name
       let own = proxy.upstreams.filter {
         $0.destinationPeer == service.peer && destination(of: $0).folded == service.serviceName.folded
@@ -186,14 +187,14 @@ extension ProxySnapshot {
     _ parts: ChainParts, label: String, _ outbound: inout OutboundListener, from inputs: inout some ProxyInputs
   ) {
     for target in parts.chain.targets.values.sorted(by: { $0.id < $1.id })
-    where target.peer.isEmpty && target.datacenter == datacenter {
+    where target.peer.isEmpty && target.datacenter == datacenter && target.partition == scope.partition {
       let allowsAll = target.transparentProxy.dialedDirectly
       // The outline comes first, so that the instances of other services can change without a new snapshot.
       let query = HealthServiceNodes(service: target.service, connect: true)
       guard allowsAll || inputs.outline(of: query, in: target.serviceName.scope)?.hasDirectlyDialed == true else {
         continue
       }
-      let instances = (EndpointSource(target, from: datacenter).instances(from: &inputs) ?? [])
+      let instances = (EndpointSource(target, from: parts.scope).instances(from: &inputs) ?? [])
         .filter { allowsAll || $0.isDialedDirectly }
       if instances.isEmpty { continue }
       var cluster = ProxyCluster()

@@ -90,6 +90,11 @@ extension CallerPolicy {
     // A proxy that may not read the intentions denies everything.
     allowsByDefault = registration.allowsByDefault && found != nil
     intentions = found ?? []
+    guard registration.hasTenancy else { return }
+    let partitions =
+      [service.partition] + (inputs.answer(ImportingPartitions(service: service.name), of: service.scope) ?? [])
+    intentions.removeAll { $0.sourcePeer.isEmpty && !partitions.contains($0.source.partition) }
+    self.partitions = partitions
   }
 
   /// The distinct JWT providers that the intentions require.

@@ -4,7 +4,7 @@ import ProconsulProxySpec
 
 /// A discovery chain as the clusters of a proxy, and the routes to them.
 struct ChainParts {
-  let chain: CompiledDiscoveryChain
+  var chain: CompiledDiscoveryChain
   /// The caller's settings for the upstream.
   var config: UpstreamConfig
   let scope: MeshScope
@@ -14,6 +14,8 @@ struct ChainParts {
   var prefix = ""
   /// Whether the cluster of a failover has the `PassiveHealthCheck` too, as at Consul's ingress gateways.
   var checksAggregates = false
+  /// False for the callers of peers, whom other partitions do not know.
+  var leavesPartition = true
 
   /// The fully qualified name of the service.
   var id: String { TargetAddress(service: chain.service, datacenter: chain.datacenter).id }
@@ -39,7 +41,7 @@ struct ChainParts {
     guard let failover = resolver.failover else { return [cluster(name, target, node.loadBalancer)] }
     // A peer without roots cannot be called.
     let usable = failover.targets.compactMap { chain.targets[$0] }.filter {
-      $0.peer.isEmpty || peers[$0.id]?.bundle != nil
+      $0.peer.isEmpty ? leavesPartition || $0.partition == chain.partition : peers[$0.id]?.bundle != nil
     }
     let parts = ([target] + usable).enumerated().map { place, target in
       var part = cluster("\(ProxyCluster.failoverPrefix)\(place)~\(name)", target, node.loadBalancer)
@@ -61,7 +63,7 @@ struct ChainParts {
   private func cluster(_ name: String, _ target: DiscoveryTarget, _ loadBalancer: LoadBalancer?) -> ProxyCluster {
     var cluster = ProxyCluster()
     cluster.name = name
-    cluster.source = EndpointSource(target, from: scope.datacenter)
+    cluster.source = EndpointSource(target, from: scope)
     cluster.service = target.serviceName.label
     cluster.protocol = chain.protocol
     cluster.connectTimeout = target.connectTimeout
@@ -80,7 +82,7 @@ struct ChainParts {
   }
 
   private func isRemote(_ target: DiscoveryTarget) -> Bool {
-    !target.peer.isEmpty || target.datacenter != scope.datacenter
+    !target.peer.isEmpty || target.datacenter != scope.datacenter || target.partition != scope.namespace.partition
   }
 
   /// The cluster name of a resolver. Chains with overrides get their own clusters.
@@ -156,8 +158,8 @@ extension ProxyCluster {
 }
 
 extension EndpointSource {
-  /// - Parameter home: the datacenter of the caller.
-  init(_ target: DiscoveryTarget, from home: String) {
+  /// - Parameter home: where the caller is.
+  init(_ target: DiscoveryTarget, from home: MeshScope) {
     self.init()
     serviceName = target.serviceName
     peer = target.peer
@@ -165,10 +167,11 @@ extension EndpointSource {
     onlyPassing = target.subset.onlyPassing
     if !target.peer.isEmpty {
       gateways = .toPeers(target.meshGateway)
-    } else if target.datacenter != home {
-      datacenter = target.datacenter
-      gateways = .toDatacenters(target.meshGateway)
+      return
     }
+    if target.datacenter != home.datacenter { datacenter = target.datacenter }
+    if target.partition != home.namespace.partition { importer = home.namespace.partition }
+    if !datacenter.isEmpty || !importer.isEmpty { gateways = .toDatacenters(target.meshGateway) }
   }
 }
 

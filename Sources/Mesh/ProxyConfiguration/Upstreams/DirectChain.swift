@@ -10,7 +10,8 @@ package struct DirectChain: Sendable {
   /// - Parameter prefix: precedes the names of the clusters.
   package init(_ chain: CompiledDiscoveryChain, prefix: String) {
     var parts = ChainParts(
-      chain: chain, config: UpstreamConfig(), scope: MeshScope(datacenter: chain.datacenter), prefix: prefix)
+      chain: chain, config: UpstreamConfig(),
+      scope: MeshScope(namespace: chain.service.scope, datacenter: chain.datacenter), prefix: prefix)
     // With a bundle, a peer stays among the failover targets, where it is reported as out of reach.
     for target in chain.targets.values where !target.peer.isEmpty {
       parts.peers[target.id] = ImportedService(bundle: TrustBundle())

@@ -14,7 +14,7 @@ extension EndpointSource {
     if gateways == .none {
       return found?.map { endpoint(of: $0) } ?? (isInLocalDatacenter ? nil : [])
     }
-    let isLocal = gateways == .local || isInLocalDatacenter
+    let isLocal = gateways == .local || (isInLocalDatacenter && importer.isEmpty)
     let all = meshGateways(areLocal: isLocal, from: &inputs)
     // A healthy gateway is useless if no instance behind it is healthy.
     let isDown = found.map {
@@ -25,19 +25,25 @@ extension EndpointSource {
       if isDown == true { endpoint.isHealthy = false }
       return endpoint
     }
-    return endpoints ?? (isLocal ? nil : [])
+    return endpoints ?? (isLocal || isInLocalDatacenter ? nil : [])
   }
 
   private func meshGateways(areLocal: Bool, from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
+    var dump = ServiceDump(kind: ServiceKind.meshGateway)
+    if areLocal {
+      return inputs.answer(dump, of: importer.isEmpty ? scope.defaultNamespace : Scope(partition: importer))?.instances
+    }
+    if !importer.isEmpty {
+      dump.importer = importer
+      return inputs.answer(dump, of: scope.defaultNamespace, in: datacenter, isRequired: datacenter.isEmpty)?.instances
+    }
     // A datacenter that is federated through its gateways cannot be asked for them.
-    let states = areLocal ? nil : inputs.answerIfKnown(FederationGateways())
+    let states = inputs.answerIfKnown(FederationGateways(), of: .default)
     let published = states?[datacenter]?.compactMap(\.instance) ?? []
     let exposing = published.filter(\.service.value.exposesServers)
     if gateways == .exposingServers { return exposing }
     if !exposing.isEmpty { return published }
-    return inputs.answer(
-      ServiceDump(kind: ServiceKind.meshGateway), of: .default, in: areLocal ? "" : datacenter, isRequired: areLocal)?
-      .instances
+    return inputs.answer(dump, of: .default, in: datacenter, isRequired: false)?.instances
   }
 
   private func endpoint(of instance: ServiceInstance) -> ProxyEndpoint {
@@ -55,6 +61,7 @@ extension EndpointSource {
   func instances(from inputs: inout some ProxyInputs) -> [ServiceInstance]? {
     var health = HealthServiceNodes(service: service, connect: !isOutsideMesh)
     health.peer = peer
+    if !importer.isEmpty { health.importer = importer }
     var found = inputs.answer(health, of: scope, in: datacenter, isRequired: datacenter.isEmpty)
     // The sidecar of any other instance would pass the connection to the default port.
     if !portName.isEmpty { found?.removeAll { $0.service.value.meshPorts.named(portName) == nil } }

@@ -58,17 +58,20 @@ extension ProxyInputs {
     var query = HealthServiceNodes(service: service.name, connect: true)
     query.peer = peer
     return ImportedService(
-      bundle: answerIfKnown(TrustBundleRead(peer: peer))?.bundle, instances: answer(query, of: service.scope) ?? [])
+      bundle: answerIfKnown(TrustBundleRead(peer: peer), of: service.scope.defaultNamespace)?.bundle,
+      instances: answer(query, of: service.scope) ?? [])
   }
 
   /// The peers that may call a service; for a mesh gateway, all peers.
   mutating func trustBundles(of service: ServiceName, kind: String = "") -> [TrustBundle] {
     // Only the default namespace exports.
-    guard service.scope.isDefault else { return [] }
-    return answerIfKnown(TrustBundlesOfService(service.name, kind: kind))?.bundles ?? []
+    guard service.scope.isDefaultNamespace else { return [] }
+    return answerIfKnown(TrustBundlesOfService(service.name, kind: kind), of: service.scope)?.bundles ?? []
   }
 
-  mutating func importedServices() -> [PeeredServiceName] { answerIfKnown(PeeredUpstreams()) ?? [] }
+  mutating func importedServices(in scope: Scope) -> [PeeredServiceName] {
+    answerIfKnown(PeeredUpstreams(), of: scope.defaultNamespace) ?? []
+  }
 }
 
 extension ListenerChain {
@@ -77,6 +80,9 @@ extension ListenerChain {
     if peers.isEmpty { return }
     for peer in peers where peer.trustDomain != scope.trustDomain {
       callers?.peers[peer.peerName] = peer.trustDomain
+      if !Scope(partition: peer.exportedPartition).isDefault {
+        callers?.peerPartitions[peer.peerName] = peer.exportedPartition.folded
+      }
       tls?.peerRoots[peer.trustDomain, default: []] += peer.roots
     }
     // The local mesh gateway names the caller in a header, which therefore has to reach the intentions.

@@ -21,6 +21,7 @@ extension UpstreamPlan {
     var target = DiscoveryTarget()
     target.service = own?.service ?? name
     target.namespace = service.namespace
+    target.partition = service.partition
     target.datacenter = chain.datacenter
     target.meshGateway = own?.meshGateway ?? gateways
     target.sni = parts.scope.name(ofPort: port, of: service, in: chain.datacenter)
@@ -28,7 +29,7 @@ extension UpstreamPlan {
     var cluster = ProxyCluster()
     let usualName = chain.customizationHash.isEmpty ? target.sni : "\(chain.customizationHash)~\(target.sni)"
     cluster.name = envoyName(in: config.envoyClusterJSON) ?? usualName
-    cluster.source = EndpointSource(target, from: parts.scope.datacenter)
+    cluster.source = EndpointSource(target, from: parts.scope)
     cluster.source?.portName = port.folded
     cluster.service = service.label
     cluster.protocol = chain.protocol

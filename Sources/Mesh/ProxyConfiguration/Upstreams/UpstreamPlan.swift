@@ -60,9 +60,11 @@ struct UpstreamPlan {
     let query = DiscoveryChainGet(name, evaluateIn: place, overrides: overrides)
     guard let chain = try inputs.answer(query, of: service.scope)?.get() else { return nil }
     var parts = ChainParts(chain: chain, config: config, scope: scope)
-    for target in chain.targets.values where !target.peer.isEmpty {
+    // The peers of another partition are out of reach.
+    for target in chain.targets.values where !target.peer.isEmpty && target.partition == scope.namespace.partition {
       parts.peers[target.id] = inputs.importedService(target.serviceName, at: target.peer)
     }
+    parts.orderFailovers(from: &inputs)
     return parts
   }
 

@@ -55,14 +55,16 @@ extension Translation {
     var decided: Set<Caller> = []
 
     for intention in callers.intentions {
-      let caller = Caller(service: intention.source, peer: intention.sourcePeer)
+      let caller = Caller(service: callers.source(of: intention), peer: intention.sourcePeer)
       guard decided.isDisjoint(with: caller.withWildcards),
         let identity = identity(caller, callers, readsRequests: readsRequests)
       else { continue }
       let exempt = caller.isWildcard ? earlier.filter { $0.caller.withWildcards.contains(caller) } : []
       var principal = Conditions.onCallers.all(
         [identity] + exempt.reversed().map { Conditions.onCallers.not($0.principal) })
-      if readsRequests, !caller.peer.isEmpty { principal = Conditions.onCallers.all([meshGateway, principal]) }
+      if readsRequests, !caller.peer.isEmpty {
+        principal = Conditions.onCallers.all([meshGateway(callers), principal])
+      }
       decided.insert(caller)
       earlier.append((caller, identity))
 
@@ -93,6 +95,7 @@ extension Translation {
       }
     }
     if deniesStrangers, exception == .deny, !callers.peers.isEmpty { connections.append(strangers(callers)) }
+    if exception == .deny, !callers.partitions.isEmpty { connections.append(otherPartitions(callers)) }
     if !connections.isEmpty {
       policies.append(
         "consul-intentions-layer4", ["permissions": [["any": true]], "principals": .array(connections)])
@@ -108,8 +111,9 @@ extension Translation {
   private func identity(_ caller: Caller, _ callers: CallerPolicy, readsRequests: Bool) -> Dynamic? {
     guard let domain = caller.peer.isEmpty ? snapshot.trustDomain : callers.peers[caller.peer] else { return nil }
     let service = caller.isWildcard ? "[^/]+" : caller.service.name.uriPattern
-    let namespace = caller.service.scope == .allNamespaces ? "[^/]+" : caller.service.namespace
-    let pattern = "spiffe://\(domain)/ns/\(namespace)/dc/[^/]+/svc/\(service)"
+    let namespace = caller.service.scope.isAllNamespaces ? "[^/]+" : caller.service.namespace
+    let pattern =
+      "spiffe://\(domain)\(Self.path(ofPartition: caller.service.partition))/ns/\(namespace)/dc/[^/]+/svc/\(service)"
     guard readsRequests, !caller.peer.isEmpty else { return authenticated(as: pattern) }
     // The gateway verifies only the first URI of a certificate, and a peer's CA chooses the text around it. With Consul's
     // pattern, which takes any URI, one peer could pass as another.
@@ -124,17 +128,41 @@ extension Translation {
     ["authenticated": ["principalName": ["safeRegex": ["regex": .string("^\(pattern)$")]]]]
   }
 
-  private var meshGateway: Dynamic { authenticated(as: "spiffe://\(snapshot.trustDomain)/gateway/mesh/dc/[^/]+") }
+  private static func path(ofPartition name: String) -> String {
+    Scope(partition: name).isDefault ? "" : "/ap/\(name.uriPattern)"
+  }
+
+  private func meshGateway(_ callers: CallerPolicy) -> Dynamic {
+    authenticated(
+      as: "spiffe://\(snapshot.trustDomain)\(Self.path(ofPartition: callers.partition))/gateway/mesh/dc/[^/]+")
+  }
+
+  /// All identities of partitions that the service is not exported to, here and at peers.
+  private func otherPartitions(_ callers: CallerPolicy) -> Dynamic {
+    func services(_ domain: String, _ partition: String) -> Dynamic {
+      authenticated(as: "spiffe://\(domain)\(Self.path(ofPartition: partition))/ns/.+")
+    }
+    let admitted =
+      callers.partitions.map { services(snapshot.trustDomain, $0) }
+      + callers.peers.map { services($0.value, callers.peerPartitions[$0.key] ?? "") }
+    return Conditions.onCallers.not(Conditions.onCallers.any(admitted + [meshGateway(callers)]))
+  }
 
   /// Callers that would evade a denial: a peer's service that bypasses the mesh gateway's HTTP handling, and a local one that
   /// goes through it.
   private func strangers(_ callers: CallerPolicy) -> Dynamic {
-    let local = identity(Caller(service: ServiceName("*", in: .allNamespaces), peer: ""), callers, readsRequests: true)
-    let peers = callers.peers.compactMap {
-      identity(Caller(service: ServiceName("*"), peer: $0.key), callers, readsRequests: true)
+    let local = ([callers.partition] + callers.partitions.dropFirst()).compactMap {
+      identity(
+        Caller(service: ServiceName("*", in: Scope(partition: $0).allNamespaces), peer: ""), callers,
+        readsRequests: true)
     }
-    let forwarded = Conditions.onCallers.all([meshGateway, Conditions.onCallers.any(peers)])
-    return Conditions.onCallers.not(Conditions.onCallers.any([local, forwarded].compactMap(\.self)))
+    let peers = callers.peers.compactMap {
+      identity(
+        Caller(service: ServiceName("*", in: Scope(partition: callers.peerPartitions[$0.key] ?? "")), peer: $0.key),
+        callers, readsRequests: true)
+    }
+    let forwarded = Conditions.onCallers.all([meshGateway(callers), Conditions.onCallers.any(peers)])
+    return Conditions.onCallers.not(Conditions.onCallers.any(local + [forwarded]))
   }
 
   /// The requests of one source that get the opposite of the default. The first matching permission decides.
@@ -173,7 +201,7 @@ private struct Caller: Hashable {
 
   /// It, and the sources that include it.
   var withWildcards: [Caller] {
-    [service, ServiceName("*", in: service.scope), ServiceName("*", in: .allNamespaces)].map {
+    [service, ServiceName("*", in: service.scope), ServiceName("*", in: service.scope.allNamespaces)].map {
       Caller(service: $0, peer: peer)
     }
   }

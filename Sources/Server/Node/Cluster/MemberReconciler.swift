@@ -64,6 +64,14 @@ final class MemberReconciler: Sendable {
       guard let self else { return }
       loop.execute { self.memberChanged(change) }
     }
+    members.observePartitions { [weak self] scope, change in
+      guard let self else { return }
+      let member =
+        switch change {
+        case .changed(let member), .forgotten(let member): member
+        }
+      loop.execute { if self.isLeading { self.reconcile(member, self.store.current.in(scope)) } }
+    }
   }
 
   /// Sets the Raft node, which is created after this object.
@@ -109,8 +117,9 @@ final class MemberReconciler: Sendable {
 
   private var isLeading: Bool { state.withLock { $0.isLeading && $0.raft != nil } }
 
-  private var reconciliation: MemberReconciliation {
-    MemberReconciliation(datacenter: settings.datacenter, ownName: settings.member.name)
+  private func reconciliation(in scope: Scope) -> MemberReconciliation {
+    MemberReconciliation(
+      datacenter: settings.datacenter, ownName: scope.isDefault ? settings.member.name : "", scope: scope)
   }
 
   // MARK: members
@@ -142,35 +151,48 @@ final class MemberReconciler: Sendable {
     let members = members.members()
     for member in members { reconcile(member, snapshot) }
     adjustMembership()
+    for scope in snapshot.tables.partitions.dropFirst() {
+      reconcileAll(in: snapshot.in(scope), removesReaped: removesReaped)
+    }
     // Before gossip has synchronised, all nodes would look reaped.
     guard removesReaped, members.contains(where: { $0.name.isSameName(as: settings.member.name) }) else { return }
-    for command in reconciliation.reapedNodes(among: members, in: snapshot) { propose(command) }
+    for command in reconciliation(in: .default).reapedNodes(among: members, in: snapshot) { propose(command) }
+  }
+
+  private func reconcileAll(in partition: StateSnapshot, removesReaped: Bool) {
+    let members = members.members(ofPartition: partition.scope)
+    for member in members { reconcile(member, partition) }
+    guard removesReaped, partition.tables.isWritable(partition.scope) else { return }
+    for command in reconciliation(in: partition.scope).reapedNodes(among: members, in: partition) { propose(command) }
   }
 
   /// Reconciles the node with the member's name. Another member may have that name by now.
   private func reconcile(_ member: ClusterMember, _ snapshot: StateSnapshot, rechecks: Bool = true) {
     let start = MetricClock.now
     defer { ServerMetrics.reconcileMember.record(since: start) }
-    let claimants = members.claimants(of: member.name)
+    let scope = snapshot.scope
+    guard snapshot.tables.isWritable(scope) else { return }
+    let reconciliation = reconciliation(in: scope)
+    let claimants = members.claimants(of: member.name, inPartition: scope)
     let commands =
       claimants.isEmpty
       ? reconciliation.commands(forForgotten: member, in: snapshot)
       : reconciliation.commands(for: claimants, in: snapshot)
     for command in commands { propose(command) }
     guard rechecks, !commands.isEmpty else { return }
-    log(claimants.first { $0.status == .alive } ?? claimants.last, of: member.name)
+    log(claimants.first { $0.status == .alive } ?? claimants.last, of: member.name, in: scope)
     // Events that arrived before these commands were applied were compared with the old catalog.
     loop.scheduleTask(in: Self.recheckDelay) { [weak self] in
       guard let self, isLeading else { return }
-      reconcile(member, store.current, rechecks: false)
+      reconcile(member, store.current.in(scope), rechecks: false)
     }
   }
 
   /// Logs a change of a node in the catalog.
   ///
   /// - Parameter member: the current member with this name; nil if it was reaped.
-  private func log(_ member: ClusterMember?, of name: String) {
-    var fields: Logger.Metadata = ["member": "\(name)", "partition": "default"]
+  private func log(_ member: ClusterMember?, of name: String, in scope: Scope) {
+    var fields: Logger.Metadata = ["member": "\(name)", "partition": "\(scope.partition)"]
     switch member?.status {
     case .alive: settings.logger.info("member joined, marking health alive", metadata: fields)
     case .failed: settings.logger.info("member failed, marking health critical", metadata: fields)

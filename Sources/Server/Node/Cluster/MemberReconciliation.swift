@@ -14,6 +14,8 @@ struct MemberReconciliation: Sendable {
   let datacenter: String
   /// The node name of this leader, which is never deregistered.
   let ownName: String
+  /// The default namespace of the members' partition, as which the state is seen.
+  var scope = Scope.default
 
   /// The commands for the node of one name, in order; none if the catalog is up to date.
   ///
@@ -85,7 +87,7 @@ struct MemberReconciliation: Sendable {
     request.skipNodeUpdate = true
     request.service = service
     request.checks = [Self.check(member.name, .passing, "Agent alive and reachable")]
-    return (corrections.isEmpty ? [] : [transaction(corrections)]) + [Command(request)]
+    return (corrections.isEmpty ? [] : [transaction(corrections)]) + [Command(request).in(scope)]
   }
 
   /// Sets the node's id and address to those of the member.
@@ -131,6 +133,7 @@ struct MemberReconciliation: Sendable {
     request.datacenter = datacenter
     request.token = CommandAuthor(.gossip).logged
     request.ops = ops
+    for place in ops.indices { request.ops[place].scope = scope }
     return Command(request)
   }
 

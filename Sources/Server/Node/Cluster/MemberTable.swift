@@ -1,4 +1,4 @@
-import Model
+package import Model
 import ProconsulKernel
 import ProconsulStore
 import ProconsulSubjects
@@ -30,9 +30,19 @@ package final class MemberTable: Sendable {
     var observers: [@Sendable (MemberChange) -> Void] = []
     var serverObservers: [@Sendable () -> Void] = []
     var forceLeave: (@Sendable (String) -> Void)?
+    /// On servers, the client agents of each other partition than the default.
+    var partitions: [Scope: Roster] = [:]
+    var partitionObserver: (@Sendable (Scope, MemberChange) -> Void)?
+    /// In a partition, what the servers last said in their `sizeTag`.
+    var announcedSize = 0
 
     var outdatedPeers: [ServerMember] { outdatedServers.filter { !incompatible.contains($0.id) } }
   }
+
+  /// In the pool of a partition, servers tell with this tag about how many agents they have in all pools.
+  package static let sizeTag = "agents"
+  /// Any member can set the tag. This keeps the intervals that follow from it below half an hour.
+  private static let announcedSizeMax = 100_000
 
   package let datacenter: String
   private let usesGateways: Bool
@@ -50,7 +60,21 @@ package final class MemberTable: Sendable {
 
   // MARK: writing
 
-  package func put(_ member: ClusterMember, in pool: Pool = .lan) { change(pool, .changed(member)) }
+  package func put(_ member: ClusterMember, in pool: Pool = .lan) {
+    if pool == .lan, takeSize(from: member) { return }
+    change(pool, .changed(member))
+  }
+
+  /// - Returns: whether nothing else is new about the member. Any other change of a server makes all agents sync.
+  private func takeSize(from member: ClusterMember) -> Bool {
+    guard let size = member.tags[Self.sizeTag].flatMap({ Int($0) }) else { return false }
+    return state.withLock { state in
+      state.announcedSize = min(size, Self.announcedSizeMax)
+      var known = state.lan.claimants(of: member.name).first { $0.name == member.name }
+      known?.tags[Self.sizeTag] = member.tags[Self.sizeTag]
+      return known == member
+    }
+  }
 
   package func forget(_ member: ClusterMember, in pool: Pool = .lan) { change(pool, .forgotten(member)) }
 
@@ -72,6 +96,27 @@ package final class MemberTable: Sendable {
     }
     for observer in observers { observer(change) }
     for observer in serverObservers { observer() }
+  }
+
+  /// Records a change in the pool of a partition. Whatever a member of it claims to be, it is no server.
+  package func change(_ change: MemberChange, inPartition scope: Scope) {
+    let member =
+      switch change {
+      case .changed(let member), .forgotten(let member): member
+      }
+    guard member.isClient else { return }
+    let observer = state.withLock { state in
+      _ = state.partitions[scope, default: Roster()].apply(change)
+      return state.partitionObserver
+    }
+    observer?(scope, change)
+  }
+
+  package func removePartition(_ scope: Scope) { state.withLock { $0.partitions[scope] = nil } }
+
+  /// Calls `observer` after every change in the pool of a partition, on the thread that made it.
+  func observePartitions(_ observer: @escaping @Sendable (Scope, MemberChange) -> Void) {
+    state.withLock { $0.partitionObserver = observer }
   }
 
   private func updateServers(_ state: inout State) {
@@ -129,6 +174,13 @@ package final class MemberTable: Sendable {
   /// The number of members in the LAN pool, including those that have failed or left.
   package var count: Int { state.withLock { $0.lan.count } }
 
+  /// The number of agents that share the servers, in all partitions. The more there are, the less often each calls them.
+  package var datacenterSize: Int {
+    state.withLock { state in
+      max(state.partitions.values.reduce(state.lan.count) { $0 + $1.count }, state.announcedSize)
+    }
+  }
+
   /// All members of a pool, sorted by name.
   package func members(of pool: Pool = .lan) -> [ClusterMember] {
     state.withLock { pool == .lan ? $0.lan.members : $0.wan.members }
@@ -139,6 +191,15 @@ package final class MemberTable: Sendable {
   package func member(named name: String, in pool: Pool = .lan) -> ClusterMember? {
     let claimants = claimants(of: name, in: pool)
     return claimants.first { $0.name == name } ?? claimants.first { $0.status == .alive } ?? claimants.last
+  }
+
+  /// The client agents of a partition other than the default, sorted by name. Only servers know them.
+  package func members(ofPartition scope: Scope) -> [ClusterMember] {
+    state.withLock { $0.partitions[scope]?.members ?? [] }.sorted { bytewiseLess($0.name, $1.name) }
+  }
+
+  func claimants(of name: String, inPartition scope: Scope) -> [ClusterMember] {
+    scope.isDefault ? claimants(of: name) : state.withLock { $0.partitions[scope]?.claimants(of: name) ?? [] }
   }
 
   /// All members with this name, ignoring case, the longest without a status change first.

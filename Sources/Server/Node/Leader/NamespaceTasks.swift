@@ -17,7 +17,7 @@ final class NamespaceTasks: LeaderTask {
   func startLeading() {
     stopLeading()
     let tables = leader.store.current.tables
-    for scope in tables.scopes { update(scope, tables) }
+    for scope in tables.allScopes { update(scope, tables) }
   }
 
   func stopLeading() {
@@ -32,6 +32,11 @@ final class NamespaceTasks: LeaderTask {
     for (command, _) in batch.commands(NamespaceCommand.self) {
       update(command.namespace.scope, leader.store.current.tables)
     }
+    for (command, _) in batch.commands(PartitionCommand.self) {
+      let scope = command.partition.scope
+      let known = running.withLock { $0.keys.filter { $0.isInSamePartition(as: scope) } }
+      for scope in Set(known + [scope]).sorted() { update(scope, leader.store.current.tables) }
+    }
     for (scope, batch) in batch.namespaces {
       for task in running.withLock({ $0[scope]?.context.tasks }) ?? [] { task.applied(batch) }
     }
@@ -39,7 +44,7 @@ final class NamespaceTasks: LeaderTask {
 
   private func update(_ scope: Scope, _ tables: Tables) {
     guard !scope.isDefault else { return }
-    let createIndex = try? tables.writableNamespace(scope).createIndex
+    let createIndex = tables.isWritable(scope) ? tables.in(scope).scopeIndex : nil
     let old = running.withLock { $0[scope] }
     guard createIndex != old?.createIndex else { return }
     for task in old?.context.tasks ?? [] { task.stopLeading() }

@@ -97,6 +97,7 @@ extension HPACKHeaders {
   init(_ options: QueryOptions) {
     self.init()
     if !options.token.isEmpty { add(name: "x-consul-token", value: options.token, indexing: .neverIndexed) }
+    if !options.scope.isDefault { add(name: "proconsul-partition", value: options.scope.partition) }
     if options.minIndex > 0 { add(name: "min-query-index", value: String(options.minIndex)) }
     if options.maxTime > .zero { add(name: "max-query-time", value: "\(options.maxTime.nanoseconds)ns") }
     if options.consistency == .stale { add(name: "allow-stale", value: "true") }
@@ -114,7 +115,7 @@ extension HPACKHeaders {
 
 extension QueryOptions {
   init(_ metadata: HPACKHeaders) {
-    self.init(in: .default)
+    self.init(in: Scope(partition: metadata.first(name: "proconsul-partition") ?? ""))
     token = metadata.first(name: "x-consul-token") ?? ""
     minIndex = metadata.first(name: "min-query-index").flatMap { UInt64($0) } ?? 0
     maxTime = metadata.first(name: "max-query-time").flatMap { GoDuration($0) } ?? .zero

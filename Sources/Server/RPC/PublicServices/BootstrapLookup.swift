@@ -70,7 +70,7 @@ struct BootstrapLookup: Sendable {
     let proxy = service.proxy.value
     let identity = service.kind == ServiceKind.connectProxy ? proxy.destinationServiceName : service.service
     var response = BootstrapResponse(
-      service: identity, namespace: service.scope.namespace, partition: Scope.defaultName,
+      service: identity, namespace: service.scope.namespace, partition: service.scope.partition,
       datacenter: backend.datacenter,
       config: proxy.config, nodeName: node.node, identity: identity)
     if proxy.accessLogs.enabled {

@@ -13,6 +13,8 @@ struct PublicCall: Sendable {
   let token: String
   /// The metadata `x-consul-namespace`.
   let namespace: String
+  /// The metadata `x-consul-partition`.
+  let partition: String
   let stream: GRPCServerCall
 
   var loop: any EventLoop { stream.loop }
@@ -39,7 +41,8 @@ extension GRPCServer {
     serverStreaming("/hashicorp.consul.\(method)") { head, message, stream in
       let call = PublicCall(
         token: head.metadata.first(name: "x-consul-token") ?? "",
-        namespace: head.metadata.first(name: "x-consul-namespace") ?? "", stream: stream)
+        namespace: head.metadata.first(name: "x-consul-namespace") ?? "",
+        partition: head.metadata.first(name: "x-consul-partition") ?? "", stream: stream)
       do {
         guard message.readableBytes <= PublicCall.requestBytesMax else {
           throw GRPCStatus(.resourceExhausted, "the request is larger than \(PublicCall.requestBytesMax) bytes")
@@ -54,14 +57,14 @@ extension GRPCServer {
 }
 
 extension Scope {
-  /// The namespace that a call names; nil if it names none. There is only one partition.
+  /// The scope that a call names; nil if it names none.
   init?(namespace: String, partition: String, hasTenancy: Bool) throws(GRPCStatus) {
-    for (kind, value) in [("namespace", hasTenancy ? "" : namespace), ("partition", partition)]
-    where !value.isEmpty && value != Self.defaultName {
+    for (kind, value) in [("namespace", namespace), ("partition", partition)]
+    where !hasTenancy && !value.isEmpty && value != Self.defaultName {
       throw GRPCStatus(.invalidArgument, "there is no \(kind) \(value.goQuoted); leave it empty, or use \"default\"")
     }
-    if namespace.isEmpty { return nil }
-    self.init(namespace: namespace)
+    if namespace.isEmpty, Scope(partition: partition).isDefault { return nil }
+    self.init(namespace: namespace, partition: partition)
     if let nameProblem { throw GRPCStatus(.invalidArgument, nameProblem) }
   }
 }

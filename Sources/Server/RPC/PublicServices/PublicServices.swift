@@ -18,8 +18,8 @@ package final class PublicServices: Sendable {
     /// "" if the caller has sent none.
     package let token: String
     package let client: SocketAddress?
-    /// For names without a namespace.
-    package let scope: Scope
+    /// For names without a namespace or partition; nil for the agent's own.
+    package let scope: Scope?
   }
 
   /// Answers a query on the event loop where it is called; with nil if the message is not one.
@@ -110,10 +110,10 @@ package final class PublicServices: Sendable {
       throw GRPCStatus(.invalidArgument, "the request names no known protocol; set PROTOCOL_TCP or PROTOCOL_UDP")
     }
     guard let dns else { throw GRPCStatus(.failedPrecondition, "DNS is disabled on this agent; set ports.dns") }
-    let scope = hasTenancy ? try Scope(namespace: call.namespace, partition: "", hasTenancy: true) : nil
+    let scope = hasTenancy ? try Scope(namespace: call.namespace, partition: call.partition, hasTenancy: true) : nil
     let question = DNSQuestion(
       message: request.message.bytes, isDatagram: transport == .udp, token: call.token,
-      client: call.stream.remoteAddress, scope: scope ?? .default)
+      client: call.stream.remoteAddress, scope: scope)
     dns(question, call.loop) { response in
       guard let response else { return call.fail(GRPCStatus(.invalidArgument, "msg is not a DNS query")) }
       call.answer(DNSExchange(message: .init(bytes: response)))

@@ -99,7 +99,7 @@ package struct PublicWrites: Sendable {
   ) {
     let audited = audit.map { log in
       var event = AuditEvent(.rpc, method, from: call.stream.remoteAddress?.ipAddress ?? "")
-      if !scope.isDefault { event.namespace = scope.namespace }
+      if !scope.isDefault { event.namespace = scope.description }
       return AuditedRequest(event, token: token, resolver, to: log)
     }
     backend.write(request, in: scope, datacenter: datacenter, token: token, on: call.loop) { result in

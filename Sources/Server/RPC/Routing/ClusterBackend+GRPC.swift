@@ -52,16 +52,16 @@ extension ClusterBackend {
 
   /// - Parameter completion: receives the write's reply.
   func routed<Request: GRPCWrite>(
-    overGRPC request: Request, token: String, on loop: any EventLoop,
+    overGRPC request: Request, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<any Sendable, ServerError>) -> Void
   ) {
-    var options = QueryOptions(in: .default)
+    var options = QueryOptions(in: scope)
     options.token = token
     _ = route(
       RouteRequirements(write: Request.method, datacenter: ""), on: loop,
       { completion($0.mapError(\.serverError).flatMap { (outcome: Outcome<any Sendable>) in outcome }) },
       local: { [server] done in
-        server?.write(request, in: .default, datacenter: "", token: token, on: loop) { done($0.map { .success($0) }) }
+        server?.write(request, in: scope, datacenter: "", token: token, on: loop) { done($0.map { .success($0) }) }
         return nil
       },
       remote: { [self, options] address, done in

@@ -343,7 +343,7 @@ extension ClusterBackend: Backend {
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
     if Request.usesGRPC, let request = request as? any GRPCWrite {
-      return routed(overGRPC: request, token: token, on: loop) { completion($0.flatMap(Self.typed)) }
+      return routed(overGRPC: request, in: scope, token: token, on: loop) { completion($0.flatMap(Self.typed)) }
     }
     let datacenter = requirements.datacenter
     _ = route(

@@ -37,7 +37,7 @@ package struct GRPCMethods: Sendable {
 
   func register<Request: GRPCWrite>(write request: Request.Type, in grpc: inout GRPCServer) {
     serve(request, in: &grpc) { [backend] request, options, call, done in
-      backend.write(request, in: .default, datacenter: "", token: options.token, on: call.loop) {
+      backend.write(request, in: options.scope, datacenter: "", token: options.token, on: call.loop) {
         done($0.map { $0.protobuf() })
       }
       return nil

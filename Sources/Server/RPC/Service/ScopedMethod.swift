@@ -1,6 +1,6 @@
 import Model
 
-/// The name of a method in a request: `KVS.Get`, or `KVS.Get@team-a` for a call in a namespace (wire/rpc.md, "Namespaces").
+/// The name of a method in a request: `KVS.Get`, or `KVS.Get@[PARTITION/]NAMESPACE` for a call in a namespace (wire/rpc.md, "Namespaces").
 ///
 /// A server without namespaces knows no such method and refuses the call. It would skip a field, and answer for the default.
 struct ScopedMethod {
@@ -18,7 +18,7 @@ struct ScopedMethod {
       self.init(text, in: nil)
       return
     }
-    self.init(String(text[..<mark]), in: Scope(namespace: String(text[text.utf8.index(after: mark)...])))
+    self.init(String(text[..<mark]), in: Scope(described: String(text[text.utf8.index(after: mark)...])))
   }
 
   var text: String { scope.map { "\(name)@\($0)" } ?? name }

@@ -79,7 +79,8 @@ package struct AuthMethodSet: DescribedWrite, NamespacedWrite {
     do throws(AuthenticationError) {
       let method = try AuthMethod(record)
       _ = try TokenName.of(method.template, by: record)
-      try NamespaceRules.check(record, method.template, areAllowed: context.hasTenancy && context.state.scope.isDefault)
+      try NamespaceRules.check(
+        record, method.template, areAllowed: context.hasTenancy && context.state.scope.isDefaultNamespace)
       settings = method.verifySettings()
     } catch {
       throw .invalid("Invalid Auth Method: \(error)")

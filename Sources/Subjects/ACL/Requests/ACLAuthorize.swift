@@ -24,7 +24,7 @@ package struct ACLAuthorizationRequest: Record {
     $0.field("Resource", \.resource)
     $0.field("Segment", \.segment, .omitEmpty)
     $0.field("Access", \.access)
-    $0.field("Namespace", \.scope, .optIn)
+    $0.scope(\.scope, .optIn)
   }
 }
 

@@ -67,7 +67,7 @@ struct IdentityRules {
   }
 
   func nodes(_ identities: [ACLNodeIdentity]) throws(ServerError) -> [ACLNodeIdentity] {
-    if !identities.isEmpty, !state.scope.isDefault {
+    if !identities.isEmpty, !state.scope.isDefaultNamespace {
       throw .invalid("only a \(holder) of the default namespace can have a node identity")
     }
     var found: [ACLNodeIdentity] = []

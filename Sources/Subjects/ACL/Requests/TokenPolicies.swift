@@ -20,7 +20,8 @@ package struct TokenPolicies {
     var holder = ACLToken()
     holder.policies = links.policies
     holder.roles = links.roles
-    defaults = TokenPolicies(linksOf: holder, in: snapshot.in(.default), datacenter: datacenter).policies
+    defaults =
+      TokenPolicies(linksOf: holder, in: snapshot.in(token.scope.defaultNamespace), datacenter: datacenter).policies
   }
 
   private init(linksOf token: ACLToken, in snapshot: StateSnapshot, datacenter: String?) {

@@ -17,6 +17,8 @@ import Synchronization
 package final class RemoteTokenResolver: AuthorizerResolver {
   package struct Settings: Sendable {
     package var nodeName: String
+    /// The default namespace of the agent's partition.
+    package var scope = Scope.default
     /// The default policy, for resources without a matching rule.
     package var fallback = CompiledRules.Fallback.deny
     package var downPolicy = DownPolicy.extendCache
@@ -89,7 +91,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
 
   /// Sets the agent recovery token, which allows access to this agent while no server is reachable; empty for none.
   package func setRecoveryToken(_ secret: Secret) {
-    let authorizer = AgentRecovery.authorizer(node: settings.nodeName, fallback: settings.fallback)
+    let authorizer = AgentRecovery.authorizer(node: settings.nodeName, in: settings.scope, fallback: settings.fallback)
     cache.withLock { $0.recovery = secret.isEmpty ? nil : (secret, authorizer) }
   }
 

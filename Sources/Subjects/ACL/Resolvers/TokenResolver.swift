@@ -141,13 +141,16 @@ package final class TokenResolver: AuthorizerResolver {
 
 /// The permissions of the agent recovery token: write access to the agent, read access to all nodes.
 package enum AgentRecovery {
-  package static func authorizer(node: String, fallback: CompiledRules.Fallback) -> any Authorizer {
+  package static func authorizer(node: String, in scope: Scope = .default, fallback: CompiledRules.Fallback)
+    -> any Authorizer
+  {
     var agent = Rule(.agent, .write)
     agent.name = node
     var nodes = Rule(.node, .read)
     nodes.isPrefix = true
-    let source = PolicySource(id: "agent-recovery", name: "agent-recovery", rules: [agent, nodes])
+    var source = PolicySource(id: "agent-recovery", name: "agent-recovery", rules: [agent, nodes])
+    source.scope = scope
     return PolicyAuthorizer(
-      accessorID: "agent-recovery:\(node)", rules: CompiledRules([source], fallback: fallback))
+      accessorID: "agent-recovery:\(node)", of: scope, rules: CompiledRules([source], of: scope, fallback: fallback))
   }
 }

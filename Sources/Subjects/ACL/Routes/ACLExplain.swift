@@ -14,7 +14,8 @@ enum ACLExplain {
     let question = try ACL.decode(ExplainRequest.self, request, what: "Request")
     let asked = Question(
       permissions: try permissions(question, api, exchange),
-      scope: try RequestPermissions.scope(in: question.request, api) ?? (request.namesScope ? request.scope : nil))
+      scope: try RequestPermissions.scope(in: question.request, beside: request.scope, api)
+        ?? (request.namesScope ? request.scope : nil))
     if !question.secretID.isEmpty {
       _ = exchange.permissions
       return find(question.secretID.revealed, asked, exchange)
@@ -27,7 +28,8 @@ enum ACLExplain {
     // A token of the default namespace may be asked about another.
     let places =
       [request.scope]
-      + (request.scope.isDefault || !exchange.permissions.in(.default).allows(.aclRead) ? [] : [.default])
+      + (request.scope.isDefaultNamespace || !exchange.permissions.in(request.scope.defaultNamespace).allows(.aclRead)
+        ? [] : [request.scope.defaultNamespace])
     try exchange.permissions.require(.aclRead)
     find(accessor: question.accessorID, in: places[...], asked, exchange)
   }
@@ -207,11 +209,13 @@ enum RequestPermissions {
     )
   }
 
-  /// The namespace that a request line names.
-  static func scope(in line: String, _ api: API) throws(HTTPError) -> Scope? {
+  /// The scope that a request line names, in the partition of the question unless it names another.
+  static func scope(in line: String, beside question: Scope, _ api: API) throws(HTTPError) -> Scope? {
     guard api.hasTenancy, let mark = line.firstIndex(of: "?") else { return nil }
-    let name = Array(line[mark...].dropFirst().utf8).withUnsafeBytes { QueryParameters($0)?["ns"] } ?? ""
-    return name.isEmpty ? nil : try Namespaces.scope(named: name)
+    let query = Array(line[mark...].dropFirst().utf8).withUnsafeBytes { QueryParameters($0) }
+    let (namespace, partition) = (query?["ns"] ?? "", query?["partition"] ?? "")
+    if namespace.isEmpty, partition.isEmpty { return nil }
+    return try Namespaces.valid(question.defaultNamespace.changed(namespace: namespace, partition: partition))
   }
 
   /// The usual permissions of routes that check each element, or what their body names.

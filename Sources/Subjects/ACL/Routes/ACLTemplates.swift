@@ -129,7 +129,7 @@ struct ACLQuestion: Record {
   init() {}
 
   fileprivate func scope(in exchange: Exchange) -> Scope {
-    namespace.isEmpty || !exchange.api.hasTenancy ? exchange.scope : Scope(namespace: namespace)
+    namespace.isEmpty || !exchange.api.hasTenancy ? exchange.scope : exchange.scope.with(namespace: namespace)
   }
 
   static let schema = Schema<ACLQuestion>("structs.ACLAuthorizationRequest") {

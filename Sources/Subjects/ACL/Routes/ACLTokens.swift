@@ -18,7 +18,7 @@ enum ACLTokens {
     let options = request.readOptions(exchange)
     let selection = try selection(request)
     let filter = try FilterParameter<TokenList.Reply.Element>(request)
-    let methodScope = request.query["authmethod-ns"].flatMap { $0.isEmpty ? nil : Scope(namespace: $0) }
+    let methodScope = request.query["authmethod-ns"].flatMap { $0.isEmpty ? nil : exchange.scope.with(namespace: $0) }
     exchange.read(TokenList(selection), options) { answer in
       let tokens = methodScope.map { scope in answer.value.filter { $0.authMethodScope == scope } } ?? answer.value
       filter.select(from: tokens, for: exchange) { found in

@@ -169,7 +169,7 @@ extension StateSnapshot {
     var holder = ACLToken()
     holder.policies = defaults.policies
     holder.roles = defaults.roles
-    holder = self.in(.default).withCurrentLinks(holder)
+    holder = self.in(scope.defaultNamespace).withCurrentLinks(holder)
     var current = defaults
     current.policies = holder.policies
     current.roles = holder.roles
@@ -221,10 +221,10 @@ extension ACLToken {
 extension Tables {
   package func aclToken(_ secret: Secret) -> Row<ACLToken>? {
     guard let row = tokenInAnyNamespace(secret) else { return nil }
-    return row.value.scope.isDefault || record(of: row.value.scope)?.deletedAt == nil ? row : nil
+    return row.value.scope.isDefault || isWritable(row.value.scope) ? row : nil
   }
 
-  /// Also one whose namespace is being deleted.
+  /// Also one whose namespace or partition is being deleted.
   func tokenInAnyNamespace(_ secret: Secret) -> Row<ACLToken>? {
     if secret.isEmpty { return nil }
     let key = Schemas.secretKey(secret)

@@ -255,9 +255,9 @@ extension StateTransaction {
     let tokens = tables.aclTokens.index(Schemas.ACLTokenIndex.authMethod)
     let makesGlobal = method.value.tokenLocality == "global"
     var made = tokens.values(prefix: .of(name, closed: true)).filter { $0.value.authMethodScope == scope }
-    if scope.isDefault {
+    if scope.isDefaultNamespace {
       made += tables.namespaceTokens.index(Schemas.NamespaceTokenIndex.authMethod).values(
-        prefix: .of(name, closed: true))
+        prefix: .of(scope.partition, name, closed: true))
     }
     for token in made where token.value.local || makesGlobal {
       within(token.value.scope) { $0.deleteToken(token.value.accessorID) }

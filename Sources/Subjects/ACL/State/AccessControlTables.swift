@@ -58,7 +58,7 @@ extension Schemas {
 
   enum NamespaceTokenIndex {
     static let secret = 0
-    /// Only tokens from an auth method of the default namespace.
+    /// Only tokens from an auth method of their partition's default namespace. By partition and method.
     static let authMethod = 1
     static let expiration = 2
   }
@@ -69,7 +69,8 @@ extension Schemas {
     indexes: [
       .init { [secretKey($0.value.secretID) + $0.value.datacenterKey] },
       .init {
-        $0.value.authMethodNamespace.isEmpty ? [] : [Key.of($0.value.authMethod, closed: true) + $0.value.datacenterKey]
+        $0.value.authMethodNamespace.isEmpty
+          ? [] : [Key.of($0.value.scope.partition, $0.value.authMethod, closed: true) + $0.value.datacenterKey]
       },
       .init { token in token.value.expirationTime.map { [timeKey($0) + token.value.datacenterKey] } ?? [] },
     ])
@@ -116,8 +117,8 @@ extension IndexName {
 }
 
 extension ACLToken {
-  fileprivate var datacenterKey: Key { .of(accessorID, scope.namespace) }
+  fileprivate var datacenterKey: Key { .of(accessorID, scope.description) }
 
   /// The namespace of its auth method.
-  var authMethodScope: Scope { authMethodNamespace.isEmpty ? scope : Scope(namespace: authMethodNamespace) }
+  var authMethodScope: Scope { authMethodNamespace.isEmpty ? scope : scope.with(namespace: authMethodNamespace) }
 }

@@ -16,7 +16,8 @@ extension StateSnapshot {
     let scope = row.value.scope
     var points = self.in(scope).watch(of: row)
     if !scope.isDefault { points = points.map { $0.in(scope) } }
-    return hasDefaults(scope) ? points + [.index(IndexName.aclPolicies), .index(IndexName.aclRoles)] : points
+    guard hasDefaults(scope) else { return points }
+    return points + [IndexName.aclPolicies, IndexName.aclRoles].map { WatchPoint.index($0).in(scope.defaultNamespace) }
   }
 
   private func hasDefaults(_ scope: Scope) -> Bool { tables.record(of: scope)?.defaults.isEmptyValue == false }
@@ -45,7 +46,10 @@ extension StateSnapshot {
     guard let token = aclTokenRow(secret: Self.secret(in: token))?.value else {
       return max(lastShared, tables.index(of: IndexName.aclInNamespaces)) > earlier
     }
-    if tables.record(of: token.scope)?.modifyIndex ?? 0 > earlier || (hasDefaults(token.scope) && lastShared > earlier)
+    let ofPartition = tables.in(token.scope.defaultNamespace)
+    let lastOfDefaults = max(ofPartition.index(of: IndexName.aclRoles), ofPartition.index(of: IndexName.aclPolicies))
+    if tables.record(of: token.scope)?.modifyIndex ?? 0 > earlier
+      || (hasDefaults(token.scope) && lastOfDefaults > earlier)
     {
       return true
     }
@@ -73,7 +77,8 @@ extension WatchPoint {
     let key = Schemas.secretKey(Secret(secret))
     let index = Schemas.ACLTokenIndex.secret
     return old.aclTokens.index(index).value(key) !== new.aclTokens.index(index).value(key)
-      || old.namespaceRecords[exact: old.scope.namespace] !== new.namespaceRecords[exact: new.scope.namespace]
+      || old.namespaceRecords[exact: old.scope.description] !== new.namespaceRecords[exact: new.scope.description]
+      || old.isWritable(old.scope) != new.isWritable(new.scope)
   }
   private static let policyTopic = WatchTopic { old, new, id, _ in
     old.aclPolicies[.of(id)] !== new.aclPolicies[.of(id)]

@@ -19,7 +19,7 @@ package enum NamespaceRules {
     guard let rule = rules(of: method).first(where: { (try? identity.matches($0.selector)) ?? false }) else {
       return nil
     }
-    return try namespace(rule, identity.variables)
+    return try namespace(rule, identity.variables).with(partition: method.scope.partition)
   }
 
   /// Validates the rules of a method.
@@ -63,7 +63,7 @@ package enum NamespaceRules {
     }
     // An empty attribute must not lead into the default namespace.
     if name.isEmpty { throw .rule("BindNamespace is empty for this identity") }
-    let scope = Scope(namespace: name)
+    let scope = Scope.default.with(namespace: name)
     if let problem = scope.nameProblem { throw .rule("BindNamespace: \(problem)") }
     return scope
   }

@@ -22,6 +22,8 @@ package struct IntroductionAuthorizer: Sendable {
   private let method: JWTMethod
   private let assertions: [Interpolation]
   private let memory = ProviderMemory()
+  /// Whether any assertion is about `${partition}`.
+  private var checksPartition = false
 
   /// - Parameters:
   ///   - settings: the settings of an auth method of type `jwt`.
@@ -43,6 +45,7 @@ package struct IntroductionAuthorizer: Sendable {
       }
       if let problem = Self.problem(of: filter, method.template) { throw Self.invalid(text, problem) }
       parsed.append(assertion)
+      if text.contains("${partition}") { checksPartition = true }
     }
     self.assertions = parsed
   }
@@ -80,6 +83,10 @@ package struct IntroductionAuthorizer: Sendable {
     for (field, value) in [("node", wanted.node), ("segment", wanted.segment), ("partition", wanted.partition)]
     where !Self.isValidName(value) && (field == "node" || !value.isEmpty) {
       return .failed(.claim("invalid request field. \(field) = `\(value.goQuoted)`"))
+    }
+    guard checksPartition || Scope(partition: wanted.partition).isDefault else {
+      return .failed(
+        .claim("\(MatchedPhrase.permissionDenied): an agent in a partition needs a claim assertion about ${partition}"))
     }
     return method.identify(introduction, memory, now: now)
       .mapError { .claim("\(MatchedPhrase.permissionDenied): Failed JWT authorization: \($0)") }

@@ -38,7 +38,8 @@ package enum CatalogSubject: Subject {
 
   package static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
     while limit > 0, let entry = transaction.tables.services.rows.first {
-      transaction.removeService(entry.service.value.id, node: NodeKey(entry.nodeName))
+      transaction.removeService(
+        entry.service.value.id, node: NodeKey(entry.nodeName, peer: entry.service.value.peerName))
       limit -= 1
     }
   }

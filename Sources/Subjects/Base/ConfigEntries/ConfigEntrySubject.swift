@@ -14,6 +14,7 @@ package enum ConfigEntrySubject: Subject {
     DiscoveryChainGet.self, IntentionList.self, IntentionGet.self, IntentionMatch.self,
     IntentionCheck.self, IntentionUpstreams.self, IntentionDestinations.self, CatalogGatewayServices.self,
     ServiceGateways.self, GatewayServiceDump.self, GatewayIntentions.self, ServiceTopologyGet.self,
+    ImportingPartitions.self, ExportingPartitions.self, GroupServiceNodes.self,
   ]
   package static let writes: [any WriteRequest.Type] = [
     ConfigEntryApply.self, ConfigEntryDelete.self, IntentionApply.self,
@@ -35,7 +36,7 @@ package enum ConfigEntrySubject: Subject {
   }
 
   package static func addNamespaceTasks(to leader: inout LeaderContext) {
-    guard let secondary = leader.secondary else { return }
+    guard let secondary = leader.secondary, leader.scope.isDefaultPartition else { return }
     let needsToken = leader.components[AccessControlSettings.self]?.fallback == .deny
     leader.add(
       ConfigEntryReplicator(

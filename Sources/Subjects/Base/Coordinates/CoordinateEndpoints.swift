@@ -17,17 +17,17 @@ extension Endpoints {
     Endpoint(
       "/v1/coordinate/nodes", .metaOnFailure,
       Route(
-        .get, .servers, in: .datacenter, Coordinates.nodes,
+        .get, .servers, in: .partition, Coordinates.nodes,
         doc: .init("Lists the LAN coordinates of all nodes.", needs: "node:read", parameters: ["segment", "filter"]))),
     Endpoint(
       "/v1/coordinate/update", [],
       Route(
-        .put, .servers, in: .datacenter, Coordinates.update,
+        .put, .servers, in: .partition, Coordinates.update,
         doc: .init("Sets a node's coordinate.", needs: "node:write"))),
     Endpoint(
       "/v1/coordinate/node/", .metaOnFailure,
       Route(
-        .get, .servers, in: .datacenter, Coordinates.node,
+        .get, .servers, in: .partition, Coordinates.node,
         doc: .init("Shows a node's LAN coordinate.", suffix: ":node", needs: "node:read", parameters: ["segment"]))),
   ]
 }

@@ -4,7 +4,8 @@ package import ProconsulStore
 extension StateTransaction {
   /// Stores coordinates. Ignores unknown nodes and invalid coordinates.
   package mutating func updateCoordinates(_ batch: [NodeCoordinate]) {
-    for coordinate in batch {
+    for var coordinate in batch {
+      coordinate.partition = scope.partitionOrEmpty
       let node = NodeKey(coordinate.node)
       guard let position = coordinate.coord, position.isFinite, nodeEntry(node) != nil else { continue }
       tables.coordinates.put(Row(coordinate), owner: owner)

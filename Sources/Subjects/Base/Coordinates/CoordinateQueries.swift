@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The coordinates of all nodes.
-package struct CoordinateNodes: PlainQuery, IndexedQuery {
+package struct CoordinateNodes: PartitionedQuery, PlainQuery, IndexedQuery {
   package typealias Value = [Row<NodeCoordinate>]
   package typealias Response = IndexedReply<Self>
   package static let method = "Coordinate.ListNodes"
@@ -19,7 +19,7 @@ package struct CoordinateNodes: PlainQuery, IndexedQuery {
 package typealias IndexedCoordinates = IndexedReply<CoordinateNodes>
 
 /// The coordinates of one node, one per segment.
-package struct CoordinateNode: LocalNodeQuery {
+package struct CoordinateNode: LocalNodeQuery, PartitionedQuery {
   package static let method = "Coordinate.Node"
   package var node: String
 

@@ -17,13 +17,15 @@ package enum CoordinateSubject: Subject {
     SnapshotSection(
       SnapshotRecord.coordinates, of: [NodeCoordinate].self, feature: nil, indexes: [IndexName.coordinates]
     ) { tables, writer in
+      guard tables.scope.isDefaultNamespace else { return }
       for row in tables.coordinates.rows.values { try writer.add([row.value]) }
     } restore: { batch, transaction in
       transaction.updateCoordinates(batch)
-    }
+    }.namespaced
   ]
 
-  package static func addLeaderTasks(to leader: inout LeaderContext) {
+  package static func addNamespaceTasks(to leader: inout LeaderContext) {
+    guard leader.scope.isDefaultNamespace else { return }
     let batching = leader.components[CoordinateBatching.self] ?? CoordinateBatching()
     let proposals = leader.proposals
     leader.add(CoordinateUpdates(batching, loop: leader.loop) { proposals.propose($0) })

@@ -3,8 +3,8 @@ package import ProconsulStore
 
 extension Tables {
   var coordinates: Table<Row<NodeCoordinate>> {
-    _read { yield self[shared: Schemas.coordinates] }
-    _modify { yield &self[shared: Schemas.coordinates] }
+    _read { yield self[ofPartition: Schemas.coordinates] }
+    _modify { yield &self[ofPartition: Schemas.coordinates] }
   }
 }
 

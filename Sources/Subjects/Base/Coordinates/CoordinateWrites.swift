@@ -3,7 +3,7 @@ import ProconsulAuthorization
 package import ProconsulKernel
 
 /// Updates a node's network coordinate. The leader batches updates, so that a large cluster does not fill the log with them.
-package struct CoordinateUpdate: WriteRequest {
+package struct CoordinateUpdate: PartitionedWrite {
   package static let method = "Coordinate.Update"
   /// The dimensionality of all coordinates in a cluster.
   static let dimensions = 8

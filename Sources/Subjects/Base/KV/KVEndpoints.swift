@@ -51,7 +51,7 @@ package enum KV {
   static func get(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try request.checkKeyName(api.settings)
     let options = request.readOptions(exchange)
-    if request.scope == .allNamespaces, request.query.has("keys") || !request.query.has("recurse") {
+    if request.scope.isAllNamespaces, request.query.has("keys") || !request.query.has("recurse") {
       throw .badRequest("Only ?recurse reads the keys of all namespaces; add it, or name one namespace")
     }
     if request.query.has("keys") { return keys(request, options, exchange) }

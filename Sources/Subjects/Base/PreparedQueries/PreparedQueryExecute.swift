@@ -1,3 +1,4 @@
+import ProconsulMeshRules
 package import Model
 import ProconsulAuthorization
 package import ProconsulKernel
@@ -235,16 +236,40 @@ private struct ServiceSearch {
   }
 
   func find(in state: StateSnapshot) -> PreparedQueryResult {
+    let local = state.in(query.service.scope, for: reader)
+    let members =
+      query.service.samenessGroup.isEmpty || isBlind ? [] : local.members(ofGroup: query.service.samenessGroup)
+    if !members.isEmpty { return find(at: members, in: local) }
     var result = PreparedQueryResult(query: query)
     result.peer = query.service.peer
     if result.peer.isEmpty { result.datacenter = datacenter }
-    let found = state.in(query.service.scope, for: reader).healthServiceNodes(
+    let found = local.healthServiceNodes(
       query.service.service, peer: result.peer, connect: connect
     ).value
     let matching = found.filter { isHealthy($0) && hasMeta($0) && hasTags($0) }
     let visible = matching.filter(isVisible)
     result.isFiltered = visible.count < matching.count
     result.instances = visible.shuffled()
+    return result
+  }
+
+  /// The first member with a match answers.
+  private func find(at members: [SamenessGroupMember], in state: StateSnapshot) -> PreparedQueryResult {
+    var result = PreparedQueryResult(query: query)
+    result.datacenter = datacenter
+    let service = ServiceName(query.service.service, in: state.scope)
+    for (place, member) in members.enumerated() {
+      result.failovers = place
+      let found =
+        state.instances(HealthServiceNodes(service: service.name, connect: connect), at: member, for: reader)?.value
+        ?? []
+      result.instances = found.filter { isHealthy($0) && hasMeta($0) && hasTags($0) }.shuffled()
+      if result.instances.isEmpty { continue }
+      result.query.service.scope = member.twin(of: service).scope
+      result.peer = member.peer
+      if !member.peer.isEmpty { result.datacenter = "" }
+      break
+    }
     return result
   }
 

@@ -1,3 +1,4 @@
+import ProconsulMeshRules
 package import Model
 import ProconsulAuthorization
 package import ProconsulKernel
@@ -30,6 +31,13 @@ package struct PreparedQueryApply: WriteRequest {
     if query.hasName { try context.require(.queryWrite(query.name)) }
     if !query.service.scope.isDefault, !context.hasTenancy {
       throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers")
+    }
+    let group = query.service.samenessGroup
+    if op != .delete, !group.isEmpty, !group.contains("${"),
+      context.state.in(query.service.scope, for: try context.reader()?.in(query.service.scope)).members(ofGroup: group)
+        .isEmpty
+    {
+      throw .invalid("there is no sameness-group named \(group): write that entry first")
     }
     if op != .create { try Self.checkExists(query.id, in: context.state) }
     if op != .delete {
@@ -105,6 +113,9 @@ package enum PreparedQueryRules {
   private static func problem(_ service: ServiceQuery) -> String? {
     if service.service.isEmpty { return "it names no service: set Service.Service" }
     let failover = service.failover
+    if !service.samenessGroup.isEmpty, !failover.isEmptyValue || !service.peer.isEmpty {
+      return "SamenessGroup conflicts with Failover and Peer: keep one"
+    }
     if failover.nearestN < 0 { return "NearestN is \(failover.nearestN): use 0 or more" }
     if !failover.targets.isEmpty, failover.nearestN != 0 || !failover.datacenters.isEmpty {
       return "Failover has Targets as well as NearestN or Datacenters: use one or the other"

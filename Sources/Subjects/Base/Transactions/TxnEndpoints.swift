@@ -85,8 +85,7 @@ struct TransactionBody: Sendable {
       guard var op = operation.op else { continue }
       if let scope {
         let (namespace, partition) = operation.names
-        try Namespaces.check(partition: partition)
-        op.scope = namespace.isEmpty ? scope : try Namespaces.scope(named: namespace)
+        op.scope = try Namespaces.valid(scope.changed(namespace: namespace, partition: partition))
       }
       ops.append(op)
       opIndexes.append(place)

@@ -5,9 +5,10 @@ extension TxnOp {
   package var scope: Scope {
     get {
       kv?.dirEnt.scope ?? service?.value.service.scope ?? check?.value.check.scope ?? session?.value.session.scope
-        ?? .default
+        ?? node?.value.scope ?? .default
     }
     set {
+      node?.value.scope = newValue.defaultNamespace
       kv?.dirEnt.scope = newValue
       service?.value.service.scope = newValue
       check?.value.check.scope = newValue
@@ -17,5 +18,7 @@ extension TxnOp {
 }
 
 extension TxnResult {
-  var scope: Scope { kv?.scope ?? service?.value.scope ?? check?.value.scope ?? .default }
+  var scope: Scope {
+    kv?.scope ?? service?.value.scope ?? check?.value.scope ?? Scope(partition: node?.value.partition ?? "")
+  }
 }

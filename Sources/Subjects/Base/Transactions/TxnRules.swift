@@ -41,7 +41,7 @@ struct TxnRules {
   private mutating func authorize(_ op: TxnOp) throws(ServerError) {
     guard let reader = reader?.in(op.scope), !reader.isUnlimited else { return try checkVerb(of: op) }
     // Even a read would tell an outsider whether something exists.
-    if op.node == nil { try reader.requireMembership() }
+    if op.node == nil || reader.isOutsideOfPartition { try reader.requireMembership() }
     var next = permissions[op.scope] ?? TxnPermissions(state.in(op.scope))
     for required in next.permissions(for: op) {
       if let refusal = reader.refusal(of: required.permission) {
@@ -72,7 +72,7 @@ struct TxnRules {
       if check.check.checkID.isEmpty { check.check.checkID = check.check.name }
       if let problem = check.check.definition.value.options.expectationProblem { throw .invalid(problem) }
       let isStored = check.verb == CatalogVerb.set.rawValue || check.verb == CatalogVerb.cas.rawValue
-      if isStored, check.check.serviceID.isEmpty { check.check.scope = .default }
+      if isStored, check.check.serviceID.isEmpty { check.check.scope = check.check.scope.defaultNamespace }
       op.check = Boxed(check)
     }
   }

@@ -73,7 +73,7 @@ extension StateTransaction {
   @discardableResult private mutating func virtualIP(ofLinked service: ServiceName) -> String? {
     guard
       service.scope == scope
-        || (service.name != "*" && (service.scope.isDefault || (try? tables.writableNamespace(service.scope)) != nil))
+        || (service.name != "*" && (service.scope.isDefault || tables.isWritable(service.scope)))
     else { return nil }
     return within(service.scope) { $0.virtualIP(of: service.name) }
   }

@@ -13,6 +13,7 @@ package final class AutoEncryption: Sendable {
   package struct Names: Sendable {
     package var datacenter: String
     package var node: String
+    package var partition = Scope.defaultName
     /// In addition to `localhost` (`auto_encrypt.dns_san`, `auto_config.dns_sans`).
     package var dnsNames: [String] = []
     /// In addition to the loopback addresses.
@@ -29,7 +30,8 @@ package final class AutoEncryption: Sendable {
     package func signingRequest(
       _ key: PrivateKey, trustDomain: String = SPIFFEIdentity.unknownTrustDomain
     ) throws(CertificatesError) -> String {
-      let identity = SPIFFEIdentity(trustDomain: trustDomain, .agent(datacenter: datacenter, node: node))
+      let identity = SPIFFEIdentity(
+        trustDomain: trustDomain, .agent(datacenter: datacenter, node: node), partition: partition)
       let names = AlternativeNames(
         dnsNames: ["localhost"] + dnsNames, addresses: ["127.0.0.1", "::1"] + addresses, uris: [identity.uri])
       return try SigningRequest(subject: SubjectName([]), names: names, key: key).pem

@@ -81,6 +81,10 @@ package struct InitialConfiguration: WriteRequest {
     guard case .agent(_, let node) = request.identity.kind else {
       throw .invalid("the CSR does not name an agent: auto_config signs only agent certificates")
     }
+    guard request.scope == Scope(partition: wanted.partition) else {
+      throw .invalid(
+        "the CSR names partition \(request.identity.partition), but the request is for another: use the same in both")
+    }
     guard node == wanted.node else {
       throw .invalid(
         "the CSR names node \(node), but the request is for \(wanted.node): use the same name in both"
@@ -95,6 +99,10 @@ package struct InitialConfiguration: WriteRequest {
   ) throws(ServerError) -> PreparedWrite<AutoConfigResponse> {
     var context = context
     context.state = context.current()
+    let scope = Scope(partition: wanted.partition)
+    guard context.state.tables.isWritable(scope) else {
+      throw .invalid("there is no partition \(scope.partition.goQuoted): create it first")
+    }
     context.now = WallClock.now()
     var response = AutoConfigResponse()
     response.config = service.settings()
@@ -113,10 +121,11 @@ package struct InitialConfiguration: WriteRequest {
     identity.nodeName = wanted.node
     identity.datacenter = context.datacenter
     token.nodeIdentities = [identity]
+    context = context.in(scope)
     try TokenSet.begin(&token, context)
     try TokenSet.complete(&token, context.state)
     guard case .command(let command, let reply) = TokenSet.command(token, context) else { return .immediate(response) }
-    return .command(command) { [response] (result) throws(ServerError) in
+    return .command(command.in(scope)) { [response] (result) throws(ServerError) in
       var response = response
       let stored = try reply(result)
       var tokens = response.config.acl?.tokens ?? AutoConfigSettings.Tokens()

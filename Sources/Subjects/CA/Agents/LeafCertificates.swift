@@ -27,8 +27,8 @@ package final class LeafCertificates: Sendable {
     package init() {}
   }
 
-  /// In place of a service's name, asks for the identity that all mesh gateways of the datacenter share.
-  package static let meshGateway = ServiceName("gateway/mesh")
+  /// In place of a service's name, asks for the identity that all mesh gateways of a partition share.
+  package static let meshGateway = "gateway/mesh"
 
   package typealias Completion = @Sendable (Result<Answer<IssuedCertificate>, ServerError>) -> Void
 
@@ -177,10 +177,10 @@ package final class LeafCertificates: Sendable {
       do throws(CertificatesError) {
         key = try PrivateKey.generate(.p256)
         let kind: SPIFFEIdentity.Kind =
-          wanted.service == Self.meshGateway
+          wanted.service.name == Self.meshGateway
           ? .meshGateway(datacenter: backend.datacenter)
           : .service(namespace: wanted.service.namespace, datacenter: backend.datacenter, name: wanted.service.name)
-        let identity = SPIFFEIdentity(trustDomain: roots.trustDomain, kind)
+        let identity = SPIFFEIdentity(trustDomain: roots.trustDomain, kind, partition: wanted.service.partition)
         request = try SigningRequest(
           subject: SubjectName([]), names: AlternativeNames(dnsNames: wanted.hosts, uris: [identity.uri]), key: key)
       } catch {

@@ -36,8 +36,8 @@ final class Establishment {
 
   func begin() {
     // A token that turns out to be worthless must not replace the roots and addresses of a peering that works.
-    if context.store.current.tables.secrets(ofPeering: peering.id) != nil,
-      context.store.current.tables.peering(id: peering.id)?.hasEnded == false
+    if context.current.tables.secrets(ofPeering: peering.id) != nil,
+      context.current.tables.peering(id: peering.id)?.hasEnded == false
     {
       return exchange()
     }
@@ -47,7 +47,7 @@ final class Establishment {
   }
 
   private func exchange() {
-    let addresses = DialPlan.addresses(of: peering, in: context.store.current)
+    let addresses = DialPlan.addresses(of: peering, in: context.current)
     let elapsed = context.loop.now - start
     let isOver = elapsed > (attempts < addresses.count ? Self.timeout : Self.retryTime)
     guard let transport = context.transport, !isOver else { return giveUp() }

@@ -45,7 +45,7 @@ final class PeerWorker {
 
   /// Takes the next step that the state calls for. It is called after every step, and when a peering has changed.
   func reconcile() {
-    let state = context.store.current
+    let state = context.current
     guard !isStopped, let peering = state.tables.peering(id: id) else { return }
     let current = state.tables.secrets(ofPeering: id)?.stream?.active ?? Secret()
     if let session {
@@ -124,7 +124,7 @@ final class PeerWorker {
   private func failed(_ status: GRPCStatus, _ peering: Peering, at address: String, wasOpen: Bool) {
     if isStopped { return }
     if peering.isDialer {
-      let addresses = DialPlan.addresses(of: peering, in: context.store.current)
+      let addresses = DialPlan.addresses(of: peering, in: context.current)
       let delay = plan.failed(status, addresses: addresses.count)
       reconcile(after: delay)
       // Meeting followers on the way to the leader is no failure, unless it continues.

@@ -11,6 +11,8 @@ struct PeeringContext: Sendable {
 
   let datacenter: String
   let store: StateStore
+  /// The default namespace of the partition whose peerings these are.
+  let scope: Scope
   let proposals: LeaderProposals
   let loop: any EventLoop
   let logger: Logger
@@ -24,6 +26,7 @@ struct PeeringContext: Sendable {
   init(_ settings: PeeringSettings, _ leader: LeaderContext) {
     datacenter = leader.datacenter
     store = leader.store
+    scope = leader.scope
     proposals = leader.proposals
     loop = settings.loop ?? leader.loop
     logger = leader.logger
@@ -31,13 +34,17 @@ struct PeeringContext: Sendable {
     transport = settings.transport
     var remote = PeeringRemote()
     remote.datacenter = leader.datacenter
+    remote.partition = leader.scope.partitionOrEmpty
     remote.locality = settings.locality
     self.remote = remote
   }
 
+  var current: StateSnapshot { store.current.in(scope) }
+
   func logger(for peering: Peering) -> Logger {
     var logger = logger
     logger[metadataKey: "peer_name"] = "\(peering.name)"
+    if !scope.isDefault { logger[metadataKey: "partition"] = "\(scope.partition)" }
     return logger
   }
 

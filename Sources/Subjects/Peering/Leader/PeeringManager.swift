@@ -1,13 +1,15 @@
+import Model
+import Synchronization
 import Basics
 import Logging
-import Model
 import NIOCore
 import ProconsulBaseSubjects
 package import ProconsulGRPC
 import ProconsulKernel
 import ProconsulStore
 
-/// Runs a `PeerWorker` for each peering while this server leads, and admits the streams that dialers open.
+/// Runs a `PeerWorker` for each peering of one partition while this server leads. That of the default partition accepts all
+/// streams that dialers open, and passes on those of the others.
 package final class PeeringManager: LeaderTask, Sendable {
   private static let metricsInterval = TimeAmount.seconds(5)
   /// How long a dialer may take to send its first message.
@@ -21,26 +23,36 @@ package final class PeeringManager: LeaderTask, Sendable {
     /// By the id of the peering.
     var workers: [String: PeerWorker] = [:]
     var watch: StateWatch?
+    /// Those that have gauges.
+    var peerings: [Peering] = []
     var metricsTimer: RepeatedTask?
   }
 
   let settings: PeeringSettings
   private let context: PeeringContext
   private let box: NIOLoopBoundBox<Confined>
+  /// That of the default partition, in all others.
+  private let parent: PeeringManager?
+  /// Those of the other partitions, while they run.
+  private let children = Mutex<[Scope: PeeringManager]>([:])
   private var confined: Confined { box.value }
 
   init(_ settings: PeeringSettings, _ leader: LeaderContext) {
     self.settings = settings
     context = PeeringContext(settings, leader)
+    parent = leader.scope.isDefault ? nil : leader.components[PeeringManager.self]
     box = .makeBoxSendingValue(Confined(), eventLoop: context.loop)
   }
 
   var reports: StreamReports { context.reports }
   var remote: PeeringRemote { context.remote }
+
+  func `in`(_ scope: Scope) -> PeeringManager? { scope == context.scope ? self : children.withLock { $0[scope] } }
   /// Names the servers that are too old for a new peering; nil if there are none.
   var outdatedServers: String? { context.proposals.obstacle(to: .peeringStreams) }
 
   package func startLeading() {
+    parent?.children.withLock { $0[context.scope] = self }
     context.loop.execute { [self] in
       confined.isLeading = true
       reconcile()
@@ -48,6 +60,7 @@ package final class PeeringManager: LeaderTask, Sendable {
   }
 
   package func stopLeading() {
+    parent?.children.withLock { if $0[context.scope] === self { $0[context.scope] = nil } }
     context.loop.execute { [self] in
       confined.isLeading = false
       stop(GRPCStatus(.failedPrecondition, "node is not a leader anymore; cannot continue streaming"))
@@ -71,7 +84,7 @@ package final class PeeringManager: LeaderTask, Sendable {
 
   private func reconcile() {
     guard confined.isLeading else { return }
-    let state = context.store.current
+    let state = context.current
     if let watch = confined.watch { context.store.cancel(watch) }
     let again: @Sendable () -> Void = { [weak self, loop = context.loop] in
       loop.execute { [weak self] in self?.reconcile() }
@@ -93,13 +106,21 @@ package final class PeeringManager: LeaderTask, Sendable {
   }
 
   private func publishMetrics(of peerings: [Peering]) {
-    guard confined.metricsTimer != nil || !peerings.isEmpty else { return }
-    confined.metricsTimer.take()?.cancel()
+    guard !confined.peerings.isEmpty || !peerings.isEmpty else { return }
+    confined.peerings = peerings
     reports.keep(only: Set(peerings.map(\.id)))
-    let publish: @Sendable () -> Void = { [context] in context.reports.publishMetrics(of: peerings, now: context.now())
+    (parent ?? self).publishMetrics()
+  }
+
+  /// Those of all partitions, since they share the names of their gauges.
+  private func publishMetrics() {
+    confined.metricsTimer.take()?.cancel()
+    let all = ([self] + children.withLock { Array($0.values) }).map {
+      (reports: $0.reports, peerings: $0.confined.peerings)
     }
+    let publish: @Sendable () -> Void = { [context] in StreamReports.publishMetrics(of: all, now: context.now()) }
     publish()
-    if peerings.isEmpty { return }
+    if all.allSatisfy(\.peerings.isEmpty) { return }
     confined.metricsTimer = context.loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: Self.metricsInterval) {
       _ in
       publish()
@@ -140,7 +161,8 @@ package final class PeeringManager: LeaderTask, Sendable {
         guard case .message(let bytes) = event, bytes.count <= Self.openBytesMax,
           let open = (try? PeerMessage(protobuf: bytes))?.open
         else { return refuse(GRPCStatus(.invalidArgument, "first message when initiating a peering must be: Open")) }
-        admit(open, connection, refuse: refuse) { decided(.success($0)) }
+        let manager = context.current.scope(ofPeering: open.peeringID).flatMap(self.in) ?? self
+        manager.admit(open, connection, refuse: refuse) { decided(.success($0)) }
       }
     }
     return { connection.receive($0) }
@@ -153,7 +175,7 @@ package final class PeeringManager: LeaderTask, Sendable {
     guard confined.isLeading else {
       return refuse(GRPCStatus(.failedPrecondition, "cannot establish a peering stream on a follower node"))
     }
-    switch StreamAdmission(open, in: context.store.current) {
+    switch StreamAdmission(open, in: context.current) {
     case .refused(let status): refuse(status)
     case .deleted(let status):
       connection.send(PeerMessage(terminated: EmptyMessage()))

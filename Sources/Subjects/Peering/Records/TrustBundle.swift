@@ -28,7 +28,8 @@ package struct TrustBundle: Record, ProtobufMessage {
   package static let layout = schema.message
 
   /// The bundle that this cluster gives to its peers.
-  init(_ own: CARoots) {
+  init(_ own: CARoots, exporting scope: Scope = .default) {
+    exportedPartition = scope.partitionOrEmpty
     trustDomain = own.trustDomain
     roots = own.roots.map { $0.value.rootCert.hasSuffix("\n") ? $0.value.rootCert : $0.value.rootCert + "\n" }
   }

@@ -5,7 +5,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The imported mesh services, which transparent proxies reach by their virtual IPs.
-package struct PeeredUpstreams: PlainQuery, IndexedQuery, CacheableQuery {
+package struct PeeredUpstreams: PartitionedQuery, PlainQuery, IndexedQuery, CacheableQuery {
   package typealias Value = [PeeredServiceName]
   package typealias Response = IndexedReply<Self>
   package static let method = "Internal.PeeredUpstreams"
@@ -18,7 +18,7 @@ package struct PeeredUpstreams: PlainQuery, IndexedQuery, CacheableQuery {
       let proxies = state.tables.services.index(Schemas.ServiceIndex.connect).values(prefix: .of(peer, closed: true))
       let names = Set(proxies.compactMap { $0.service.value.connectDestination }).sorted(by: bytewiseLess)
       let imported = state.result(names, following: IndexName.of(peer, IndexName.services))
-      result.value += result.follow(imported).map { PeeredServiceName($0, peer: peer) }
+      result.value += result.follow(imported).map { PeeredServiceName(ServiceName($0, in: state.scope), peer: peer) }
     }
     return result
   }
@@ -33,7 +33,7 @@ package struct PeeredUpstreams: PlainQuery, IndexedQuery, CacheableQuery {
 }
 
 /// The mesh services that are exported to each peer, for mesh gateways.
-package struct PeeredExports: PlainQuery, IndexedQuery, CacheableQuery {
+package struct PeeredExports: PartitionedQuery, PlainQuery, IndexedQuery, CacheableQuery {
   package typealias Value = [String: [ServiceName]]
   package typealias Response = IndexedReply<Self>
   package static let method = "Internal.ExportedPeeredServices"
@@ -53,7 +53,7 @@ package struct PeeredExports: PlainQuery, IndexedQuery, CacheableQuery {
       let names = result.follow(state.exportedNames(to: peering.name))
       for name in (names.services + names.chainsOnly).sorted(by: bytewiseLess)
       where result.follow(state.exportedChain(of: name, datacenter: datacenter)) != nil {
-        result.value[peering.name, default: []].append(ServiceName(name))
+        result.value[peering.name, default: []].append(ServiceName(name, in: state.scope))
       }
     }
     result.watch = Array(Set(result.watch))
@@ -72,7 +72,7 @@ package struct PeeredExports: PlainQuery, IndexedQuery, CacheableQuery {
 }
 
 /// The services that are exported to one peer.
-package struct ExportsToPeer: DescribedQuery {
+package struct ExportsToPeer: PartitionedQuery, DescribedQuery {
   package typealias Response = IndexedServiceList
   package static let method = "Internal.ExportedServicesForPeer"
   package var peer = ""
@@ -83,7 +83,7 @@ package struct ExportsToPeer: DescribedQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceName]> {
     var result = state.result([ServiceName](), following: IndexName.peerings)
     guard state.tables.peering(named: peer) != nil else { return result }
-    result.value = result.follow(state.exportedNames(to: peer)).services.map { ServiceName($0) }
+    result.value = result.follow(state.exportedNames(to: peer)).services.map { ServiceName($0, in: state.scope) }
     return result
   }
 

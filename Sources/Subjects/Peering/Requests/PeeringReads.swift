@@ -15,26 +15,26 @@ extension ServerError {
   static let peeringDisabled = ServerError.invalid(
     "peering must be enabled to use this endpoint: set peering.enabled on the servers")
 
-  /// Nil for the only partition that exists.
+  /// For the field of a message. Agents with tenancy name a partition in the metadata of the call.
   static func refusal(ofPartition name: String) -> ServerError? {
     name.isEmpty || name == "default" ? nil : .invalid("Partitions are not supported; remove Partition")
   }
 }
 
 /// A read of peerings, which shows the state of their streams.
-protocol PeeringQuery: GRPCQuery, PeeringMethod, SinglePermissionQuery {
+protocol PeeringQuery: GRPCQuery, PartitionedQuery, PeeringMethod, SinglePermissionQuery {
   var partition: String { get }
-  var streams: StreamReports? { get set }
+  var manager: PeeringManager? { get set }
 }
 
 extension PeeringQuery {
   package func refusal(by server: ServerContext) -> ServerError? {
-    server.streamReports == nil ? .peeringDisabled : .refusal(ofPartition: partition)
+    server.components[PeeringManager.self] == nil ? .peeringDisabled : .refusal(ofPartition: partition)
   }
 
   package func with(_ server: ServerContext) -> Self {
     var query = self
-    query.streams = server.streamReports
+    query.manager = server.components[PeeringManager.self]
     return query
   }
 
@@ -54,7 +54,7 @@ package struct PeeringRead: PeeringQuery {
   package static let method = "PeeringService.PeeringRead"
   package var name = ""
   var partition = ""
-  var streams: StreamReports?
+  var manager: PeeringManager?
 
   package init() {}
   package init(name: String) { self.name = name }
@@ -67,7 +67,7 @@ package struct PeeringRead: PeeringQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
     var result = state.result(Reply(), following: IndexName.peerings)
     guard let peering = state.tables.peering(named: name) else { return result }
-    result.value.peering = streams?.shown(peering) ?? peering
+    result.value.peering = manager?.in(state.scope)?.reports.shown(peering) ?? peering
     result.index = peering.modifyIndex
     return result
   }
@@ -92,7 +92,7 @@ package struct PeeringList: PeeringQuery, CacheableQuery {
   package static let method = "PeeringService.PeeringList"
   package static var replyOfOlderServers: Reply? { Reply() }
   var partition = ""
-  var streams: StreamReports?
+  var manager: PeeringManager?
 
   package init() {}
 
@@ -103,13 +103,9 @@ package struct PeeringList: PeeringQuery, CacheableQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
     var result = state.result(Reply(), following: IndexName.peerings)
-    result.value.peerings = state.tables.allPeerings.map { streams?.shown($0) ?? $0 }
+    result.value.peerings = state.tables.allPeerings.map { manager?.in(state.scope)?.reports.shown($0) ?? $0 }
     result.value.index = max(result.index, 1)
     return result
   }
 
-}
-
-extension ServerContext {
-  fileprivate var streamReports: StreamReports? { components[PeeringManager.self]?.reports }
 }

@@ -6,7 +6,7 @@ import ProconsulMeshRules
 import ProconsulStore
 
 /// Creates a peering that waits to be dialed, or replaces the unused token of one.
-package struct PeeringGenerateToken: GRPCWrite, PeeringMethod, Record {
+package struct PeeringGenerateToken: GRPCWrite, PartitionedWrite, PeeringMethod, Record {
   package struct Reply: Record, ProtobufMessage {
     package var token = Secret()
 
@@ -71,7 +71,7 @@ package struct PeeringGenerateToken: GRPCWrite, PeeringMethod, Record {
     guard manager.settings.acceptsTLS else {
       throw .invalid("a peering token needs a gRPC port with TLS: set ports.grpc_tls on the servers")
     }
-    let own = TrustBundle(ConnectCARoots().evaluate(context.state).value)
+    let own = TrustBundle(context.state.roots.value)
     if own.roots.isEmpty { throw .invalid("CA has not finished initializing") }
     var token = PeeringToken()
     token.roots = own.roots
@@ -79,7 +79,7 @@ package struct PeeringGenerateToken: GRPCWrite, PeeringMethod, Record {
     token.serverAddresses = context.state.addressesForPeers(onlyAlive: false).value
     if token.serverAddresses.isEmpty, externalAddresses.isEmpty {
       throw .invalid(
-        context.state.peersThroughGateways.value
+        context.state.in(.default).peersThroughGateways.value
           ? "PeerThroughMeshGateways is set, but no mesh gateway is registered; start one first"
           : "no server with a gRPC port is in the catalog yet; try again")
     }
@@ -91,7 +91,7 @@ package struct PeeringGenerateToken: GRPCWrite, PeeringMethod, Record {
 }
 
 /// Uses the token of another cluster: exchanges its secret for a stream secret. The stream is opened afterwards.
-package struct PeeringEstablish: GRPCWrite, PeeringMethod, Record {
+package struct PeeringEstablish: GRPCWrite, PartitionedWrite, PeeringMethod, Record {
   package static let method = "PeeringService.Establish"
   package static var authorizesItself: Bool { true }
   package var name = ""
@@ -112,7 +112,7 @@ package struct PeeringEstablish: GRPCWrite, PeeringMethod, Record {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<EmptyMessage> {
     let manager = try context.peeringManager(toCreate: name, partition: partition, meta: meta)
     let token = try PeeringToken(text: token)
-    let names = MeshNames(trustDomain: ConnectCARoots().evaluate(context.state).value.trustDomain)
+    let names = MeshNames(trustDomain: context.state.roots.value.trustDomain)
     if token.serverName == names.peeringServerName(datacenter: context.datacenter) {
       throw .invalid(
         "cannot create a peering within the same cluster \(token.serverName.goQuoted): use the token in the other cluster"
@@ -140,13 +140,16 @@ package struct PeeringEstablish: GRPCWrite, PeeringMethod, Record {
 }
 
 /// Marks a peering for deletion. The leader then tells the peer, and removes what was imported and at last the record.
-package struct PeeringDelete: GRPCWrite, PeeringMethod {
+package struct PeeringDelete: GRPCWrite, PartitionedWrite, PeeringMethod {
   package static let method = "PeeringService.PeeringDelete"
   package var name = ""
   private var partition = ""
 
   package init() {}
-  package init(name: String) { self.name = name }
+  package init(name: String, partition: String = "") {
+    self.name = name
+    self.partition = partition
+  }
 
   package static let layout = ProtobufLayout<Self> {
     $0.field(1, \.name)
@@ -199,13 +202,15 @@ package struct SecretExchange: GRPCWrite {
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply> {
     guard context.components[PeeringManager.self] != nil else { throw .peeringDisabled }
-    guard !secret.isEmpty, context.state.tables.secrets(ofPeering: peeringID)?.establishment?.secret == secret else {
+    guard !secret.isEmpty, let scope = context.state.scope(ofPeering: peeringID),
+      context.state.tables.in(scope).secrets(ofPeering: peeringID)?.establishment?.secret == secret
+    else {
       throw .peerRefused(Self.wrongSecret)
     }
     var reply = Reply()
     reply.streamSecret = Secret(Identifier.random())
     let change = SecretsChange(peeringID: peeringID, exchange: .init(secret: secret, pending: reply.streamSecret))
-    return .command(Command(PeeringCommand.secrets(change))) { [reply] result throws(ServerError) in
+    return .command(Command(PeeringCommand.secrets(change)).in(scope)) { [reply] result throws(ServerError) in
       if case .failed = result { throw .peerRefused(Self.wrongSecret) }
       return reply
     }
@@ -217,7 +222,18 @@ extension WriteContext {
   fileprivate func peeringManager(partition: String) throws(ServerError) -> PeeringManager {
     try require(.peeringWrite)
     guard let manager = components[PeeringManager.self] else { throw .peeringDisabled }
-    if let refusal = ServerError.refusal(ofPartition: partition) { throw refusal }
+    if !partition.isEmpty, Scope(partition: partition) != state.scope,
+      let refusal = ServerError.refusal(ofPartition: partition)
+    {
+      throw refusal
+    }
+    // Otherwise it would be the manager of the default partition.
+    do throws(NamespaceRefusal) {
+      try state.tables.requireWritable(state.scope)
+    } catch {
+      throw .rejected(error.description)
+    }
+    guard let manager = manager.in(state.scope) else { throw .noLeader }
     return manager
   }
 

@@ -7,7 +7,7 @@ package import ProconsulStore
 // The replies repeat their index, which Consul's agents before 1.16 read there rather than in the metadata.
 
 /// The roots of one peer, for proxies that call its services.
-package struct TrustBundleRead: GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
+package struct TrustBundleRead: PartitionedQuery, GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
   package struct Reply: ProtobufMessage, Sendable, Equatable {
     var index: UInt64 = 0
     package var bundle: TrustBundle?
@@ -40,7 +40,8 @@ package struct TrustBundleRead: GRPCQuery, PeeringMethod, SinglePermissionQuery,
 }
 
 /// The roots of the peers that may call a service; for a mesh gateway, those of all peers.
-package struct TrustBundlesOfService: GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
+package struct TrustBundlesOfService: PartitionedQuery, GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery
+{
   package struct Reply: ProtobufMessage, Sendable, Equatable {
     var index: UInt64 = 0
     package var bundles: [TrustBundle] = []

@@ -16,16 +16,19 @@ extension StateSnapshot {
   /// The service of the servers, which is never exported.
   static let serverService = "consul"
 
-  private var exportRules: QueryResult<[ExportedService]> {
+  var exportRules: QueryResult<[Export]> {
     QueryResult(
-      index: configEntryIndex, value: entries(ExportedServices.self).flatMap(\.services),
-      watch: [.configEntries(.exportedServices)])
+      index: configEntryIndex, value: exports,
+      watch: [.configEntries(.exportedServices), .configEntries(.samenessGroup)])
   }
+
+  /// Those of the datacenter.
+  var roots: QueryResult<CARoots> { read(in: .default, ConnectCARoots().evaluate) }
 
   func exportedNames(to peer: String) -> QueryResult<ExportedNames> {
     var result = QueryResult(index: 0, value: ExportedNames(), watch: [])
-    let rules = result.follow(exportRules).filter { $0.consumers.contains { $0.peer.isSameName(as: peer) } }
-    var names = Set(rules.map(\.name))
+    let rules = result.follow(exportRules).filter { $0.peers.contains { $0.isSameName(as: peer) } }
+    var names = Set(rules.map(\.service.name))
     if names.remove(anyService) != nil {
       names.formUnion(result.follow(serviceNames(kind: ServiceKind.typical)))
       let chains = WatchedEntries(self)
@@ -48,7 +51,7 @@ extension StateSnapshot {
       source.entry(ServiceRouter.self, name) != nil || source.entry(ServiceSplitter.self, name) != nil
       || source.entry(ServiceResolver.self, name) != nil
     if hasChain || result.follow(isInMesh(name)) {
-      let trustDomain = result.follow(ConnectCARoots().evaluate(self)).trustDomain
+      let trustDomain = result.follow(roots).trustDomain
       let chain = try? DiscoveryChainCompiler(datacenter: datacenter, trustDomain: trustDomain).compile(
         name, in: source)
       let leadsToServers = chain?.targets.values.contains { $0.service.isSameName(as: Self.serverService) } ?? false
@@ -79,7 +82,7 @@ extension StateSnapshot {
     let chains = chains(leadingTo: service)
     let names = Set(chains.map(\.folded) + [anyService])
     let rules = service.isSameName(as: Self.serverService) ? [] : result.follow(exportRules)
-    let peers = Set(rules.filter { names.contains($0.name.folded) }.flatMap(\.consumers).map(\.peer.folded))
+    let peers = Set(rules.filter { names.contains($0.service.name.folded) }.flatMap(\.peers).map(\.folded))
     result.value = all.filter { peers.contains($0.peerName.folded) }
     for kind in [ConfigEntryKind.serviceRouter, .serviceSplitter, .serviceResolver] {
       result.watch += chains.map { .mentions(of: $0, as: .service(kind)) }
@@ -96,6 +99,7 @@ extension StateSnapshot {
 
   /// Where peers reach this cluster's servers, sorted.
   func addressesForPeers(onlyAlive: Bool) -> QueryResult<[String]> {
+    guard scope.isDefault else { return read(in: .default) { $0.addressesForPeers(onlyAlive: onlyAlive) } }
     var result = QueryResult<[String]>(index: 0, value: [], watch: [])
     if result.follow(peersThroughGateways) {
       result.value = result.follow(meshGateways()).map { $0.address(in: "wan") }
@@ -113,8 +117,10 @@ extension StateSnapshot {
     return result
   }
 
-  /// The local gateways through which this cluster's servers dial; none unless they should.
-  var gatewaysToPeers: [String] { peersThroughGateways.value ? meshGateways().value.map { $0.address(in: "lan") } : [] }
+  /// The local gateways through which this cluster's servers dial; none unless they should. They know only the default partition's peerings.
+  var gatewaysToPeers: [String] {
+    scope.isDefault && peersThroughGateways.value ? meshGateways().value.map { $0.address(in: "lan") } : []
+  }
 }
 
 extension ServiceInstance {

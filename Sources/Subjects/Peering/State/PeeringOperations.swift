@@ -71,6 +71,7 @@ extension StateTransaction {
 
   private mutating func put(_ peering: Peering) {
     var peering = peering
+    if !scope.isDefault { peering.partition = scope.partition }
     peering.createIndex = tables.peering(id: peering.id)?.createIndex ?? index
     peering.modifyIndex = index
     let former = tables.peerings.put(Row(peering), owner: owner)

@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 import ProconsulBaseSubjects
 package import ProconsulStore
 
@@ -45,4 +46,9 @@ extension Schemas {
 
 extension IndexName {
   static let trustBundles = "peering-trust-bundles"
+}
+
+extension StateSnapshot {
+  /// The default namespace of the partition that has a peering. Dialers know only its id.
+  func scope(ofPeering id: String) -> Scope? { tables.partitions.first { tables.in($0).peering(id: id) != nil } }
 }

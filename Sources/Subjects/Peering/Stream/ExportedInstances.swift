@@ -47,19 +47,20 @@ extension StateSnapshot {
 
   /// The SNI by which the gateways recognize the service, and the identities that its callers may meet.
   private func peerMeta(of chain: CompiledDiscoveryChain, for peer: String, datacenter: String) -> PeeringServiceMeta {
-    let trustDomain = ConnectCARoots().evaluate(self).value.trustDomain
+    let trustDomain = roots.value.trustDomain
     let names = MeshNames(trustDomain: trustDomain)
-    let service = ServiceName(chain.serviceName)
+    let service = chain.service
     var meta = PeeringServiceMeta()
     meta.protocol = chain.protocol
     meta.sni = [names.serverName(exported: service, to: peer)]
     meta.spiffeID = [
       names.identity(service, datacenter: datacenter).uri,
-      SPIFFEIdentity(trustDomain: trustDomain, .meshGateway(datacenter: datacenter)).uri,
+      SPIFFEIdentity(trustDomain: trustDomain, .meshGateway(datacenter: datacenter), partition: scope.partition).uri,
     ]
     // Gateways pass TCP through, so callers meet the chain's targets themselves.
     guard !ServiceProtocol.hasRequests(chain.protocol) else { return meta }
-    for (_, target) in chain.targets.sorted(by: { bytewiseLess($0.key, $1.key) }) {
+    for (_, target) in chain.targets.sorted(by: { bytewiseLess($0.key, $1.key) })
+    where target.peer.isEmpty && target.partition == chain.partition {
       let identity = names.identity(target.serviceName, datacenter: target.datacenter).uri
       if !meta.spiffeID.contains(identity) { meta.spiffeID.append(identity) }
     }
@@ -75,6 +76,7 @@ extension ServiceInstance {
     service.createIndex = 0
     service.modifyIndex = 0
     var node = node.value
+    node.partition = ""
     node.createIndex = 0
     node.modifyIndex = 0
     var exported = CheckServiceNode()

@@ -88,7 +88,7 @@ struct Exporter {
     switch resource {
     case .serviceList: return evaluateList(in: state)
     case .trustBundle:
-      let found = ConnectCARoots().evaluate(state).map { $0.roots.isEmpty ? nil : TrustBundle($0).protobuf() }
+      let found = state.roots.map { $0.roots.isEmpty ? nil : TrustBundle($0, exporting: state.scope).protobuf() }
       return step(resource, .trustBundle, found)
     case .serverAddresses:
       let found = state.addressesForPeers(onlyAlive: true).map { $0.isEmpty ? nil : NameList(names: $0).protobuf() }

@@ -221,7 +221,7 @@ struct Importer {
     let earlier = state.tables.trustBundles.rows.values.map(\.value).filter {
       $0.peerName != peer && $0.createIndex < index ?? .max
     }
-    for owner in [TrustBundle(ConnectCARoots().evaluate(state).value)] + earlier
+    for owner in [TrustBundle(state.roots.value)] + earlier
     where owner.trustDomain.isSameName(as: sent.trustDomain) && !Set(sent.roots).isSubset(of: owner.roots) {
       throw .unusable("the trust domain \(sent.trustDomain) is already known here, with other roots")
     }

@@ -171,7 +171,7 @@ final class PeerSession {
 
   private func export() {
     for _ in 0..<Self.stepsPerTurn {
-      let state = context.store.current
+      let state = context.current
       guard connection.canSend, let step = exporter.next(in: state) else { return }
       for resource in step.dropped + [step.resource] {
         if let watch = watches.removeValue(forKey: resource) { context.store.cancel(watch) }
@@ -277,7 +277,7 @@ final class PeerSession {
   }
 
   private func plan(_ response: PeerMessage.Response, into batch: inout Importer.Batch) -> ResourceRefusal? {
-    let state = context.store.current
+    let state = context.current
     var importer = importer.take() ?? Importer(peering, in: state)
     var refusal: ResourceRefusal?
     do throws(ResourceRefusal) {
@@ -300,7 +300,7 @@ final class PeerSession {
     assert(canReceive, "one batch is committed at a time")
     phase = .committing
     commit(batch.commands) { [self] in
-      commit(importer?.removals(ofVacated: batch.vacatedNodes, in: context.store.current) ?? []) { [self] in
+      commit(importer?.removals(ofVacated: batch.vacatedNodes, in: context.current) ?? []) { [self] in
         phase = .open
         report { $0.status.importedServices = importer?.listed ?? [] }
         for answer in answers { connection.send(PeerMessage(request: answer)) }

@@ -46,9 +46,10 @@ final class StreamReports: Sendable {
     return peering
   }
 
-  /// Sets the gauges of these peerings, and removes those of all others.
-  func publishMetrics(of peerings: [Peering], now: UInt64) {
-    let all = reports.withLock { $0 }
+  /// Sets the gauges of the peerings of all partitions, and removes those of all others.
+  static func publishMetrics(of partitions: [(reports: StreamReports, peerings: [Peering])], now: UInt64) {
+    let peerings = partitions.flatMap(\.peerings)
+    let all = Dictionary(partitions.flatMap { $0.reports.reports.withLock { $0 } }) { first, _ in first }
     func set(_ name: String, _ value: (StreamReport) -> Int) {
       var values: [[MetricLabel]: Double] = [:]
       for peering in peerings {

@@ -237,14 +237,11 @@ public struct SchemaBuilder<Root: Record> {
     add(name, wireName ?? name, path, options, aliases, Value.self, TypedOperations<Value>.self)
   }
 
-  /// Adds a field whose value is the same in all records. It takes no memory.
-  ///
-  /// - Parameter neighbour: the field that it belongs to.
-  package mutating func constant<Value: FieldValue>(
-    _ name: String, _ type: Value.Type, beside neighbour: PartialKeyPath<Root>, _ options: FieldOptions
+  /// Adds a field that is one part of a stored property.
+  package mutating func part<Part: FieldPart>(
+    _ name: String, _ type: Part.Type, of path: WritableKeyPath<Root, Part.Whole>, _ options: FieldOptions
   ) {
-    precondition(MemoryLayout<Value>.size == 0, "\(type) would overwrite its neighbour")
-    add(name, name, neighbour, options, [], type, TypedOperations<Value>.self)
+    add(name, name, path, options, [], type, PartOperations<Part>.self)
   }
 
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")

@@ -1,4 +1,4 @@
-import { agent, datacenter } from "../../data/agent";
+import { agent, datacenter, url } from "../../data/agent";
 import { worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health } from "../../data/records";
@@ -30,7 +30,7 @@ const state = (member: AgentMember) => states[member.Status] ?? states[0];
 function Members(): JSX.Element {
   const isOwn = datacenter.value === agent.datacenter;
   return (
-    <Loaded live={useLive<AgentMember[]>(isOwn ? "/v1/agent/members" : "/v1/agent/members?wan=1")}>
+    <Loaded live={useLive<AgentMember[]>(url`/v1/agent/members?partition=${agent.partition}` + (isOwn ? "" : "&wan=1"))}>
       {(all) => (
         <SearchedList
           label="members"

@@ -38,6 +38,7 @@ const templates: Record<string, object> = {
   "inline-certificate": { Certificate: "", PrivateKey: "" },
   "file-system-certificate": { Certificate: "", PrivateKey: "" },
   "jwt-provider": { Issuer: "", JSONWebKeySet: { Remote: { URI: "" } } },
+  "sameness-group": { Name: "", IncludeLocal: true, DefaultForFailover: true, Members: [{ Peer: "" }] },
   "exported-services": { Name: "default", Services: [{ Name: "", Consumers: [{ Peer: "" }] }] },
 };
 

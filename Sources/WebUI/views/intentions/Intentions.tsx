@@ -1,7 +1,7 @@
 import { ReactNode } from "react";
 import { agent, url } from "../../data/agent";
 import { useLive } from "../../data/live";
-import { destinationOf, sourceOf } from "../../data/records";
+import { destinationOf, originOf, sourceOf } from "../../data/records";
 import { Intention } from "../../data/schema";
 import { dotted } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
@@ -34,7 +34,7 @@ export function IntentionList({ service, actions }: { service?: string; actions?
         <SearchedList
           label="intentions"
           items={all?.filter(concerns) ?? []}
-          id={(one) => dotted(one.SourcePeer, intention.title(one))}
+          id={(one) => dotted(originOf(one), intention.title(one))}
           text={(one) => dotted(intention.title(one), one.Action, one.Description)}
           needs={[["intention", service]]}
           keeps={(one) => !access || access.split(",").includes(one.Action ?? "app-aware")}
@@ -55,11 +55,11 @@ export function IntentionList({ service, actions }: { service?: string; actions?
           }
           empty={`Until you write one, the default decides: ${agent.intentions}.`}
           row={(one) => ({
-            to: intentionPage(one) + (one.SourcePeer ? "" : listQuery()),
+            to: intentionPage(one) + (originOf(one) ? "" : listQuery()),
             name: intention.title(one),
             state: <Verdict intention={one} />,
             version: one.Action,
-            detail: dotted(one.SourcePeer && `from peer ${one.SourcePeer}`, one.Description),
+            detail: dotted(originOf(one) && `from ${originOf(one)}`, one.Description),
           })}
         />
       )}

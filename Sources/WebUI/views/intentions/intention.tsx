@@ -1,7 +1,7 @@
-import { agent, Call, namespace, url } from "../../data/agent";
+import { agent, Call, isOtherPartition, namespace, url } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
-import { destinationOf, IntentionEnds, sourceOf } from "../../data/records";
+import { destinationOf, IntentionEnds, originOf, sourceOf } from "../../data/records";
 import { Intention, IntentionPermission } from "../../data/schema";
 import { authored } from "../../data/text";
 import { FormProps, Kind } from "../../parts/Editable";
@@ -24,9 +24,9 @@ const byRequest = "by request";
 const exact = (source: string, destination: string) =>
   url`/v1/connect/intentions/exact?source=${source}&destination=${destination}`;
 
-/** Sources at peers can be changed in the config entry only. */
+/** Sources at peers and in sameness groups can be changed in the config entry only. */
 export function intentionPage(ends: IntentionEnds): string {
-  if (ends.SourcePeer)
+  if (originOf(ends))
     return pageIn({ namespace: ends.DestinationNS }, "config", "service-intentions", ends.DestinationName);
   if (namespace.value !== "*") return page("intentions", "exact", destinationOf(ends), sourceOf(ends));
   const home = ends.DestinationNS === "*" ? "default" : ends.DestinationNS;
@@ -35,7 +35,7 @@ export function intentionPage(ends: IntentionEnds): string {
     "intentions",
     "exact",
     `${ends.DestinationNS}/${ends.DestinationName}`,
-    `${ends.SourceNS}/${ends.SourceName}`,
+    isOtherPartition(ends.SourcePartition) ? sourceOf(ends) : `${ends.SourceNS}/${ends.SourceName}`,
   );
 }
 

@@ -1,6 +1,6 @@
 // Who calls whom, from what proxies register and what intentions allow.
 
-import { agent, datacenter, qualified } from "../../data/agent";
+import { agent, datacenter, isOtherPartition, qualified } from "../../data/agent";
 import { destinationOf, sourceOf } from "../../data/records";
 import { Intention, MeshCaller, Upstream } from "../../data/schema";
 import { page, pageIn } from "../../shell/route";
@@ -27,11 +27,13 @@ export function elsewhere({
   DestinationType,
   DestinationPeer,
   DestinationNamespace,
+  DestinationPartition,
   Datacenter,
 }: Partial<Upstream>): string | undefined {
   if (DestinationType === "prepared_query") return "prepared query";
   if (DestinationPeer) return `at peer ${DestinationPeer}`;
   if (Datacenter && Datacenter !== datacenter.value) return `in ${Datacenter}`;
+  if (isOtherPartition(DestinationPartition)) return `in partition ${DestinationPartition}`;
   return qualified("", DestinationNamespace) ? `in namespace ${DestinationNamespace}` : undefined;
 }
 
@@ -40,13 +42,14 @@ export function upstreamPage({
   DestinationType,
   DestinationName,
   DestinationNamespace,
+  DestinationPartition,
   DestinationPeer,
   Datacenter,
 }: Upstream): string | undefined {
   if (DestinationType === "prepared_query") return undefined;
   return DestinationPeer
     ? page("peers", DestinationPeer, DestinationName)
-    : pageIn({ namespace: DestinationNamespace, datacenter: Datacenter }, "services", DestinationName);
+    : pageIn({ partition: DestinationPartition, namespace: DestinationNamespace, datacenter: Datacenter }, "services", DestinationName);
 }
 
 /** The registered upstreams, and for a caller that needs none the services that an intention of its own lets it call. */

@@ -1,35 +1,76 @@
+import { Call } from "../../data/agent";
 import { useLive } from "../../data/live";
-import { Namespace } from "../../data/schema";
+import { Right } from "../../data/rights";
 import { count, dotted } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
-import { Creation, Editable } from "../../parts/Editable";
+import { Creation, Editable, Kind } from "../../parts/Editable";
 import { Loaded } from "../../parts/Loaded";
 import { Page, Split } from "../../parts/Page";
 import { SearchedList } from "../../parts/SearchedList";
 import { listQuery, page } from "../../shell/route";
-import { holdings, namespaceDraft, namespaceKind, readNamespace } from "./namespace";
+import { holdings, Tenant } from "./budget";
+import { namespaceDraft, namespaceKind, namespaceRight, readNamespace } from "./namespace";
+import { partitionDraft, partitionKind, readPartition } from "./partition";
 
-/** The path of the form has an underscore, which the name of no namespace has. */
+/** The path of the form has an underscore, which no name has. */
 const creation = "_create";
 
 export function Namespaces({ path: [name] }: { path: string[] }): JSX.Element {
-  const list = { path: "/v1/namespaces", cli: ["namespace list"] };
-  const live = useLive<Namespace[]>(list.path);
+  return (
+    <Tenants
+      title="Namespaces"
+      kind={namespaceKind}
+      blank={namespaceDraft({ Name: "" })}
+      read={readNamespace}
+      right={namespaceRight()}
+      name={name}
+      empty="Each team has its own services, keys, tokens and mesh rules in one."
+    />
+  );
+}
+
+export function Partitions({ path: [name] }: { path: string[] }): JSX.Element {
+  return (
+    <Tenants
+      title="Partitions"
+      kind={partitionKind}
+      blank={partitionDraft({ Name: "" })}
+      read={readPartition}
+      right={["operator"]}
+      name={name}
+      empty="Each network has its own nodes, namespaces and administrators in one."
+    />
+  );
+}
+
+interface Props<Stored, Draft> {
+  title: string;
+  kind: Kind<Stored, Draft>;
+  blank: Draft;
+  read(name: string): Call;
+  /** What it takes to create one. */
+  right: Right;
+  /** Of the open one. */
+  name?: string;
+  empty: string;
+}
+
+function Tenants<Stored extends Tenant, Draft>(props: Props<Stored, Draft>): JSX.Element {
+  const { title, kind, blank, read, right, name, empty } = props;
+  const plural = `${kind.noun}s`;
+  const list = { path: `/v1/${plural}`, cli: [`${kind.noun} list`] };
+  const live = useLive<Stored[]>(list.path);
   const detail =
-    name === creation ? (
-      <Creation kind={namespaceKind} initial={namespaceDraft({ Name: "" })} />
-    ) : (
-      name && <Editable kind={namespaceKind} read={readNamespace(name)} />
-    );
+    name === creation ? <Creation kind={kind} initial={blank} /> : name && <Editable kind={kind} read={read(name)} />;
   return (
     <Page
-      title="Namespaces"
-      summary={live.value && count(live.value.length, "namespace")}
+      title={title}
+      summary={live.value && count(live.value.length, kind.noun)}
       call={list}
       actions={
-        <IfAllowed right={["operator"]}>
-          <a className="button" href={page("namespaces", creation)}>
-            New namespace
+        <IfAllowed right={right}>
+          <a className="button" href={page(plural, creation)}>
+            New {kind.noun}
           </a>
         </IfAllowed>
       }
@@ -38,14 +79,14 @@ export function Namespaces({ path: [name] }: { path: string[] }): JSX.Element {
         <Loaded live={live}>
           {(all) => (
             <SearchedList
-              label="namespaces"
+              label={plural}
               items={all ?? []}
               id={({ Name }) => Name}
               text={({ Name, Description }) => dotted(Name, Description)}
               needs={[["operator"]]}
-              empty="Each team has its own services, keys, tokens and mesh rules in one."
+              empty={empty}
               row={(one) => ({
-                to: page("namespaces", one.Name) + listQuery(),
+                to: page(plural, one.Name) + listQuery(),
                 name: one.Name,
                 detail: one.DeletedAt ? "being deleted" : one.Description,
                 aside: holdings(one),

@@ -1,10 +1,12 @@
-import { Call, url } from "../../data/agent";
-import { ACLLink, Namespace, NamespaceBudget } from "../../data/schema";
-import { count, dotted, json, moment } from "../../data/text";
+import { Call, partition, url } from "../../data/agent";
+import { Right } from "../../data/rights";
+import { ACLLink, Namespace } from "../../data/schema";
+import { json, moment } from "../../data/text";
 import { Kind } from "../../parts/Editable";
 import { Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { page, pageIn } from "../../shell/route";
+import { budgetBody, BudgetDraft, budgetDraft, budgetFacts, BudgetFields, holdings } from "./budget";
 
 interface Draft {
   name: string;
@@ -12,18 +14,9 @@ interface Draft {
   /** Names, with commas between them. */
   policies: string;
   roles: string;
-  /** As typed; empty for no limit. */
-  budget: Partial<Record<keyof NamespaceBudget, string>>;
+  budget: BudgetDraft;
   meta: Namespace["Meta"];
 }
-
-const limits: [field: keyof NamespaceBudget, title: string][] = [
-  ["Keys", "Keys"],
-  ["Bytes", "Bytes of keys"],
-  ["Instances", "Instances"],
-  ["Sessions", "Sessions"],
-  ["WritesPerSecond", "Writes per second"],
-];
 
 const linkNames = (links?: ACLLink[] | null) => (links ?? []).map(({ Name }) => Name).join(", ");
 const links = (text: string) =>
@@ -36,15 +29,13 @@ export const readNamespace = (name: string): Call => ({
   path: url`/v1/namespace/${name}`,
   cli: ["namespace read", name],
 });
-export const holdings = ({ Usage }: Namespace): string | undefined =>
-  Usage && dotted(count(Usage.Instances, "instance"), count(Usage.Keys, "key"));
 
 export const namespaceDraft = (stored: Partial<Namespace> & Pick<Namespace, "Name">): Draft => ({
   name: stored.Name,
   description: stored.Description ?? "",
   policies: linkNames(stored.ACLs?.PolicyDefaults),
   roles: linkNames(stored.ACLs?.RoleDefaults),
-  budget: Object.fromEntries(limits.map(([field]) => [field, String(stored.Budget?.[field] ?? "")])),
+  budget: budgetDraft(stored),
   meta: stored.Meta,
 });
 
@@ -52,23 +43,18 @@ const body = ({ name, description, policies, roles, budget, meta }: Draft) => ({
   Name: name,
   Description: description,
   ACLs: { PolicyDefaults: links(policies), RoleDefaults: links(roles) },
-  Budget: Object.fromEntries(
-    limits.filter(([field]) => budget[field]).map(([field]) => [field, Number(budget[field])]),
-  ),
+  Budget: budgetBody(budget),
   Meta: meta,
 });
 
-function use({ Usage, Budget }: Namespace, field: keyof NamespaceBudget): string | undefined {
-  const [used, limit] = [field === "WritesPerSecond" ? undefined : Usage?.[field], Budget?.[field]];
-  if (used === undefined) return limit ? `at most ${limit.toLocaleString()}` : undefined;
-  return used.toLocaleString() + (limit ? ` of ${limit.toLocaleString()}` : "");
-}
+/** The administrators of a partition manage its namespaces. */
+export const namespaceRight = (): Right => (partition.value === "default" ? ["operator"] : ["acl"]);
 
 export const namespaceKind: Kind<Namespace, Draft> = {
   noun: "namespace",
   listPage: () => page("namespaces"),
   title: ({ Name }) => Name,
-  right: () => ["operator"],
+  right: namespaceRight,
   draft: namespaceDraft,
   text: (draft) => json(body(draft)),
   protection: ({ DeletedAt }) => DeletedAt && `Being deleted since ${moment(DeletedAt)}.`,
@@ -92,7 +78,7 @@ export const namespaceKind: Kind<Namespace, Draft> = {
           Description: stored.Description ?? "",
           "Default policies": linkNames(stored.ACLs?.PolicyDefaults),
           "Default roles": linkNames(stored.ACLs?.RoleDefaults),
-          ...Object.fromEntries(limits.map(([field, title]) => [title, use(stored, field)])),
+          ...budgetFacts(stored),
         }}
       />
       <p>
@@ -109,20 +95,8 @@ export const namespaceKind: Kind<Namespace, Draft> = {
         <Field label="Default roles" value={draft.roles} set={(roles) => set({ roles })} />
       </div>
       <p className="muted">Names from the default namespace. They decide where a token’s own rules say nothing.</p>
-      {draft.name !== "default" && (
-        <div className="bar fields">
-          {limits.map(([field, title]) => (
-            <Field
-              key={field}
-              label={title}
-              type="number"
-              min={1}
-              placeholder="no limit"
-              value={draft.budget[field]}
-              set={(text) => set({ budget: { ...draft.budget, [field]: text } })}
-            />
-          ))}
-        </div>
+      {(draft.name !== "default" || partition.value !== "default") && (
+        <BudgetFields budget={draft.budget} set={(budget) => set({ budget })} />
       )}
     </>
   ),

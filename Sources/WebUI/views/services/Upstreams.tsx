@@ -24,7 +24,7 @@ export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
       }
       row={([, upstream]) => ({
         to: upstreamPage(upstream) ?? page("mesh"),
-        name: qualified(upstream.DestinationName, upstream.DestinationNamespace),
+        name: qualified(upstream.DestinationName, upstream.DestinationNamespace, upstream.DestinationPartition),
         detail:
           upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),
         aside: dotted(

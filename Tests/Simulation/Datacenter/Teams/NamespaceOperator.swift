@@ -4,7 +4,8 @@ import Model
 @testable import ProconsulStore
 @testable import ProconsulSubjects
 
-/// Keeps the first team's namespace with a budget, and deletes and creates that of the second. It also judges every committed change.
+/// Keeps the lasting namespace and partition with a budget, and deletes and creates the passing ones. It also judges every
+/// committed change.
 final class NamespaceOperator: SimulatedClient {
   private static let keysMax = 4
 
@@ -13,14 +14,14 @@ final class NamespaceOperator: SimulatedClient {
   init(number: Int, _ simulation: DatacenterSimulation) {
     self.number = number
     simulation.timeline.observers.append { [unowned simulation] before, after in
-      if let problem = Team.all.lazy.compactMap({ Self.problem(in: $0, before, after) }).first {
-        simulation.report(problem)
+      let contents = Dictionary(uniqueKeysWithValues: Team.all.map { ($0, Contents(of: $0, after)) })
+      for scope in Team.all {
+        if let problem = Self.problem(in: scope, contents, before, after) { simulation.report(problem) }
+        if Self.deletionIndex(of: scope, before) != nil, !after.tables.contains(scope) {
+          simulation.oversight.vacated += 1
+        }
       }
       if !Contents(of: .default, after).marks.isEmpty { simulation.report("a team's data is in the default namespace") }
-      let passing = Team.all[1]
-      if before.tables.record(of: passing)?.deletedAt != nil, after.tables.record(of: passing) == nil {
-        simulation.oversight.vacated += 1
-      }
     }
   }
 
@@ -51,40 +52,66 @@ final class NamespaceOperator: SimulatedClient {
     }
   }
 
-  private static func problem(in scope: Scope, _ before: StateSnapshot, _ after: StateSnapshot) -> String? {
-    let (contents, record) = (Contents(of: scope, after), after.tables.record(of: scope))
-    guard let record else { return contents.marks.isEmpty ? nil : "\(scope) is gone, but not what it held" }
-    if !contents.marks.isSubset(of: [scope.namespace]) { return "\(scope) has data of another team" }
-    if before.tables.record(of: scope) == nil, !contents.marks.isEmpty { return "\(scope) does not begin empty" }
-    if record.deletedAt != nil {
-      return contents.lastWrite > record.modifyIndex ? "\(scope) has taken a write while it is being deleted" : nil
+  /// When the namespace or its partition was marked; nil if neither is being deleted.
+  private static func deletionIndex(of scope: Scope, _ state: StateSnapshot) -> UInt64? {
+    if let namespace = state.tables.record(of: scope), namespace.deletedAt != nil { return namespace.modifyIndex }
+    return state.tables.partition(of: scope).flatMap { $0.deletedAt == nil ? nil : $0.modifyIndex }
+  }
+
+  private static func problem(
+    in scope: Scope, _ all: [Scope: Contents], _ before: StateSnapshot, _ after: StateSnapshot
+  ) -> String? {
+    guard let contents = all[scope] else { return nil }
+    let hasPartition = scope.isDefaultPartition || after.tables.partition(of: scope) != nil
+    guard hasPartition, scope.isDefaultNamespace || after.tables.record(of: scope) != nil else {
+      return contents.marks.isEmpty && !after.tables.contains(scope) ? nil : "\(scope) is gone, but not what it held"
+    }
+    if !contents.marks.isSubset(of: [scope.description]) { return "\(scope) has data of another team" }
+    if !before.tables.contains(scope), !contents.marks.isEmpty { return "\(scope) does not begin empty" }
+    if let index = deletionIndex(of: scope, after) {
+      return contents.lastWrite > index ? "\(scope) has taken a write while it is being deleted" : nil
     }
     if after.tables.in(scope).usage != contents.usage { return "the usage of \(scope) is miscounted" }
-    return scope == Team.all[0] && contents.usage.keys > keysMax ? "\(scope) has exceeded its budget" : nil
+    var keys = contents.usage.keys
+    if !scope.isDefaultPartition {
+      keys = all.filter { $0.key.isInSamePartition(as: scope) }.values.reduce(0) { $0 + $1.usage.keys }
+      if after.tables.usage(of: .partition(scope.partition)).keys != keys {
+        return "the usage of its partition is miscounted in \(scope)"
+      }
+    }
+    return scope.description.hasPrefix("lasting") && keys > keysMax ? "\(scope) has exceeded its budget" : nil
   }
 
   func turn(_ simulation: DatacenterSimulation) {
-    var namespace = Namespace(name: Team.all[1].namespace)
-    namespace.id = "\(simulation.clock.now)"
-    var operation = NamespaceCommand.Operation.set
-    switch Int.random(in: 0..<12, using: &simulation.random) {
-    case 0..<4:
-      namespace.name = Team.all[0].namespace
-      namespace.budget = NamespaceBudget()
-      namespace.budget?.limits.keys = simulation.plan.lie == .generousBudgets ? Self.keysMax + 1 : Self.keysMax
-    case 4:
+    let scope = Team.all.randomElement(using: &simulation.random) ?? .default
+    let name = scope.isDefaultNamespace ? scope.partition : scope.namespace
+    var budget: NamespaceBudget?
+    if name == "lasting" {
+      budget = NamespaceBudget()
+      budget?.limits.keys = simulation.plan.lie == .generousBudgets ? Self.keysMax + 1 : Self.keysMax
+    }
+    let deletes = name == "passing" && Int.random(in: 0..<5, using: &simulation.random) == 0
+    if deletes {
       // More instances than one command removes.
       let ids = (0..<NamespaceCommand.removalsAtOnce + 10).map { "web-\($0)" }
-      simulation.proposeAtLeader(ids.map { Team.registration($0, in: namespace.scope) })
-      namespace = simulation.timeline.states.last?.tables.record(of: namespace.scope) ?? namespace
-      operation = .delete
-    default: break
+      simulation.proposeAtLeader(ids.map { Team.registration($0, in: scope) })
     }
-    simulation.propose(Command(NamespaceCommand(operation, namespace))) { _ in simulation.resume(self) }
+    let stored = deletes ? simulation.timeline.states.last?.tables : nil
+    let command: Command
+    if scope.isDefaultNamespace {
+      var partition = Partition(name: name)
+      (partition.id, partition.budget) = ("\(simulation.clock.now)", budget)
+      command = Command(PartitionCommand(deletes ? .delete : .set, stored?.partition(of: scope) ?? partition))
+    } else {
+      var namespace = Namespace(scope)
+      (namespace.id, namespace.budget) = ("\(simulation.clock.now)", budget)
+      command = Command(NamespaceCommand(deletes ? .delete : .set, stored?.record(of: scope) ?? namespace))
+    }
+    simulation.propose(command) { _ in simulation.resume(self) }
   }
 
   func disagreement(with state: StateSnapshot, _ simulation: DatacenterSimulation) -> String? {
-    state.tables.record(of: Team.all[1])?.deletedAt == nil ? nil : "a deletion never ends"
+    Team.all.contains { Self.deletionIndex(of: $0, state) != nil } ? "a deletion never ends" : nil
   }
 }
 

@@ -6,7 +6,9 @@ import ProconsulSubjectTestSupport
 
 /// Writes keys, instances and sessions into one namespace, under the names that every team uses. Each carries the team's mark.
 final class Team: SimulatedClient {
-  static let all = [Scope(namespace: "lasting"), Scope(namespace: "passing")]
+  /// What is named `lasting` has a budget, and what is named `passing` is deleted and created again.
+  static let all = ["lasting", "passing", "lasting/default", "lasting/passing", "passing/default", "passing/other"]
+    .map(Scope.init(described:))
   static let keys = (0..<6).map { "team/\($0)" }
 
   let number: Int
@@ -38,7 +40,7 @@ final class Team: SimulatedClient {
 
   static func registration(_ id: String, in scope: Scope) -> Command {
     var service = NodeService()
-    (service.id, service.service, service.tags) = (id, "web", [scope.namespace])
+    (service.id, service.service, service.tags) = (id, "web", [scope.description])
     var request = RegisterRequest()
     (request.node, request.address, request.service) = ("n", "10.0.0.1", service)
     return Command.register(request).in(scope)
@@ -64,7 +66,7 @@ final class Team: SimulatedClient {
     request.op = "create"
     request.session.id = Identifier.derived(from: "\(scope):\(count)")
     request.session.node = "n"
-    request.session.name = scope.namespace
+    request.session.name = scope.description
     request.session.ttl = "1s"
     request.session.behavior = "release"
     var entry = entry

@@ -14,12 +14,15 @@ import Testing
       (.understood, "web.service.ns", "usual web.service.ns"),
       (.understood, "web.service.service.ns", "service web.service"),
       (.preferred, "n1.node.dc2", "usual n1.node.dc2"),
-      (.understood, "web.service.other.ap", nil), (.understood, "web.service.*.ns", nil),
+      (.understood, "web.service.east.ap", "east/default web.service"),
+      (.understood, "web.service.east.ap.shop.ns", "east/shop web.service"),
+      (.understood, "n1.node.east.ap.dc2.dc", "east/default n1.node.dc2.dc"),
+      (.understood, "web.service.*.ap", nil), (.understood, "web.service.*.ns", nil),
       (.refused, "web.service.shop.ns", "default web.service.shop.ns"),
     ] as [(NamespaceLabels, String, String?)])
   func theLabelsOfANamespaceAreTakenOut(mode: NamespaceLabels, name: String, expected: String?) {
     var labels = name.split(separator: ".").map(String.init)
-    let scope = mode.takeScope(from: &labels, usual: Scope(namespace: "usual"))
+    let scope = mode.takeScope(from: &labels, usual: Scope(namespace: "usual", partition: ""))
     #expect(scope.map { "\($0) \(labels.joined(separator: "."))" } == expected)
   }
 }

@@ -19,7 +19,7 @@ import Testing
     ACLToken.self, ACLPolicy.self, ACLRole.self, ACLAuthMethod.self, ACLBindingRule.self, Peering.self,
     ResolvedExportedService.self, RaftPeer.self, AgentMember.self, Diagnosis.self, HealthProblem.self,
     UIServiceListing.self, UITopology.self, InstanceMatch.self, MeshCaller.self, ParsedDraft.self, PermissionMatch.self,
-    TapFailure.self, CatalogChange.self, Namespace.self,
+    TapFailure.self, CatalogChange.self, Namespace.self, Partition.self,
   ]
 
   @Test func typesMatchTheSchemas() throws {

@@ -271,6 +271,11 @@ import Testing
     "PUT /v1/namespace": [Case(body: #"{"Name": "new"}"#, needs: [.operatorWrite], hasNamespaces: true)],
     "PUT /v1/namespace/": [Case(path: "secret", body: "{}", needs: [.operatorWrite], hasNamespaces: true)],
     "DELETE /v1/namespace/": [Case(path: "secret", needs: [.operatorWrite], hasNamespaces: true)],
+    "GET /v1/partitions": [Case(needs: [.operatorRead], refusal: .hidden, hasNamespaces: true)],
+    "GET /v1/partition/": [Case(path: "secret", needs: [.operatorRead], refusal: .status(404), hasNamespaces: true)],
+    "PUT /v1/partition": [Case(body: #"{"Name": "new"}"#, needs: [.operatorWrite], hasNamespaces: true)],
+    "PUT /v1/partition/": [Case(path: "secret", body: "{}", needs: [.operatorWrite], hasNamespaces: true)],
+    "DELETE /v1/partition/": [Case(path: "secret", needs: [.operatorWrite], hasNamespaces: true)],
     "GET /v1/catalog/nodes": [Case(needs: [.nodeRead("secret")], refusal: .hidden)],
     "GET /v1/catalog/services": [Case(needs: [.serviceRead("secret")], refusal: .hidden)],
     "GET /v1/catalog/service/": [Case(path: "secret", needs: instance, refusal: .hidden)],
@@ -482,7 +487,10 @@ import Testing
   func client(_ tokens: any AuthorizerResolver, hasNamespaces: Bool = false) throws -> Client {
     let client = try Client(resolver: tokens) { ($0.aclEnabled, $0.hasTenancy) = (true, hasNamespaces) }
     let backend = client.backend
-    if hasNamespaces { backend.apply(Command(NamespaceCommand(.set, Namespace(name: "secret")))) }
+    if hasNamespaces {
+      backend.apply(Command(NamespaceCommand(.set, Namespace(name: "secret"))))
+      backend.apply(Command(PartitionCommand(.set, Partition(name: "secret"))))
+    }
     var request = RegisterRequest()
     (request.id, request.node, request.address) = (Self.node, "other", "192.0.2.2")
     backend.apply(.register(request))

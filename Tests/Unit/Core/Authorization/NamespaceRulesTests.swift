@@ -4,7 +4,7 @@ import Testing
 
 /// Whether a token may write the key `k` of the namespace `team-a`.
 @Suite struct NamespaceRulesTests {
-  private static let team = Scope(namespace: "team-a")
+  private static let team = Scope(namespace: "team-a", partition: "")
 
   private func source(_ rules: String, in scope: Scope = .default, isInForce: Bool = true) throws -> PolicySource {
     var policy = ACLPolicy()
@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test func aPolicyOfAnotherNamespaceDoesNotReachIt() throws {
-    let other = Scope(namespace: "team-b")
+    let other = Scope(namespace: "team-b", partition: "")
     #expect(!mayWrite([try source(#"namespace_prefix "" { \#(Self.write) }"#, in: other)], of: other))
   }
 

@@ -11,6 +11,7 @@ import Testing
     var reads = 0
     let scope = Scope.default
     let scopes = [Scope.default]
+    let allScopes = [Scope.default]
 
     func `in`(_: Scope) -> Self { self }
 

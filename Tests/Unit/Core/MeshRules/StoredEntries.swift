@@ -6,7 +6,8 @@ struct StoredEntries: ConfigEntrySource {
   private var stored: [Scope: [ConfigEntryKind: [String: ConfigEntry]]] = [:]
   private(set) var scope = Scope.default
 
-  var scopes: [Scope] { Set(stored.keys).union([.default]).sorted() }
+  var scopes: [Scope] { Set(allScopes.filter(scope.isInSamePartition)).union([scope.defaultNamespace]).sorted() }
+  var allScopes: [Scope] { Set(stored.keys + stored.keys.map(\.defaultNamespace)).union([.default]).sorted() }
 
   func `in`(_ scope: Scope) -> Self {
     var other = self
@@ -15,7 +16,7 @@ struct StoredEntries: ConfigEntrySource {
   }
 
   private func entries(of kind: ConfigEntryKind) -> [String: ConfigEntry] {
-    stored[kind.traits.isNamespaced ? scope : .default]?[kind] ?? [:]
+    stored[kind.traits.isNamespaced ? scope : scope.defaultNamespace]?[kind] ?? [:]
   }
 
   init() {}

@@ -58,7 +58,7 @@ import Testing
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
     "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
     "Operator.AutopilotSetConfiguration", "Internal.AssignManualServiceVIPs", "FederationState.Apply",
-    "Operator.CompareStates", "Namespace.Write", "Namespace.Delete",
+    "Operator.CompareStates", "Namespace.Write", "Namespace.Delete", "Partition.Write", "Partition.Delete",
   ]
 
   private static func read<Query: ReadQuery>(
@@ -152,6 +152,9 @@ import Testing
     write([.meshWrite]) { _ in ManualVirtualIPAssignment(service: "secret", addresses: ["192.0.2.5"]) },
     read([.nodeRead("secret")]) { _ in CatalogByAddress(address: RightsWorld.address) },
     read(instance) { _ in HealthServiceNodes(service: "secret") },
+    read(instance, .silent) { _ in GroupServiceNodes(HealthServiceNodes(service: "secret"), group: "twins") },
+    read([.serviceRead("secret")], .denied) { _ in ImportingPartitions(service: "secret") },
+    read([.serviceWriteAny], .denied) { _ in ExportingPartitions() },
     read([.nodeRead("secret")]) { _ in HealthNodeChecks(node: "secret") },
     read([.nodeRead("secret")]) { _ in HealthChecksInState(status: "any") },
     read([.nodeRead("secret")]) { _ in HealthProblems() },
@@ -308,6 +311,11 @@ import Testing
     read([.operatorRead], .silent) { _ in NamespaceRead(name: "secret") },
     write([.operatorWrite], failure: "tenancy.enabled") { _ in NamespaceWrite(namespace: Namespace(name: "secret")) },
     write([.operatorWrite]) { _ in NamespaceDelete(name: "secret") },
+    read([.operatorRead], .silent) { _ in PartitionList() },
+    read([.operatorRead], .silent) { _ in PartitionRead(name: "secret") },
+    read([.nodeWrite("secret")], .denied) { _ in PartitionGossipKey(node: "secret") },
+    write([.operatorWrite], failure: "tenancy.enabled") { _ in PartitionWrite(partition: Partition(name: "secret")) },
+    write([.operatorWrite]) { _ in PartitionDelete(name: "secret") },
     plain("Operator.ServerHealth", [.operatorRead], DCSpecificRequest()),
     plain("Operator.AutopilotState", [.operatorRead], DCSpecificRequest()),
     // There is no gossip in these tests.

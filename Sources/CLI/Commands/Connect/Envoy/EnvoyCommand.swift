@@ -126,6 +126,7 @@ enum EnvoyCommand {
       let name = known.proxy.value.destinationServiceName
       envoy.service = name.isEmpty ? known.service : name
       envoy.namespace = known.scope.namespace
+      envoy.partition = known.scope.partition
     }
     let port = try await AgentPort.find(invocation, client)
     envoy.agent = port.agent

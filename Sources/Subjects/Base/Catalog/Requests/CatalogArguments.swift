@@ -62,6 +62,8 @@ package struct ServiceSpecificRequest: SelectiveRequest {
   package var datacenter = ""
   package var peerName = ""
   package var samenessGroup = ""
+  /// See `ReadQuery.importer`; "" for none.
+  package var importer = ""
   package var nodeMetaFilters = StringMap()
   package var serviceName = ""
   package var serviceKind = ""
@@ -88,6 +90,7 @@ package struct ServiceSpecificRequest: SelectiveRequest {
     $0.field("Datacenter", \.datacenter)
     $0.field("PeerName", \.peerName)
     $0.field("SamenessGroup", \.samenessGroup)
+    $0.field("Importer", \.importer, .optIn)
     $0.field("NodeMetaFilters", \.nodeMetaFilters)
     $0.field("ServiceName", \.serviceName)
     $0.field("ServiceKind", \.serviceKind)

@@ -33,7 +33,7 @@ package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
     var check = HealthCheck()
     check.node = node
     check.serviceID = service?.id ?? ""
-    check.scope = service?.scope ?? .default
+    check.scope = service?.scope ?? context.state.scope.defaultNamespace
     check.checkID = CheckID.centralMaintenance(of: check.serviceID)
     check.name = service == nil ? "Central Node Maintenance" : "Central Service Maintenance"
     check.status = CheckStatus.critical.rawValue

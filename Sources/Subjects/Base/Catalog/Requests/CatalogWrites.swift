@@ -86,7 +86,8 @@ package struct CatalogDeregister: NamespacedWrite {
     // A node and its own checks are in the default namespace.
     let isOfNode = request.serviceID.isEmpty && context.state.check(request.checkID, node: request.node) == nil
     let context =
-      isOfNode && context.state.isNodeCheck(request.checkID, node: request.node) ? context.in(.default) : context
+      isOfNode && context.state.isNodeCheck(request.checkID, node: request.node)
+      ? context.in(context.state.scope.defaultNamespace) : context
     if request.serviceID.isEmpty,
       context.state.check(request.checkID, node: request.node)?.value.isCentralMaintenance == true
     {

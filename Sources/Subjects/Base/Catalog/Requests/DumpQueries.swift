@@ -1,3 +1,4 @@
+import ProconsulMeshRules
 package import Model
 package import ProconsulKernel
 package import ProconsulStore
@@ -143,6 +144,8 @@ package struct ServiceDump: CacheableQuery, NamespacedQuery {
   /// Only the instances imported from this peer. Without it or a kind, those of all peers follow the local ones.
   package var peer: String
 
+  package var importer: String?
+
   package init(kind: String? = nil, peer: String = "") {
     self.kind = kind
     self.peer = peer
@@ -168,10 +171,16 @@ package struct ServiceDump: CacheableQuery, NamespacedQuery {
       let imported = found.follow(state.serviceDump(peer: peer))
       found.value += imported
     }
+    if importer != nil { return found.map { Reply(instances: $0) } }
     let gateways = state.gatewayServices()
     return QueryResult(
       index: max(found.index, gateways.index), value: Reply(instances: found.value, gateways: gateways.value),
       watch: found.watch + gateways.watch)
+  }
+
+  /// A partition that imports anything may have to go through the mesh gateways.
+  package func isExported(to partition: String, by state: StateSnapshot) -> Bool? {
+    kind == ServiceKind.meshGateway && peer.isEmpty ? state.exportsAnything(to: partition) : nil
   }
 
   package static func joined(_ parts: [Reply]) -> Reply? {
@@ -181,6 +190,7 @@ package struct ServiceDump: CacheableQuery, NamespacedQuery {
   package var request: ServiceDumpRequest {
     var request = ServiceDumpRequest()
     request.serviceKind = kind ?? ""
+    request.importer = importer ?? ""
     request.useServiceKind = kind != nil
     request.peerName = peer
     return request
@@ -188,6 +198,7 @@ package struct ServiceDump: CacheableQuery, NamespacedQuery {
 
   package init(request: ServiceDumpRequest) {
     self.init(kind: request.useServiceKind ? request.serviceKind : nil, peer: request.peerName)
+    importer = request.importer.isEmpty ? nil : request.importer
   }
 
   package static func response(_ reply: Reply) -> IndexedNodesWithGateways {
@@ -208,6 +219,7 @@ package struct ServiceDumpRequest: RPCSourcedRequest {
   package var serviceKind = ""
   package var useServiceKind = false
   package var nodesOnly = false
+  package var importer = ""
   package var peerName = ""
   package var source = QuerySource()
   package var options = RPCQueryOptions()
@@ -219,6 +231,7 @@ package struct ServiceDumpRequest: RPCSourcedRequest {
     $0.field("ServiceKind", \.serviceKind)
     $0.field("UseServiceKind", \.useServiceKind)
     $0.field("NodesOnly", \.nodesOnly)
+    $0.field("Importer", \.importer, .optIn)
     $0.field("PeerName", \.peerName)
     $0.field("Source", \.source)
     $0.embed(\.options)

@@ -16,9 +16,11 @@ package struct HealthProblems: PlainQuery, IndexedQuery, NamespacedQuery {
       Array(tables.checks.index(Schemas.CheckIndex.status).values(prefix: .of("", closed: true)))
     }
     let ofNodes =
-      state.scope.isDefault
+      state.scope.isDefaultNamespace
       ? []
-      : failing(in: tables.in(.default)).filter { $0.value.serviceID.isEmpty && tables.isPresent(on: $0.value.nodeKey) }
+      : failing(in: tables.in(state.scope.defaultNamespace)).filter {
+        $0.value.serviceID.isEmpty && tables.isPresent(on: $0.value.nodeKey)
+      }
     let index = [IndexName.checks, IndexName.services].map { tables.index(of: IndexName.of("", $0)) }.max() ?? 0
     let problems = (ofNodes + failing(in: tables)).map { HealthProblem($0, in: tables) }
     return state.followingNodes(

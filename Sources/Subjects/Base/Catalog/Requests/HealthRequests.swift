@@ -1,3 +1,4 @@
+import ProconsulMeshRules
 package import Model
 import ProconsulAuthorization
 package import ProconsulKernel
@@ -23,6 +24,7 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
   package var health = HealthFilter.all
   /// Whether to merge config entries into proxies and gateways.
   package var mergesConfiguration = false
+  package var importer: String?
   package var selection: NodeSelection
 
   package init(service: String, tags: [String] = [], connect: Bool = false, selection: NodeSelection = NodeSelection())
@@ -35,7 +37,7 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
 
   /// Whether a subscription to the service has all that the answer takes.
   package var canBeStreamed: Bool {
-    selection.near.isEmpty && !service.isEmpty && !ingress && !mergesConfiguration && !apiGateway
+    selection.near.isEmpty && !service.isEmpty && !ingress && !mergesConfiguration && !apiGateway && importer == nil
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceInstance]> {
@@ -50,6 +52,10 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
     let named = portName.isEmpty ? found : found.map { $0.filter { $0.service.value.port(named: portName) != nil } }
     let selected = named.map { selection.apply(to: health.apply(to: $0), in: state) { $0.node } }
     return mergesConfiguration ? selected.merged(in: state) : selected
+  }
+
+  package func isExported(to partition: String, by state: StateSnapshot) -> Bool? {
+    peer.isEmpty && !ingress && !apiGateway ? state.partitions(importing: service).contains(partition) : nil
   }
 
   /// A token that cannot read a service cannot see its proxies or gateways either.
@@ -71,6 +77,7 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
     request.mergeCentralConfig = mergesConfiguration
     request.peerName = peer
     request.portName = portName
+    request.importer = importer ?? ""
     return request
   }
 
@@ -82,6 +89,7 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
     mergesConfiguration = request.mergeCentralConfig
     peer = request.peerName
     portName = request.portName
+    importer = request.importer.isEmpty ? nil : request.importer
     health = HealthFilter(rawValue: request.healthFilterType) ?? .all
   }
 

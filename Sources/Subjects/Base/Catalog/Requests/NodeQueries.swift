@@ -3,7 +3,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// All nodes.
-package struct CatalogNodes: ReadQuery {
+package struct CatalogNodes: PartitionedQuery {
   package static let method = "Catalog.ListNodes"
   package var selection: NodeSelection
   package var peer: String
@@ -120,7 +120,9 @@ package struct NodeServicesByID: Record {
     node = found.node
     for service in found.services {
       // Ids are unique only within a namespace.
-      services[service.value.scope.isDefault ? service.value.id : "\(service.value.scope)/\(service.value.id)"] =
+      services[
+        service.value.scope.isDefaultNamespace
+          ? service.value.id : "\(service.value.scope.namespace)/\(service.value.id)"] =
         service
     }
   }

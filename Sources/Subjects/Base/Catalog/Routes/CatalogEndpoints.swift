@@ -41,7 +41,7 @@ extension Endpoints {
     Endpoint(
       "/v1/catalog/nodes", read, countedAs: "catalog_nodes",
       Route(
-        .get, .servers, in: .datacenter, Catalog.nodes,
+        .get, .servers, in: .partition, Catalog.nodes,
         doc: .init("Lists nodes.", needs: "node:read", parameters: ["near", "node-meta", "peer", "filter"]))),
     Endpoint(
       "/v1/catalog/services", read, countedAs: "catalog_services",

@@ -38,7 +38,10 @@ extension Endpoints {
         doc: .init(
           "Lists the instances of a service with their nodes and checks.", suffix: ":service",
           needs: "service:read and node:read",
-          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+          parameters: [
+            "passing", "tag", "near", "node-meta", "peer", "sameness-group", "sg", "merge-central-config", "filter",
+            "cached",
+          ]))),
     Endpoint(
       "/v1/health/services", .consistency,
       Route(
@@ -53,7 +56,10 @@ extension Endpoints {
         doc: .init(
           "Lists the proxies and mesh-native instances of a service with their checks.", suffix: ":service",
           needs: "service:read and node:read",
-          parameters: ["passing", "tag", "near", "node-meta", "peer", "merge-central-config", "filter", "cached"]))),
+          parameters: [
+            "passing", "tag", "near", "node-meta", "peer", "sameness-group", "sg", "merge-central-config", "filter",
+            "cached",
+          ]))),
     Endpoint(
       "/v1/health/ingress/", .consistency,
       Route(
@@ -127,6 +133,20 @@ package enum Health {
     query.ingress = ingress
     query.peer = request.peer
     query.mergesConfiguration = request.mergesConfiguration
+    if !request.query.isEmpty,
+      let group = ["sameness-group", "sg"].compactMap({ request.query[$0] }).first(where: { !$0.isEmpty })
+    {
+      if !query.peer.isEmpty { throw .badRequest("?peer conflicts with ?sameness-group; remove one of them") }
+      if onlyPassing { query.health = .passing }
+      return exchange.readCached(GroupServiceNodes(query, group: group), options) { answer in
+        guard let instances = answer.value else {
+          return exchange.failRead(.notFound("There is no sameness group \(group.goQuoted)"))
+        }
+        filter.select(from: instances, as: { HealthEntry($0) }, for: exchange) { found in
+          exchange.list(exchange.head(answer, options), found) { $1.encodeHealth(&$0) }
+        }
+      }
+    }
     // A server reads its own state instead of streaming, and only reports streaming in the header.
     let isLikeStreamed =
       exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && query.canBeStreamed

@@ -55,17 +55,18 @@ extension StateSnapshot {
     guard let entry else {
       let name = IndexName.of(peer, IndexName.nodeExtinction)
       return QueryResult(
-        index: tables.sharedIndex(of: name), value: nil, watch: scope.isDefault ? watch : watch.map { $0.in(.default) })
+        index: tables.partitionIndex(of: name), value: nil,
+        watch: scope.isDefaultNamespace ? watch : watch.map { $0.in(scope.defaultNamespace) })
     }
     let services = tables.services.rows.values(prefix: entry.key.prefix).map(\.service)
     var result = QueryResult<NodeServices?>(
       index: tables.index(of: IndexName.node(entry.key)), value: NodeServices(node: entry.node, services: services),
       watch: watch)
-    if !scope.isDefault {
+    if !scope.isDefaultNamespace {
       // A namespace has a row for the node only while it has something on it.
       if result.index == 0 { result.index = tables.index(of: IndexName.of(peer, IndexName.nodeExtinction)) }
       result.index = max(result.index, entry.node.value.modifyIndex)
-      result.watch += watch.map { $0.in(.default) }
+      result.watch += watch.map { $0.in(scope.defaultNamespace) }
     }
     return result
   }

@@ -9,7 +9,7 @@ extension SnapshotRecord {
 extension SnapshotWriter {
   /// Writes each node, followed by its services and its checks.
   mutating func addRegistrations(of tables: Tables) throws {
-    guard tables.scope.isDefault else { return try addRegistrationsWithoutNodes(of: tables) }
+    guard tables.scope.isDefaultNamespace else { return try addRegistrationsWithoutNodes(of: tables) }
     for entry in tables.nodes.rows.values {
       let node = RegisterRequest(describing: entry.node.value)
       try add(node)
@@ -45,7 +45,8 @@ extension StateTransaction {
     var node = request.nodeRow
     node.createIndex = request.createIndex
     node.modifyIndex = request.modifyIndex
-    if !scope.isDefault {
+    node.partition = scope.partitionOrEmpty
+    if !scope.isDefaultNamespace {
       if nodeEntry(node.key) == nil { throw .inconsistent(StateError.missingNode.description) }
     } else if nodeEntry(node.key)?.node.value != node {
       store(node)

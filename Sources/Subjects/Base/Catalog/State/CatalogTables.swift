@@ -3,8 +3,8 @@ package import ProconsulStore
 
 extension Tables {
   package var nodes: Table<NodeEntry> {
-    _read { yield self[shared: Schemas.nodes] }
-    _modify { yield &self[shared: Schemas.nodes] }
+    _read { yield self[ofPartition: Schemas.nodes] }
+    _modify { yield &self[ofPartition: Schemas.nodes] }
   }
 
   package var services: Table<ServiceEntry> {

@@ -6,7 +6,7 @@ extension StateTransaction {
 
   /// Stores a check unless it is unchanged. Its node, and its service if it has one, must exist.
   mutating func put(_ check: HealthCheck) {
-    if check.serviceID.isEmpty, !scope.isDefault { return within(.default) { $0.put(check) } }
+    if check.serviceID.isEmpty, !scope.isDefaultNamespace { return within(scope.defaultNamespace) { $0.put(check) } }
     var check = check
     let node = check.nodeKey
     if check.status.isEmpty { check.status = CheckStatus.critical.rawValue }

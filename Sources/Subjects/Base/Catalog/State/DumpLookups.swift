@@ -1,3 +1,4 @@
+import ProconsulKernel
 import Model
 package import ProconsulStore
 
@@ -35,7 +36,7 @@ extension StateSnapshot {
     let prefix = entry.key.prefix
     return NodeDetails(
       node: entry.node, services: tables.services.rows.values(prefix: prefix).map(\.service),
-      checks: (scope.isDefault ? [] : entry.checks) + tables.checks.rows.values(prefix: prefix))
+      checks: (scope.isDefaultNamespace ? [] : entry.checks) + tables.checks.rows.values(prefix: prefix))
   }
 
   /// All instances with their checks, sorted by node and id; optionally of one kind (`ServiceKind`).
@@ -51,11 +52,11 @@ extension StateSnapshot {
     return dump(peer, complete(entries, checks: true))
   }
 
-  /// Counts the objects of this cluster, in all namespaces.
+  /// Counts the objects of this cluster, in all partitions and namespaces.
   package func usage() -> UsageCounts {
     var counts = usageOfNamespace()
-    counts.nodes = tables.nodes.ownCount
-    for scope in tables.scopes where scope != self.scope {
+    counts.nodes = tables.partitions.reduce(0) { $0 + tables.in($1).nodes.ownCount }
+    for scope in tables.allScopes where scope != self.scope {
       let other = self.in(scope).usageOfNamespace()
       for count in [\UsageCounts.services, \.serviceInstances, \.kvEntries, \.sessions] {
         counts[keyPath: count] += other[keyPath: count]

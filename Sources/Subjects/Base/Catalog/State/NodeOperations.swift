@@ -21,7 +21,7 @@ extension StateTransaction {
     let isKnown = nodeEntry(withIDOf: node) != nil
     if isKnown, renamedNode(node) == nil { return }
     guard let other = nodeEntry(node.key), !other.node.value.id.isSameName(as: node.id) else { return }
-    let agent = tables[shared: Schemas.checks][node.key.bytes(of: CheckID.serfHealth)]?.value.status
+    let agent = tables[ofPartition: Schemas.checks][node.key.bytes(of: CheckID.serfHealth)]?.value.status
     if agent == nil || agent == CheckStatus.critical.rawValue { return }
     if other.node.value.id.isEmpty, !isKnown { return }
     throw .nodeNameTaken(
@@ -30,8 +30,9 @@ extension StateTransaction {
 
   /// Stores a node with a verified identity. Renaming a node removes its services and checks.
   mutating func put(_ node: Node) {
-    guard scope.isDefault else { return within(.default) { $0.put(node) } }
+    guard scope.isDefaultNamespace else { return within(scope.defaultNamespace) { $0.put(node) } }
     var node = node
+    node.partition = scope.partitionOrEmpty
     var before = nodeEntry(node.key)?.node.value
     if let renamed = renamedNode(node) {
       removeNode(renamed.key)
@@ -62,7 +63,7 @@ extension StateTransaction {
   }
 
   mutating func removeNode(_ node: NodeKey) {
-    guard scope.isDefault else { return within(.default) { $0.removeNode(node) } }
+    guard scope.isDefaultNamespace else { return within(scope.defaultNamespace) { $0.removeNode(node) } }
     guard nodeEntry(node) != nil else { return }
     inNamespaces(on: node) {
       $0.removeServices(of: node)

@@ -27,14 +27,14 @@ extension IndexName {
 extension Tables {
   /// Whether this namespace has anything on the node. The default has the node itself.
   package func isPresent(on node: NodeKey) -> Bool {
-    scope.isDefault || self[shared: Schemas.nodePresences][node.bytes(of: scope.namespace)] != nil
+    scope.isDefaultNamespace || self[ofPartition: Schemas.nodePresences][node.bytes(of: scope.namespace)] != nil
   }
 }
 
 extension StateTransaction {
   /// Repeats an operation of the default namespace in each other that has something on the node.
   mutating func inNamespaces(on node: NodeKey, _ operation: (inout StateTransaction) -> Void) {
-    guard tables.hasNamespaces, scope.isDefault else { return }
+    guard tables.hasNamespaces, scope.isDefaultNamespace else { return }
     for presence in Array(tables[Schemas.nodePresences].rows.values(prefix: node.prefix)) {
       within(presence.scope, operation)
     }
@@ -52,13 +52,13 @@ extension StateTransaction {
 
   /// Call it after an instance or a session on the node was stored or removed.
   mutating func updatePresence(on node: NodeKey) {
-    if scope.isDefault { return }
+    if scope.isDefaultNamespace { return }
     let isPresent =
       tables.services.rows.identity(prefix: node.prefix) != nil
       || tables.sessions.index(Schemas.SessionIndex.node).identity(prefix: node.prefix) != nil
     guard isPresent != tables.isPresent(on: node) else { return }
     if isPresent { return beginPresence(on: node) }
-    tables[shared: Schemas.nodePresences].remove(node.bytes(of: scope.namespace), owner: owner)
+    tables[ofPartition: Schemas.nodePresences].remove(node.bytes(of: scope.namespace), owner: owner)
     removeIndex(IndexName.node(node))
     bumpIndex(IndexName.of(node.peer, IndexName.nodeExtinction))
     guard let entry = nodeEntry(node) else { return }
@@ -69,7 +69,7 @@ extension StateTransaction {
   /// Call it before an instance is reported, so that the namespace's feed has the node first.
   mutating func beginPresence(on node: NodeKey) {
     guard !tables.isPresent(on: node), let entry = nodeEntry(node) else { return }
-    tables[shared: Schemas.nodePresences].put(NodePresence(node, scope), owner: owner)
+    tables[ofPartition: Schemas.nodePresences].put(NodePresence(node, scope), owner: owner)
     report(.node(old: nil, new: entry.node))
     for check in entry.checks { report(.check(old: nil, new: check)) }
   }
@@ -83,18 +83,18 @@ extension StateTransaction {
 extension StateSnapshot {
   /// A result of this namespace that also depends on all nodes and their checks.
   func followingNodes<Value>(_ result: QueryResult<Value>) -> QueryResult<Value> {
-    if scope.isDefault { return result }
+    if scope.isDefaultNamespace { return result }
     return QueryResult(
-      index: max(result.index, tables.sharedIndex(of: IndexName.sharedNodes)), value: result.value,
-      watch: result.watch + [.index(IndexName.sharedNodes).in(.default)])
+      index: max(result.index, tables.partitionIndex(of: IndexName.sharedNodes)), value: result.value,
+      watch: result.watch + [.index(IndexName.sharedNodes).in(scope.defaultNamespace)])
   }
 
   /// Adds checks of nodes to those of this namespace, in the order of nodes and ids.
   ///
   /// - Parameter lookup: finds checks in one namespace.
   func withNodeChecks(_ lookup: (StateSnapshot) -> QueryResult<[Row<HealthCheck>]>) -> QueryResult<[Row<HealthCheck>]> {
-    if scope.isDefault { return lookup(self) }
-    let ofNodes = lookup(self.in(.default)).value.filter(\.value.serviceID.isEmpty)
+    if scope.isDefaultNamespace { return lookup(self) }
+    let ofNodes = lookup(self.in(scope.defaultNamespace)).value.filter(\.value.serviceID.isEmpty)
     return followingNodes(lookup(self)).map { own in
       (ofNodes + own).map { (key: $0.value.nodeKey.bytes(of: $0.value.checkID), row: $0) }.sorted {
         $0.key.lexicographicallyPrecedes($1.key)

@@ -88,7 +88,7 @@ enum Intentions {
     let texts = request.query.all("name")
     let services = try texts.map { (text) throws(HTTPError) in try end(text, of: "name", request) }
     guard let scope = services.first?.scope else { throw .server("?name is missing; add name=SERVICE") }
-    guard scope != .allNamespaces, services.allSatisfy({ $0.scope == scope }) else {
+    guard !scope.isAllNamespaces, services.allSatisfy({ $0.scope == scope }) else {
       throw .badRequest("The names are in several namespaces; ask for one namespace at a time")
     }
     options.scope = scope
@@ -211,14 +211,12 @@ enum Intentions {
     guard request.acceptsNamespaces else { return intention }
     let members = try request.json().object?.filter { $0.value.string?.isEmpty == false } ?? []
     let own = request.scope
-    func scope(_ field: String) -> Scope {
-      members.last { $0.key.isSameName(as: field) }?.value.string.map(Scope.init(namespace:)) ?? own
+    func scope(_ field: String, _ partition: String) -> Scope {
+      own.changed(namespace: members.last { $0.key.isSameName(as: field) }?.value.string ?? "", partition: partition)
     }
-    for partition in [intention.sourcePartition, intention.destinationPartition] {
-      try Namespaces.check(partition: partition)
-    }
-    intention.source = ServiceName(intention.sourceName, in: scope("SourceNS"))
-    intention.destination = ServiceName(intention.destinationName, in: scope("DestinationNS"))
+    intention.source = ServiceName(intention.sourceName, in: scope("SourceNS", intention.sourcePartition))
+    intention.destination = ServiceName(
+      intention.destinationName, in: scope("DestinationNS", intention.destinationPartition))
     return intention
   }
 
@@ -245,12 +243,13 @@ enum Intentions {
       throw .server(problem + "a peer cannot be named here; use the service-intentions config entry")
     }
     let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
-    if parts.count > 3 { throw .server(problem + "it has too many slashes; use SERVICE or NAMESPACE/SERVICE") }
+    if parts.count > 3 { throw .server(problem + "it has too many slashes; use [[PARTITION/]NAMESPACE/]SERVICE") }
     let name = parts.last ?? ""
     guard request.acceptsNamespaces, parts.count > 1 else { return ServiceName(name, in: request.scope) }
-    if parts.count == 3 { try Namespaces.check(partition: parts[0]) }
+    let home = try Namespaces.valid(parts.count == 3 ? Scope(partition: parts[0]) : request.scope.defaultNamespace)
     let namespace = parts[parts.count - 2]
-    return ServiceName(name, in: namespace == anyService ? .allNamespaces : try Namespaces.scope(named: namespace))
+    return ServiceName(
+      name, in: namespace == anyService ? home.allNamespaces : try Namespaces.valid(home.with(namespace: namespace)))
   }
 
   // MARK: Decisions for proxies
@@ -283,22 +282,32 @@ enum Intentions {
     options.minIndex = 0
     if api.settings.usesCache { options.cache = CacheFreshness() }
     let allowsByDefault = api.settings.allowsIntentionsByDefault
-    exchange.readCached(IntentionMatch([asked.target], as: .destination), options) { answer in
-      let decision = IntentionDecision(
-        source: source, among: answer.value.first ?? [], allowsByDefault: allowsByDefault)
+    @Sendable func respond(_ isAuthorized: Bool, _ reason: String) {
       exchange.json(exchange.head()) { writer in
         writer.beginObject()
         writer.member("Authorized")
-        writer.bool(decision.isAllowed)
+        writer.bool(isAuthorized)
         writer.member("Reason")
-        writer.string(decision.reason)
+        writer.string(reason)
         writer.endObject()
       }
+    }
+    let decide: @Sendable () -> Void = { [options] in
+      exchange.readCached(IntentionMatch([asked.target], as: .destination), options) { answer in
+        let decision = IntentionDecision(
+          source: source, among: answer.value.first ?? [], allowsByDefault: allowsByDefault)
+        respond(decision.isAllowed, decision.reason)
+      }
+    }
+    if source.scope.isInSamePartition(as: request.scope) { return decide() }
+    exchange.readCached(ImportingPartitions(service: asked.target), options) { answer in
+      if answer.value.contains(source.partition) { return decide() }
+      respond(false, "The service is not exported to partition \(source.partition)")
     }
   }
 }
 
 extension ServiceName {
   /// The namespace that has the intentions with this destination.
-  fileprivate var storingScope: Scope { scope == .allNamespaces ? .default : scope }
+  fileprivate var storingScope: Scope { scope.isAllNamespaces ? scope.defaultNamespace : scope }
 }

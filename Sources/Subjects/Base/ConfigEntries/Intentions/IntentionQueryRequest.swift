@@ -14,8 +14,8 @@ package struct IntentionQueryRequest: RPCReadRequest {
 
   package init() {}
 
-  package func service(_ name: String, in namespace: String) -> ServiceName {
-    ServiceName(name, in: namesNamespaces ? Scope(namespace: namespace) : .default)
+  package func service(_ name: String, in namespace: String, _ partition: String) -> ServiceName {
+    ServiceName(name, in: namesNamespaces ? Scope(namespace: namespace, partition: partition) : .default)
   }
 
   package static let schema = Schema<IntentionQueryRequest>("structs.IntentionQueryRequest") {

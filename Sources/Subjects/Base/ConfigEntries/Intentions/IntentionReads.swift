@@ -54,7 +54,7 @@ extension Intention: Guarded {
   /// Read access to either the source or the destination is enough, but a namespace learns nothing of another's services.
   package func isVisible(to reader: Reader) -> Bool {
     let scope = destination.scope
-    let reader = scope == .allNamespaces ? reader : reader.in(scope)
+    let reader = scope.isAllNamespaces && scope.isInSamePartition(as: reader.scope) ? reader : reader.in(scope)
     return reader.allows(.intentionRead(destinationName))
       || (sourcePeer.isEmpty && !reader.isOutsider && reader.in(source.scope).allows(.intentionRead(sourceName)))
   }
@@ -95,7 +95,8 @@ package struct IntentionGet: NamespacedQuery {
     case .ends(let source, let peer, let destination):
       request.exact = IntentionQueryExact(
         sourceNS: source.namespace, sourceName: source.name, destinationNS: destination.namespace,
-        destinationName: destination.name, sourcePeer: peer)
+        destinationName: destination.name, sourcePartition: source.scope.partitionOrEmpty,
+        destinationPartition: destination.scope.partitionOrEmpty, sourcePeer: peer)
       request.namesNamespaces = !source.scope.isDefault || !destination.scope.isDefault
     }
     return request
@@ -105,8 +106,8 @@ package struct IntentionGet: NamespacedQuery {
     if let exact = request.exact {
       self.init(
         .ends(
-          source: request.service(exact.sourceName, in: exact.sourceNS), peer: exact.sourcePeer,
-          destination: request.service(exact.destinationName, in: exact.destinationNS)))
+          source: request.service(exact.sourceName, in: exact.sourceNS, exact.sourcePartition), peer: exact.sourcePeer,
+          destination: request.service(exact.destinationName, in: exact.destinationNS, exact.destinationPartition)))
     } else {
       if let problem = Self.problem(ofID: request.intentionID) { throw .invalid(problem) }
       self.init(.id(request.intentionID))
@@ -205,6 +206,12 @@ package struct IntentionCheck: NamespacedQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Bool> {
+    guard
+      source.scope.isInSamePartition(as: state.scope)
+        || state.partitions(importing: destination).contains(source.partition)
+    else {
+      return .immediate(false)
+    }
     let intentions = state.intentions(from: source, to: destination)
     return .immediate(
       IntentionDecision(source: source, among: intentions, allowsByDefault: allowsByDefault).isAllowed)
@@ -216,7 +223,8 @@ package struct IntentionCheck: NamespacedQuery {
   package var request: IntentionQueryRequest {
     var request = IntentionQueryRequest()
     request.check = IntentionQueryCheck(
-      sourceNS: source.namespace, sourceName: source.name, destinationName: destination)
+      sourceNS: source.namespace, sourceName: source.name, destinationName: destination,
+      sourcePartition: source.scope.partitionOrEmpty)
     request.namesNamespaces = !source.scope.isDefault
     return request
   }
@@ -224,7 +232,9 @@ package struct IntentionCheck: NamespacedQuery {
   package init(request: IntentionQueryRequest) throws(ServerError) {
     guard let check = request.check else { throw .invalid("the request has no source and destination: set Check") }
     if check.sourceType != "consul" { throw .invalid("unknown SourceType \"\(check.sourceType)\": use consul") }
-    self.init(source: request.service(check.sourceName, in: check.sourceNS), destination: check.destinationName)
+    self.init(
+      source: request.service(check.sourceName, in: check.sourceNS, check.sourcePartition),
+      destination: check.destinationName)
   }
 
   package static func response(_ reply: Bool) -> IntentionQueryCheckResponse {

@@ -23,6 +23,9 @@ package struct IntentionApply: NamespacedWrite {
     guard intention.sourcePeer.isEmpty else {
       throw .invalid("SourcePeer cannot be set here: put it in the service-intentions config entry")
     }
+    guard intention.sourceSamenessGroup.isEmpty else {
+      throw .invalid("SourceSamenessGroup cannot be set here: put it in the service-intentions config entry")
+    }
     let change = try placed(in: context).change(context)
     guard context.hasMesh else { throw .meshDisabled }
     do throws(ConfigEntryError) {
@@ -73,12 +76,14 @@ package struct IntentionApply: NamespacedWrite {
     }
     guard context.hasTenancy else { throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers") }
     let destination = intention.destination.scope
-    guard context.state.scope == (destination == .allNamespaces ? .default : destination) else {
+    guard context.state.scope == (destination.isAllNamespaces ? destination.defaultNamespace : destination) else {
       throw .invalid("an intention is stored in the namespace of its destination")
     }
     for end in [intention.source, intention.destination] {
-      if end.scope != .allNamespaces, let problem = end.scope.nameProblem { throw .invalid(problem) }
-      if end.scope == .allNamespaces, end.name != anyService {
+      if let problem = (end.scope.isAllNamespaces ? end.scope.defaultNamespace : end.scope).nameProblem {
+        throw .invalid(problem)
+      }
+      if end.scope.isAllNamespaces, end.name != anyService {
         throw .invalid("\(end.name.goQuoted) is in the namespace *: name its namespace, or use */*")
       }
     }

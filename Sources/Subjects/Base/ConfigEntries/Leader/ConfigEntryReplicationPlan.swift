@@ -13,8 +13,9 @@ struct ConfigEntryReplicationPlan: Equatable {
 
   /// Kinds that are not listed are written last.
   private static let dependencyOrder: [ConfigEntryKind] = [
-    .mesh, .proxyDefaults, .serviceDefaults, .serviceResolver, .serviceSplitter, .serviceRouter, .jwtProvider,
-    .serviceIntentions, .ingressGateway, .terminatingGateway, .exportedServices, .samenessGroup, .inlineCertificate,
+    .mesh, .proxyDefaults, .samenessGroup, .serviceDefaults, .serviceResolver, .serviceSplitter, .serviceRouter,
+    .jwtProvider,
+    .serviceIntentions, .ingressGateway, .terminatingGateway, .exportedServices, .inlineCertificate,
     .fileSystemCertificate, .apiGateway, .httpRoute, .tcpRoute,
   ]
 

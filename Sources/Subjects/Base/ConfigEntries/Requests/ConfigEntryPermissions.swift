@@ -17,9 +17,10 @@ extension ConfigEntryKind {
   }
 
   /// - Parameter key: the name under which the entry is stored.
-  func toWrite(_ key: String) -> RequiredPermission {
+  func toWrite(_ key: String, in scope: Scope) -> RequiredPermission {
     self == .serviceIntentions && isShared(key)
-      ? RequiredPermission(writePermission(anyService), in: .allNamespaces) : RequiredPermission(writePermission(key))
+      ? RequiredPermission(writePermission(anyService), in: scope.allNamespaces)
+      : RequiredPermission(writePermission(key))
   }
 
   package func writePermission(_ name: String) -> Permission {

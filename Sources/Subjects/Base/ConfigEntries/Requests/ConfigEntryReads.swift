@@ -87,7 +87,7 @@ package struct ConfigEntryListAll: DescribedQuery, NamespacedQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ConfigEntry]> {
     let wanted = kinds.isEmpty ? ConfigEntryKind.allCases : kinds.compactMap(ConfigEntryKind.init)
-    return state.configEntries(wanted.filter { state.scope.isDefault || $0.traits.isNamespaced })
+    return state.configEntries(wanted.filter { state.scope.isDefaultNamespace || $0.traits.isNamespaced })
   }
 
   /// An outsider would find nothing, and a secondary datacenter would then delete its copies.

@@ -19,12 +19,13 @@ package struct ConfigEntryApply: NamespacedWrite {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    let isForAll = entry.scope == .allNamespaces && context.state.scope.isDefault
-    let checked = try entry.checked(in: !context.hasTenancy ? nil : isForAll ? .allNamespaces : context.state.scope)
+    let isForAll = entry.scope.isAllNamespaces && context.state.scope.isDefaultNamespace
+    let checked = try entry.checked(
+      in: !context.hasTenancy ? nil : isForAll ? context.state.scope.allNamespaces : context.state.scope)
     // Its services would get no virtual IPs.
     if checked.kind == .terminatingGateway,
       let missing = checked.otherScopes.sorted().first(where: {
-        $0 != .allNamespaces && !context.state.tables.contains($0)
+        !$0.isAllNamespaces && !context.state.tables.contains($0)
       })
     {
       try context.require(.meshWrite)
@@ -94,7 +95,7 @@ package struct ConfigEntryDelete: NamespacedWrite {
     if kind == .proxyDefaults, let only = kind.onlyName, name != only {
       throw .invalid("this kind has no entry \(name.goQuoted): its only name is \(only.goQuoted)")
     }
-    if kind.isShared(name), !context.state.scope.isDefault {
+    if kind.isShared(name), !context.state.scope.isDefaultNamespace {
       throw .invalid("this entry holds for all namespaces: delete it in the default namespace")
     }
     if context.state.configEntry(kind, name).value == nil {

@@ -58,6 +58,10 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery, NamespacedQuer
       watch: source.points + addresses.watch + roots.watch)
   }
 
+  package func isExported(to partition: String, by state: StateSnapshot) -> Bool? {
+    state.partitions(importing: service).contains(partition)
+  }
+
   package func permission(_ reader: Reader) -> Permission? { .serviceRead(service) }
   package func limit(_ reply: inout Reply, to reader: Reader) -> Bool { false }
 

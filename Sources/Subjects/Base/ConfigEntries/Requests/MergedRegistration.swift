@@ -93,7 +93,7 @@ extension Upstream {
     destinationName = settings.upstream.serviceName.name
     destinationPeer = settings.upstream.peer
     destinationNamespace = settings.upstream.serviceName.namespace
-    destinationPartition = "default"
+    destinationPartition = settings.upstream.serviceName.partition
     config = settings.config
     meshGateway.mode = settings.config.meshGatewayMode
     centrallyConfigured = true

@@ -1,5 +1,5 @@
 package import Model
-import ProconsulMeshRules
+package import ProconsulMeshRules
 package import ProconsulStore
 
 /// Reads config entries from one version of the state and records the lookups, so that a query watches only those entries.
@@ -27,6 +27,7 @@ package struct WatchedEntries: ConfigEntrySource {
   package var index: UInt64 { lookups.index }
   package var scope: Scope { state.scope }
   package var scopes: [Scope] { state.scopes }
+  package var allScopes: [Scope] { state.allScopes }
 
   package func `in`(_ scope: Scope) -> Self {
     var other = self
@@ -45,5 +46,10 @@ package struct WatchedEntries: ConfigEntrySource {
   package func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
     note(.configEntries(Kind.kind))
     return state.entries(kind)
+  }
+
+  package func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] {
+    note(.mentions(of: service, as: .service(Kind.kind)))
+    return state.entries(kind, leadingTo: service)
   }
 }

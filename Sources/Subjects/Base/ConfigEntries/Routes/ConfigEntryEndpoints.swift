@@ -50,7 +50,7 @@ enum ConfigEntries {
       }
     }
     let key = try key(kind, name, in: request.scope)
-    if request.scope == .allNamespaces { options.scope = .default }
+    if request.scope.isAllNamespaces { options.scope = request.scope.defaultNamespace }
     exchange.read(ConfigEntryGet(kind, key), options) { [options] answer in
       guard let entry = answer.value else {
         var head = exchange.head(answer, options)
@@ -78,7 +78,7 @@ enum ConfigEntries {
 
   /// The name under which an entry is stored.
   private static func key(_ kind: ConfigEntryKind, _ name: String, in scope: Scope) throws(HTTPError) -> String {
-    guard scope == .allNamespaces, kind.traits.isNamespaced else { return name }
+    guard scope.isAllNamespaces, kind.traits.isNamespaced else { return name }
     guard kind == .serviceIntentions, name == anyService else {
       throw .badRequest("Only the service-intentions named * can be in the namespace *; name one namespace")
     }
@@ -95,9 +95,11 @@ enum ConfigEntries {
       throw .badRequest(failure + error.description)
     }
     let isShared = entry.kind.isShared(try key(entry.kind, entry.name, in: request.scope))
-    if request.acceptsNamespaces { entry = entry.placed(in: entry.kind.traits.isNamespaced ? request.scope : .default) }
+    if request.acceptsNamespaces {
+      entry = entry.placed(in: entry.kind.traits.isNamespaced ? request.scope : request.scope.defaultNamespace)
+    }
     let change = ConfigEntryApply(entry, expectedIndex: try request.unsignedParameter("cas"))
-    exchange.write(change, in: isShared ? .default : nil, datacenter: "") { exchange.bool($0) }
+    exchange.write(change, in: isShared ? request.scope.defaultNamespace : nil, datacenter: "") { exchange.bool($0) }
   }
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -109,7 +111,8 @@ enum ConfigEntries {
     let expected = try request.unsignedParameter("cas")
     let key = try key(kind, name, in: request.scope)
     exchange.write(
-      ConfigEntryDelete(kind, key, expectedIndex: expected), in: kind.isShared(key) ? .default : nil, datacenter: ""
+      ConfigEntryDelete(kind, key, expectedIndex: expected),
+      in: kind.isShared(key) ? request.scope.defaultNamespace : nil, datacenter: ""
     ) { isDeleted in
       if expected != nil { return exchange.bool(isDeleted) }
       exchange.json { writer in

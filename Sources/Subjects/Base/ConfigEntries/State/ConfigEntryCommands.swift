@@ -13,7 +13,7 @@ extension ConfigEntryRequest: RecordCommand {
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
-    [entry.kind.toWrite(entry.record.key)]
+    [entry.kind.toWrite(entry.record.key, in: state.scope)]
       + (entry.hasProxyCode ? [RequiredPermission(.meshWrite)] : [])
       + entry.referencedServices.map { RequiredPermission(.serviceRead($0.name), in: $0.scope) }
   }
@@ -25,7 +25,7 @@ extension ConfigEntryRequest: RecordCommand {
 
   package static var contentFeatures: [LogFeature] {
     ConfigEntryKind.allCases.map(LogFeature.entry) + ConfigEntryOp.allCases.compactMap(LogFeature.operation)
-      + IntentionRequest.contentFeatures + LogFeature.entryFields
+      + IntentionRequest.contentFeatures + LogFeature.entryFields + [.samenessGroups, .partitions]
   }
 
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {
@@ -53,7 +53,7 @@ extension IntentionRequest: RecordCommand {
     {
       names.append(stored)
     }
-    let scope = mutation.destination.scope == .allNamespaces ? Scope.allNamespaces : nil
+    let scope = mutation.destination.scope.isAllNamespaces ? mutation.destination.scope : nil
     return names.map { RequiredPermission(.intentionWrite($0), in: scope, isHidden: true) }
   }
 

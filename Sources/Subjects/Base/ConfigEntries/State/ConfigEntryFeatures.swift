@@ -12,6 +12,9 @@ extension LogFeature {
   static let sourceOfPeer = LogFeature(name: "an intention for a service of a peer", consul: ReleaseNumber(1, 14))
   static let sourceOfGroup = LogFeature(name: "an intention for a sameness group", consul: ReleaseNumber(1, 16))
 
+  /// The community edition knows the kind, but refuses it.
+  static let samenessGroups = LogFeature(name: "a sameness group", consul: nil, own: ReleaseNumber(0, 4))
+
   static func entry(_ kind: ConfigEntryKind) -> LogFeature {
     let consul = ReleaseNumber(kind.traits.since.major, kind.traits.since.minor)
     return LogFeature(name: "a config entry of kind \(kind.rawValue)", consul: consul)
@@ -28,11 +31,17 @@ extension LogFeature {
 
 extension ConfigEntry {
   /// What a server must support to apply this entry from the log.
-  package var features: [LogFeature] { [LogFeature.entry(kind)] + contentFeatures }
+  package var features: [LogFeature] { [LogFeature.entry(kind)] + contentFeatures + sharingFeatures }
 
   /// What a server must support to restore it from a snapshot: legacy intentions also have an older form.
   package var restoredFeatures: [LogFeature] {
     self.as(ServiceIntentions.self)?.isLegacy == true ? contentFeatures : features
+  }
+
+  private var sharingFeatures: [LogFeature] {
+    if kind == .samenessGroup { return [.samenessGroups] }
+    guard record.common.namesNamespaces else { return [] }
+    return kind == .exportedServices || otherScopes.contains { !$0.isInSamePartition(as: scope) } ? [.partitions] : []
   }
 
   private var contentFeatures: [LogFeature] {

@@ -39,9 +39,14 @@ extension Tables: ConfigEntrySource {
 
 extension StateSnapshot: ConfigEntrySource {
   package var scopes: [Scope] { tables.scopes }
+  package var allScopes: [Scope] { tables.allScopes }
 
   package func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? { tables.entry(kind, name) }
   package func entries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] { tables.entries(kind) }
+
+  package func entries<Kind: ChainEntry>(_ kind: Kind.Type, leadingTo service: String) -> [Kind] {
+    tables.entries(kind, leadingTo: service)
+  }
 
   /// The index of the last change of any config entry.
   package var configEntryIndex: UInt64 { tables.index(of: IndexName.configEntries) }
@@ -74,7 +79,7 @@ extension StateSnapshot: ConfigEntrySource {
     guard side == .destination else {
       // Consul also lists the sources of that name in peers, beside a local one.
       let found = tables.intentionEntries(from: service).flatMap { entry in
-        let names = Set(entry.intentions(from: ServiceName(service, in: scope)).map(\.source))
+        let names = Set(entry.intentions(from: ServiceName(service, in: scope), in: self).map(\.source))
         return entry.sources.filter { names.contains($0.target(from: entry.scope)) }.map { Intention($0, of: entry) }
       }
       var result = ordered(found)
@@ -83,15 +88,16 @@ extension StateSnapshot: ConfigEntrySource {
     }
     let entries = tables.intentionEntries(to: service)
     return QueryResult(
-      index: configEntryIndex, value: entries.flatMap(\.intentions).inOrder(),
-      watch: [service.folded, anyService, ServiceIntentions.keyOfAllNamespaces].map {
-        .configEntry(.serviceIntentions, $0)
-      })
+      index: configEntryIndex, value: entries.flatMap(expandedIntentions).inOrder(),
+      watch: [.configEntries(.samenessGroup)]
+        + [service.folded, anyService, ServiceIntentions.keyOfAllNamespaces].map {
+          .configEntry(.serviceIntentions, $0)
+        })
   }
 
   /// The intentions that decide whether one service may call another, in order of precedence.
   func intentions(from source: ServiceName, to destination: String) -> [Intention] {
-    tables.intentionEntries(to: destination).flatMap { $0.intentions(from: source) }.inOrder()
+    tables.intentionEntries(to: destination).flatMap { $0.intentions(from: source, in: self) }.inOrder()
   }
 
   /// An intention by source and destination.

@@ -39,7 +39,7 @@ extension StateTransaction {
   ) throws(StateError) {
     let old = tables.configEntry(entry.kind, entry.record.key)
     var entry = entry
-    if entry.scope != .allNamespaces { entry.record.common.scope = scope }
+    if !entry.scope.isAllNamespaces { entry.record.common.scope = scope }
     if !withStatus { entry = entry.keepingStatus(of: old) }
     entry.record.common.createIndex = old?.record.common.createIndex ?? index
     if let old {
@@ -195,7 +195,7 @@ extension Tables {
   func intentions(to destination: ServiceName) -> ServiceIntentions? {
     entry(
       ServiceIntentions.self,
-      destination.scope == .allNamespaces ? ServiceIntentions.keyOfAllNamespaces : destination.name)
+      destination.scope.isAllNamespaces ? ServiceIntentions.keyOfAllNamespaces : destination.name)
   }
 
   /// The config entry with an intention of the legacy API.

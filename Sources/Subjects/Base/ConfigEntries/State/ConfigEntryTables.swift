@@ -9,7 +9,7 @@ extension Tables {
 
   /// The table with the entry of this kind and key, which is that of the default namespace if the entry holds in all.
   func configEntries(holding kind: ConfigEntryKind, _ key: String = "") -> Table<ConfigEntryRow> {
-    scope.isDefault || !kind.isShared(key) ? configEntries : self[shared: Schemas.configEntries]
+    scope.isDefaultNamespace || !kind.isShared(key) ? configEntries : self[ofPartition: Schemas.configEntries]
   }
 }
 

@@ -1,10 +1,12 @@
+import ProconsulMeshRules
+import ProconsulKernel
 import Model
 import ProconsulStore
 
 /// Says that intentions, a gateway or a route in one namespace name services of another. These rows lead from a namespace to the
 /// entries of others that concern it. Snapshots do not contain them.
 private final class EntryLink: Sendable {
-  /// May be `Scope.allNamespaces`, or one that does not exist.
+  /// May be all namespaces of a partition, or one that does not exist.
   let target: Scope
   let entry: ConfigEntry
 
@@ -13,10 +15,10 @@ private final class EntryLink: Sendable {
     self.entry = entry
   }
 
-  var key: Key { Self.prefix(target, entry.kind) + .of(entry.scope.namespace, entry.name) }
+  var key: Key { Self.prefix(target, entry.kind) + .of(entry.scope.description, entry.record.key) }
 
   static func prefix(_ target: Scope, _ kind: ConfigEntryKind) -> Key {
-    .of(target.namespace, kind.rawValue, closed: true)
+    .of(target.description, kind.rawValue, closed: true)
   }
 }
 
@@ -35,7 +37,7 @@ extension Tables {
     guard hasNamespaces else { return [] }
     let links = self[shared: Schemas.entryLinks].rows
     var seen: Set<ServiceName> = []
-    return [scope, .allNamespaces].flatMap { links.values(prefix: EntryLink.prefix($0, Kind.kind)) }
+    return [scope, scope.allNamespaces].flatMap { links.values(prefix: EntryLink.prefix($0, Kind.kind)) }
       .filter { $0.entry.scope != scope && seen.insert($0.entry.record.service).inserted }
       .compactMap { $0.entry.as(kind) }
   }
@@ -47,7 +49,9 @@ extension Tables {
 extension ConfigEntry {
   fileprivate var linkedScopes: Set<Scope> {
     let kinds: [ConfigEntryKind] = [.serviceIntentions, .ingressGateway, .terminatingGateway, .httpRoute, .tcpRoute]
-    return kinds.contains(kind) && scope != .allNamespaces ? otherScopes : []
+    guard kinds.contains(kind) else { return [] }
+    // Every namespace of its own partition reads the entry for all of them anyway.
+    return scope.isAllNamespaces ? otherScopes.filter { !$0.isInSamePartition(as: scope) } : otherScopes
   }
 }
 
@@ -69,14 +73,29 @@ extension StateTransaction {
     let key = entry.record.key
     let isShared = entry.kind.isShared(key)
     let linked = (old?.linkedScopes ?? []).union(new?.linkedScopes ?? [])
-    let targets = isShared || linked.contains(.allNamespaces) ? tables.scopes : linked.sorted()
+    let targets = Set(
+      (isShared ? tables.scopes : [])
+        + linked.flatMap { $0.isAllNamespaces ? tables.in($0.defaultNamespace).scopes : [$0] }
+    ).sorted()
+    if concernsExports(entry) { within(.default) { $0.bumpIndex(IndexName.partitionExports) } }
+    let home = scope
     for target in targets where target != scope {
       within(target) {
-        if isShared { return $0.configEntryChanged(entry.kind, key) }
+        if isShared, target.isInSamePartition(as: home) { return $0.configEntryChanged(entry.kind, key) }
         $0.bumpIndex(IndexName.configEntries)
         $0.bumpIndex(IndexName.linkedEntries)
         if entry.kind == .ingressGateway || entry.kind == .terminatingGateway { $0.gatewaysChanged() }
       }
+    }
+  }
+
+  /// Whether the entry can change what another partition may read or call.
+  private func concernsExports(_ entry: ConfigEntry) -> Bool {
+    switch entry.kind {
+    case .exportedServices, .samenessGroup: tables.partitionRecords.count > 0
+    case .serviceRouter, .serviceSplitter, .serviceResolver, .serviceIntentions:
+      tables.exports.contains { !$0.partitions.isEmpty }
+    default: false
     }
   }
 

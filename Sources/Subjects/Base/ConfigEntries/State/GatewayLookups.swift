@@ -73,7 +73,9 @@ extension Tables {
   }
 
   /// The namespaces that references lead into.
-  fileprivate func scopes(in named: Set<Scope>) -> [Scope] { named.contains(.allNamespaces) ? scopes : named.sorted() }
+  fileprivate func scopes(in named: Set<Scope>) -> [Scope] {
+    named.contains(where: \.isAllNamespaces) ? scopes : named.sorted()
+  }
 
   /// The gateways of a kind, in any namespace, that expose a service of this one.
   package func gateways(_ kind: ConfigEntryKind, leadingTo name: String) -> [ServiceName] {
@@ -290,7 +292,7 @@ extension StateSnapshot {
     let named = Set(gateways.flatMap(\.otherScopes) + [scope])
     let ingress = gateways.compactMap { $0.as(IngressGateway.self) }
     var result = read(inEach: tables.scopes(in: named)) { $0.following([Void](), catalog: !gateways.isEmpty, ingress) }
-    if named.contains(.allNamespaces) {
+    if named.contains(where: \.isAllNamespaces) {
       result.index = max(result.index, tables.sharedIndex(of: IndexName.namespaceRemoval))
       result.watch.append(.namespaces)
     }

@@ -30,14 +30,20 @@ extension UpstreamQuery {
 
   package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[ServiceName]> {
     var result = evaluate(state) { !reader.in($0).isOutsider }
+    let imported = result.value.filter { !$0.scope.isInSamePartition(as: state.scope) }
+    result.value.removeAll { !$0.scope.isInSamePartition(as: state.scope) }
     let isFiltered = result.value.limit(to: reader)
+    if reader.mayImport(into: state.scope) { result.value += imported }
     return LimitedResult(result, isFiltered: isFiltered && !reader.isAnonymous)
   }
 
   private func evaluate(_ state: StateSnapshot, in isVisible: (Scope) -> Bool) -> QueryResult<[ServiceName]> {
     let source = ServiceName(service, in: state.scope)
-    var entries = Dictionary(grouping: state.tables.intentionEntries(from: service), by: \.scope)
-    let widest = entries.removeValue(forKey: .allNamespaces)?.first?.intentions(from: source) ?? []
+    var entries = Dictionary(
+      grouping: state.tables.intentionEntries(from: service).filter { $0.scope.isInSamePartition(as: state.scope) },
+      by: \.scope)
+    let widest =
+      entries.removeValue(forKey: state.scope.allNamespaces)?.first?.intentions(from: source, in: state) ?? []
     let isAnywhere = spansNamespaces && state.tables.hasNamespaces && mayCall(widest, from: source)
     let others = !spansNamespaces ? [] : isAnywhere ? state.scopes : entries.keys.sorted()
     var result = state.read(inEach: [state.scope] + others.filter { $0 != state.scope && isVisible($0) }) {
@@ -49,7 +55,26 @@ extension UpstreamQuery {
       result.index = max(result.index, state.tables.sharedIndex(of: IndexName.namespaceRemoval))
       result.watch.append(.namespaces)
     }
+    result.watch.append(.configEntries(.samenessGroup))
+    if spansNamespaces, state.tables.hasNamespaces { addImports(of: source, to: &result, state) }
     return result
+  }
+
+  /// Those that other partitions export to that of the source.
+  private func addImports(of source: ServiceName, to result: inout QueryResult<[ServiceName]>, _ state: StateSnapshot) {
+    result.followExports(in: state)
+    let scopes = state.partitions(exportingTo: source.partition).flatMap { state.in($0).scopes }
+    let imported = state.read(inEach: scopes) { state in
+      let exported = state.exports.filter { $0.partitions.contains(source.partition) }.map(\.service)
+      return candidates(in: state, among: nil).map { names in
+        names.map { ServiceName($0, in: state.scope) }.filter { service in
+          exported.contains { $0.covers(service) }
+            && mayCall(state.intentions(from: source, to: service.name), from: source)
+        }
+      }
+    }
+    let names = result.follow(imported)
+    result.value += names
   }
 
   /// Those in one namespace.
@@ -58,10 +83,10 @@ extension UpstreamQuery {
   private func upstreams(
     of source: ServiceName, in state: StateSnapshot, _ entries: [ServiceIntentions], beside widest: [Intention]
   ) -> QueryResult<[ServiceName]> {
-    let general = (entries.first { $0.name == anyService }?.intentions(from: source) ?? []) + widest
+    let general = (entries.first { $0.name == anyService }?.intentions(from: source, in: state) ?? []) + widest
     let allowsOthers = mayCall(general, from: source)
     let decisions = Dictionary(
-      entries.map { (Key.of($0.name), mayCall($0.intentions(from: source) + general, from: source)) }
+      entries.map { (Key.of($0.name), mayCall($0.intentions(from: source, in: state) + general, from: source)) }
     ) { $1 }
     let found = candidates(in: state, among: allowsOthers ? nil : entries)
     let allowed = decisions.isEmpty ? found.value : found.value.filter { decisions[.of($0)] ?? allowsOthers }

@@ -81,7 +81,7 @@ final class TestControl: AgentControl, Sendable {
   var calls: [String] { state.withLock { $0.calls } }
   var cancelledSubscriptions: Int { state.withLock { $0.cancelled } }
 
-  func members(wan: Bool) -> [AgentMember]? {
+  func members(wan: Bool, in _: Scope) -> [AgentMember]? {
     if wan { return nil }
     var member = AgentMember()
     member.name = "s1"
@@ -150,7 +150,8 @@ final class TestControl: AgentControl, Sendable {
   func join(_ address: String, wan: Bool, on loop: any EventLoop) -> EventLoopFuture<Void> {
     note("join \(address)\(wan ? " wan" : "")", loop)
   }
-  func forceLeave(_ node: String, wan: Bool, prune: Bool, on loop: any EventLoop) -> EventLoopFuture<Void> {
+  func forceLeave(_ node: String, in _: Scope, wan: Bool, prune: Bool, on loop: any EventLoop) -> EventLoopFuture<Void>
+  {
     if node == "absent" {
       return loop.makeFailedFuture(Refusal(description: "agent: No node found with name 'absent'"))
     }

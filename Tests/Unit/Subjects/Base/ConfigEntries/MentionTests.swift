@@ -21,6 +21,7 @@ import Testing
     let state: StateSnapshot
     let scope = Scope.default
     let scopes = [Scope.default]
+    let allScopes = [Scope.default]
 
     func `in`(_: Scope) -> Self { self }
     func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: String) -> Kind? { state.entry(kind, name) }

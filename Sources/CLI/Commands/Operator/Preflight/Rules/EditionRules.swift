@@ -21,10 +21,11 @@ enum EditionRules {
       problem: "Proconsul cannot read the namespaces in the data of Consul Enterprise."),
     Feature(
       name: "admin partitions", path: "/v1/partitions",
-      remedy: "Move their agents and data to the default partition, or to datacenters of their own."),
+      remedy: "Copy their contents to a new datacenter that has tenancy.enabled, and move their agents there.",
+      problem: "Proconsul cannot read the partitions in the data of Consul Enterprise."),
     Feature(
       name: "network areas", path: "/v1/operator/area", key: "PeerDatacenter",
-      remedy: "Federate these datacenters with retry_join_wan instead."),
+      remedy: "Peer these datacenters instead, or federate them with retry_join_wan."),
   ]
 
   static func enterprise(item: String? = nil) -> PreflightFinding {

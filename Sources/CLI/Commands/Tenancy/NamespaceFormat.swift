@@ -1,6 +1,6 @@
 import Model
 
-/// How namespaces are printed.
+/// How namespaces and partitions are printed.
 enum NamespaceFormat {
   static func text(_ namespace: Namespace, showsIndexes: Bool) -> String {
     Lines.join(["Name: \(namespace.name)"] + details(namespace, showsIndexes: showsIndexes))
@@ -8,6 +8,21 @@ enum NamespaceFormat {
 
   static func text(_ namespaces: [Namespace], showsIndexes: Bool) -> String {
     Lines.join(namespaces.flatMap { ["\($0.name):"] + indented(details($0, showsIndexes: showsIndexes)) })
+  }
+
+  static func text(_ partition: Partition, showsIndexes: Bool) -> String {
+    Lines.join(["Name: \(partition.name)"] + details(partition, showsIndexes: showsIndexes))
+  }
+
+  static func text(_ partitions: [Partition], showsIndexes: Bool) -> String {
+    Lines.join(partitions.flatMap { ["\($0.name):"] + indented(details($0, showsIndexes: showsIndexes)) })
+  }
+
+  private static func details(_ partition: Partition, showsIndexes: Bool) -> [String] {
+    var common = Namespace(partition.scope)
+    common.take(from: partition)
+    common.name = Scope.defaultName
+    return (partition.disableGossip ? ["Gossip: disabled"] : []) + details(common, showsIndexes: showsIndexes)
   }
 
   private static func details(_ namespace: Namespace, showsIndexes: Bool) -> [String] {

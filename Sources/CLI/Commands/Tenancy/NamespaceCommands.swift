@@ -1,6 +1,5 @@
 import ConsulClient
 import Model
-import ProconsulHCL
 
 /// `consul namespace …`
 enum NamespaceCommands {
@@ -35,21 +34,15 @@ enum NamespaceCommands {
   private static let mergesDefaults = Flag.bool(
     "merge-acls", "Add the default policies and roles to those that it has.")
   private static let mergesMeta = Flag.bool("merge-meta", "Add the metadata to what it has.")
-  private static let showsIndexes = Flag.bool("show-meta", "Also show the indexes.")
-  private static let showsIndexesOfRead = Flag.bool("meta", "Also show the indexes.")
-  private static let writeRate = Flag<Int>.int("max-writes-per-second", "Budget: writes per second; 0 for no limit.")
-  private static var limits: [(flag: Flag<Int>, path: WritableKeyPath<NamespaceUsage, Int>)] {
-    NamespaceUsage.counts.map {
-      (Flag<Int>.int("max-\($0.name)", "Budget: \($0.name) that it may hold; 0 for no limit."), $0.path)
-    }
-  }
+  private static let showsIndexes = TenantCommands.showsIndexes
+  private static let showsIndexesOfRead = TenantCommands.showsIndexesOfRead
 
   private static var contents: [AnyFlag] {
     [
-      name.any, description.any, meta.any, policyIDs.any, policyNames.any, roleIDs.any, roleNames.any, writeRate.any,
+      name.any, description.any, meta.any, policyIDs.any, policyNames.any, roleIDs.any, roleNames.any,
       showsIndexes.any,
       ReportFormat.flag.any, ClientFlags.partition.any,
-    ] + limits.map(\.flag.any)
+    ] + TenantCommands.budgetFlags
   }
 
   private static let output = [ReportFormat.flag.any, showsIndexesOfRead.any, ClientFlags.partition.any]
@@ -64,7 +57,7 @@ enum NamespaceCommands {
         """,
       clientFlags: ClientFlags.query, flags: contents
     ) { invocation in
-      let name = try requiredName(invocation)
+      let name = try TenantCommands.required(Self.name, invocation)
       guard try await find(name, invocation) == nil else {
         throw CommandFailure("Namespace \(name.goQuoted) exists already: change it with \"consul namespace update\"")
       }
@@ -79,7 +72,7 @@ enum NamespaceCommands {
       about: "Updates a namespace. What no flag is given for keeps its value.",
       clientFlags: ClientFlags.query, flags: contents + [mergesDefaults.any, mergesMeta.any]
     ) { invocation in
-      let old = try await existing(requiredName(invocation), invocation)
+      let old = try await existing(TenantCommands.required(Self.name, invocation), invocation)
       return try await store(applying(invocation, to: old), invocation, showsIndexes: invocation[showsIndexes])
     }
   }
@@ -95,13 +88,7 @@ enum NamespaceCommands {
         """,
       clientFlags: ClientFlags.query, flags: output
     ) { invocation in
-      let path = try argument(invocation, "the file with the namespace, or - for standard input")
-      let namespace = try await explaining("Failed to read the namespace") {
-        let document = try HCL.parse(invocation.text(of: path == "-" ? path : "@" + path))
-        var context = DecodingContext(.configuration, refusesUnknown: true)
-        context.acceptsOptInFields = true
-        return try Namespace(from: document.plain, context)
-      }
+      let namespace: Namespace = try await TenantCommands.record("namespace", invocation)
       return try await store(namespace, invocation, showsIndexes: invocation[showsIndexesOfRead])
     }
   }
@@ -111,7 +98,7 @@ enum NamespaceCommands {
       usage: "Usage: consul namespace read [options] NAME", about: "Shows a namespace, what it holds and its budget.",
       clientFlags: ClientFlags.query, flags: output
     ) { invocation in
-      let namespace = try await existing(argument(invocation, "the name of a namespace"), invocation)
+      let namespace = try await existing(TenantCommands.argument(invocation, "the name of a namespace"), invocation)
       try ACLFormat(invocation).print(
         ACLFormat.json(namespace), NamespaceFormat.text(namespace, showsIndexes: invocation[showsIndexesOfRead]),
         invocation.console)
@@ -145,23 +132,11 @@ enum NamespaceCommands {
         """,
       clientFlags: ClientFlags.query, flags: [ClientFlags.partition.any]
     ) { invocation in
-      let name = try argument(invocation, "the name of a namespace")
+      let name = try TenantCommands.argument(invocation, "the name of a namespace")
       try await call("Error deleting namespace \(name.goQuoted)", invocation) { try await $0.delete(name) }
       invocation.console.out("Deleted namespace \(name.goQuoted)")
       return 0
     }
-  }
-
-  private static func requiredName(_ invocation: Invocation) throws -> String {
-    if invocation[name].isEmpty { throw CommandFailure("Missing -name", showsHelp: true) }
-    return invocation[name]
-  }
-
-  private static func argument(_ invocation: Invocation, _ meaning: String) throws -> String {
-    guard invocation.arguments.count == 1, let word = invocation.arguments.first else {
-      throw CommandFailure("Expected one argument: \(meaning)")
-    }
-    return word
   }
 
   private static func applying(_ invocation: Invocation, to old: Namespace) -> Namespace {
@@ -177,10 +152,7 @@ enum NamespaceCommands {
     if !(policies + roles).isEmpty, !invocation[mergesDefaults] { namespace.defaults = Namespace.Defaults() }
     namespace.defaults.policies += policies
     namespace.defaults.roles += roles
-    var budget = old.budget ?? NamespaceBudget()
-    for (flag, path) in limits where invocation.values.has(flag) { budget.limits[keyPath: path] = invocation[flag] }
-    if invocation.values.has(writeRate) { budget.writesPerSecond = invocation[writeRate] }
-    namespace.budget = budget == old.budget ?? NamespaceBudget() ? nil : budget
+    namespace.budget = TenantCommands.budget(invocation, changing: old.budget)
     return namespace
   }
 
@@ -211,18 +183,6 @@ enum NamespaceCommands {
     _ failure: String, _ invocation: Invocation, _ request: (NamespacesEndpoint) async throws -> Value
   ) async throws -> Value {
     let client = try invocation.client()
-    do {
-      return try await request(client.namespaces)
-    } catch ClientError.unexpectedStatus(404, _) {
-      // Scripts recognise Consul's community edition by the usage and this status.
-      throw CommandFailure(
-        """
-        Usage: consul namespace <subcommand> [options]
-
-        \(failure): the agent has no namespaces. Set tenancy.enabled on all agents, the servers first
-        """, code: 127)
-    } catch {
-      return try await explaining(failure) { throw error }
-    }
+    return try await TenantCommands.call("namespace", failure) { try await request(client.namespaces) }
   }
 }

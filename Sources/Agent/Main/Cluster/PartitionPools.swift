@@ -1,0 +1,160 @@
+import Logging
+import NIOPosix
+import Basics
+import ProconsulGossip
+import ProconsulKernel
+import Model
+import ProconsulServer
+import ProconsulStore
+import ProconsulSubjects
+import ProconsulTelemetry
+import Synchronization
+
+/// A server's membership in the gossip pool of each partition besides the default. They share the port of the LAN pool, and
+/// each has a label and a key of its own. So the agents of two partitions never hear of each other.
+final class PartitionPools: Sendable {
+  private struct Running {
+    let id: String
+    let pool: GossipPool
+  }
+
+  /// Between attempts to meet the other servers in a pool, while any is missing there.
+  private static let retryPause = Duration.seconds(1)
+  /// Up to this size, agents use their shortest intervals anyway.
+  private static let smallestAnnouncedSize = 128
+
+  private let setup: GossipSetup
+  private let members: MemberTable
+  private let running = Mutex<[Scope: Running]>([:])
+  private let task = Mutex<Task<Void, Never>?>(nil)
+  /// What the pools were last told in `MemberTable.sizeTag`.
+  private let announcedSize = Mutex(0)
+  private let logger = LogOutput.logger("agent.gossip")
+
+  init(_ setup: GossipSetup, members: MemberTable) {
+    self.setup = setup
+    self.members = members
+  }
+
+  var all: [GossipPool] { running.withLock { $0.values.map(\.pool) } }
+
+  subscript(scope: Scope) -> GossipPool? { running.withLock { $0[scope]?.pool } }
+
+  /// Keeps the pools equal to the partitions in the state, until `stop`.
+  func follow(_ store: StateStore, beside host: GossipPool?) {
+    guard let host else { return }
+    let (changes, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    members.observeServers { signal.yield() }
+    signal.yield()
+    let following = Task {
+      var watch: StateWatch?
+      var retry: Task<Void, Never>?
+      var failures = 0
+      for await _ in changes {
+        let state = store.current
+        if let watch { store.cancel(watch) }
+        watch = store.register([.partitions], seen: state) { _ in signal.yield() }
+        if watch == nil { signal.yield() }
+        let isOpen = await open(
+          state.tables.partitionRecords.rows.values.map(\.value).filter(\.hasGossip), beside: host)
+        let hasMet = await meetServers()
+        failures = isOpen && hasMet ? 0 : failures + 1
+        retry?.cancel()
+        guard failures > 0 else { continue }
+        retry = Task { [pause = Backoff(from: Self.retryPause, upTo: .seconds(30)).delay(after: failures)] in
+          if (try? await Task.sleep(for: pause)) != nil { signal.yield() }
+        }
+      }
+      retry?.cancel()
+      if let watch { store.cancel(watch) }
+    }
+    task.withLock { $0 = following }
+  }
+
+  func stop() async {
+    let following = task.withLock { $0.take() }
+    following?.cancel()
+    // That ends the joins that the task waits for.
+    for pool in all { await pool.stop() }
+    await following?.value
+    for pool in all { await pool.stop() }
+  }
+
+  /// - Returns: whether all are open.
+  private func open(_ partitions: [Partition], beside host: GossipPool) async -> Bool {
+    let wanted = Dictionary(uniqueKeysWithValues: partitions.map { ($0.scope, $0.id) })
+    for (scope, old) in running.withLock({ $0 }) where wanted[scope] != old.id {
+      running.withLock { $0[scope] = nil }
+      await old.pool.stop()
+      members.removePartition(scope)
+      if let path = setup.snapshotPath(ofPartition: scope) { await Agent.offLoops { SmallFile.remove(path) } }
+    }
+    var isComplete = true
+    for partition in partitions where self[partition.scope] == nil && !Task.isCancelled {
+      do {
+        let pool = try await start(partition, beside: host)
+        running.withLock { $0[partition.scope] = Running(id: partition.id, pool: pool) }
+        announce(announcedSize.withLock { $0 }, to: [pool])
+      } catch {
+        logger.error(
+          "cannot start the gossip of a partition", metadata: ["partition": "\(partition.name)", "error": "\(error)"])
+        isComplete = false
+      }
+    }
+    return isComplete
+  }
+
+  private func start(_ partition: Partition, beside host: GossipPool) async throws -> GossipPool {
+    let scope = partition.scope
+    var options = try setup.pool(ofPartition: scope, key: PartitionKey.decode(partition.gossipKey.revealed) ?? [])
+    options.host = host
+    options.network = "partitions"
+
+    var logger = logger
+    logger[metadataKey: "partition"] = "\(partition.name)"
+    return try await GossipPool.start(options, group: MultiThreadedEventLoopGroup.singleton, logger: logger) {
+      [members, weak self] event in
+      switch event {
+      case .joined(let member), .left(let member), .failed(let member), .updated(let member),
+        .statusChanged(let member):
+        members.change(.changed(ClusterMember(member)), inPartition: scope)
+      case .reaped(let member): members.change(.forgotten(ClusterMember(member)), inPartition: scope)
+      case .userEvent, .flapped, .query, .nameLost: break
+      }
+      self?.announceSizeIfChanged()
+    }
+  }
+
+  /// An agent in a small partition would otherwise call the servers as often as one in a small datacenter. The size is rounded down
+  /// to its first three binary digits, so that it seldom changes.
+  private func announceSizeIfChanged() {
+    let exact = members.datacenterSize
+    let shift = max(0, Int.bitWidth - exact.leadingZeroBitCount - 3)
+    let size = exact < Self.smallestAnnouncedSize ? 0 : (exact >> shift) << shift
+    if announcedSize.withLock({ exchange(&$0, with: size) }) != size { announce(size, to: all) }
+  }
+
+  private func announce(_ size: Int, to pools: [GossipPool]) {
+    for pool in pools where size > 0 {
+      var tags = pool.settings.tags
+      tags[MemberTable.sizeTag] = String(size)
+      // Without room for the tag, agents go by the size of their own pool.
+      try? pool.setTags(tags)
+    }
+  }
+
+  /// Joins each pool to the other servers of the LAN pool.
+  ///
+  /// - Returns: whether none is missing.
+  private func meetServers() async -> Bool {
+    let others = members.servers.filter { $0.status == .alive }.compactMap { members.member(named: $0.name) }
+    return await withTaskGroup(of: Bool.self) { joins in
+      for pool in all {
+        let known = Set(pool.members.filter { $0.status == .alive }.map(\.name))
+        let missing = others.filter { !known.contains($0.name) }.map { HostAndPort.join($0.address, $0.port) }
+        if !missing.isEmpty { joins.addTask { await pool.join(missing).failures.isEmpty } }
+      }
+      return await joins.reduce(true) { $0 && $1 }
+    }
+  }
+}

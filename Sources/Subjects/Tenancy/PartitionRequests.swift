@@ -1,0 +1,185 @@
+import ProconsulACL
+package import ProconsulAuthorization
+package import ProconsulKernel
+package import Model
+package import ProconsulStore
+
+/// One partition with its usage. To a token without any permission in it, it does not exist.
+struct PartitionRead: DescribedQuery, IndexedQuery {
+  static let method = "Partition.Read"
+
+  var name = ""
+
+  func evaluate(_ state: StateSnapshot) -> QueryResult<Partition?> {
+    result(state.partition(Scope(partition: name)), state)
+  }
+
+  func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Partition?> {
+    LimitedResult(reader.knows(partition: Scope(partition: name)) ? evaluate(state) : result(nil, state))
+  }
+
+  private func result(_ partition: Partition?, _ state: StateSnapshot) -> QueryResult<Partition?> {
+    let index = partition?.modifyIndex ?? state.tables.index(of: IndexName.namespaceRemoval)
+    return QueryResult(index: index, value: partition, watch: [.partitions])
+  }
+
+  func limit(_ reply: inout Partition?, to reader: Reader) -> Bool { false }
+
+  typealias Value = Partition?
+  typealias Response = IndexedReply<Self>
+
+  static let arguments = describe("PartitionReadRequest") { $0.field("Name", \.query.name) }
+  static let schema = describe("PartitionResponse", "Record")
+}
+
+/// The partitions in which the token has any permission, by name.
+struct PartitionList: PlainQuery, IndexedQuery {
+  static let method = "Partition.List"
+
+  func evaluate(_ state: StateSnapshot) -> QueryResult<[Partition]> { list(state.tables.partitions, state) }
+
+  func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[Partition]> {
+    LimitedResult(list(state.tables.partitions.filter(reader.knows(partition:)), state))
+  }
+
+  private func list(_ scopes: [Scope], _ state: StateSnapshot) -> QueryResult<[Partition]> {
+    let found = scopes.compactMap(state.partition)
+    let index = found.reduce(state.tables.index(of: IndexName.namespaceRemoval)) { max($0, $1.modifyIndex) }
+    return QueryResult(index: index, value: found.sorted { bytewiseLess($0.name, $1.name) }, watch: [.partitions])
+  }
+
+  func limit(_ reply: inout [Partition], to reader: Reader) -> Bool { false }
+
+  typealias Value = [Partition]
+  typealias Response = IndexedReply<Self>
+
+  static let schema = describe("PartitionListResponse", "Records", .neverNil)
+}
+
+/// The key of a partition's gossip, for an agent that may register its node there; empty if it has no gossip.
+package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuery {
+  package static let method = "Partition.GossipKey"
+
+  private var node = ""
+
+  package init() {}
+
+  package init(node: String) { self.node = node }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Secret> {
+    let partition = state.tables.partition(of: state.scope)
+    let key = partition?.hasGossip == true ? partition?.gossipKey : nil
+    return QueryResult(index: partition?.modifyIndex ?? 0, value: key ?? Secret(), watch: [.partitions])
+  }
+
+  package func permission(_ reader: Reader) -> Permission? { .nodeWrite(node) }
+
+  package func limit(_ reply: inout Secret, to reader: Reader) -> Bool { false }
+
+  package typealias Response = IndexedReply<Self>
+
+  package static let empty = Secret()
+  package static let arguments = describe("PartitionGossipKeyRequest") { $0.field("Node", \.query.node) }
+  package static let schema = describe("PartitionGossipKeyResponse", "Key")
+}
+
+/// Creates a partition or replaces its record, and returns that.
+struct PartitionWrite: DescribedWrite {
+  static let method = "Partition.Write"
+  /// Every server is a member of each partition's gossip pool.
+  static let countMax = 1000
+
+  var partition = Partition()
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Partition> {
+    try context.require(.operatorWrite)
+    guard context.hasTenancy else { throw .invalid("the leader has no partitions: set tenancy.enabled on all servers") }
+    if let primary = context.primaryDatacenter {
+      throw .invalid("only the primary datacenter, \(primary), has partitions: peer with it instead")
+    }
+    if let problem = Self.problem(of: partition) { throw .invalid(problem) }
+    let scope = partition.scope
+    let old = context.state.tables.partition(of: scope)
+    if old == nil, !scope.isDefault, context.state.tables.partitions.count > Self.countMax {
+      throw .invalid("a datacenter can have at most \(Self.countMax) partitions besides the default")
+    }
+    var new = Partition(name: scope.partition)
+    new.description = partition.description
+    new.disableGossip = partition.disableGossip
+    new.budget = (partition.budget ?? old?.budget).flatMap { $0.isEmptyValue ? nil : $0 }
+    var command = PartitionCommand(.set, new)
+    if !scope.isDefault {
+      command.partition.id = Identifier.random()
+      command.partition.gossipKey = Secret(Base64.encode((0..<32).map { _ in UInt8.random(in: 0...255) }))
+      if context.components[AccessControlSettings.self] != nil {
+        command.policy = BuiltinPolicies.partitionManagement(id: Identifier.random())
+      }
+    }
+    return .command(Command(command)) { [new] (result) throws(ServerError) in
+      _ = try result.success(prefix: "")
+      return context.current().partition(scope) ?? new
+    }
+  }
+
+  static func problem(of partition: Partition) -> String? {
+    if partition.name.isEmpty { return "the partition has no name: set Name" }
+    if partition.scope.isDefault, partition.disableGossip {
+      return "the servers gossip in the default partition: remove DisableGossip"
+    }
+    var like = Namespace(partition.scope)
+    like.description = partition.description
+    like.budget = partition.budget
+    return NamespaceWrite.problem(of: like)
+  }
+
+  static let arguments = describe("PartitionWriteRequest") { $0.field("Record", \.write.partition) }
+}
+
+/// Deletes a partition with all that it holds. One that does not exist is no error.
+struct PartitionDelete: DescribedWrite {
+  static let method = "Partition.Delete"
+
+  var name = ""
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
+    try context.require(.operatorWrite)
+    let scope = Scope(partition: name)
+    if scope.isDefault { throw .invalid("the default partition cannot be deleted") }
+    guard let stored = context.state.tables.partition(of: scope) else { return .immediate(()) }
+    var partition = Partition(name: stored.name)
+    partition.id = stored.id
+    partition.deletedAt = context.now
+    return .command(Command(PartitionCommand(.delete, partition))) { (result) throws(ServerError) in
+      _ = try result.success(prefix: "")
+    }
+  }
+
+  typealias Response = RPCEmpty
+
+  static let arguments = describe("PartitionDeleteRequest") { $0.field("Name", \.write.name) }
+}
+
+extension Partition {
+  /// Whether the servers keep a gossip pool for it, beside that of the default partition.
+  package var hasGossip: Bool { !gossipKey.isEmpty && !disableGossip && deletedAt == nil }
+}
+
+extension Reader {
+  fileprivate func knows(partition scope: Scope) -> Bool {
+    !self.in(scope).isOutsideOfPartition || allows(.operatorRead)
+  }
+}
+
+extension StateSnapshot {
+  /// A partition as the API shows it.
+  fileprivate func partition(_ scope: Scope) -> Partition? {
+    guard var partition = tables.partition(of: scope) else {
+      var builtIn = Partition(name: Scope.defaultName)
+      builtIn.description = MatchedPhrase.Stored.defaultPartition
+      return scope.isDefault ? builtIn : nil
+    }
+    partition.gossipKey = Secret()
+    if !scope.isDefault { partition.usage = tables.usage(of: .partition(partition.name)) }
+    return partition
+  }
+}
