@@ -85,6 +85,6 @@ package struct SnapshotRecordReader {
     31: "SystemMetadata", 32: "ServiceVirtualIP", 33: "FreeVirtualIP", 34: "KindServiceNames", 35: "Peering",
     36: "PeeringDelete", 37: "PeeringTerminateByID", 38: "PeeringTrustBundle", 39: "PeeringTrustBundleDelete",
     40: "PeeringSecret", 41: "RaftLogVerifierCheckpoint", 42: "ResourceOperation", 43: "UpdateVirtualIP",
-    59: "NamespaceContents", 60: "Namespace",
+    58: "Partition", 59: "NamespaceContents", 60: "Namespace",
   ]
 }

@@ -7,7 +7,7 @@ package import ProconsulStore
 
 /// Creates, changes or deletes a partition.
 package struct PartitionCommand: Record, RecordCommand {
-  package static let commandType = CommandType(61, feature: .partitions)
+  package static let commandType = CommandType(58, feature: .partitions)
 
   var operation = NamespaceCommand.Operation.set
   /// For a deletion, its name, its id and the time.

@@ -250,6 +250,7 @@ export interface ConnectProxyConfig {
 
 export interface Consumers {
   Peers?: string[];
+  Partitions?: string[];
 }
 
 export interface CookieConfig {
@@ -642,6 +643,17 @@ export interface ParsedDraft {
   JSON?: string;
 }
 
+export interface Partition {
+  Name: string;
+  Description?: string;
+  DisableGossip?: boolean;
+  Budget?: NamespaceBudget;
+  Usage?: NamespaceUsage;
+  DeletedAt?: string;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
 export interface Peering {
   ID: string;
   Name: string;
@@ -697,6 +709,8 @@ export interface RaftPeer {
 
 export interface ResolvedExportedService {
   Service: string;
+  Namespace?: string;
+  Partition?: string;
   Consumers: Consumers;
 }
 

@@ -17,9 +17,10 @@ interface Scope {
 }
 
 /** As in Consul's interface, the datacenter follows a partition after `_`, and a namespace after `~`. */
-function withoutScope(parts: string[]): [Scope, rest: string[]] {
+function withoutScope(parts: string[]): [scope: Scope, rest: string[]] {
   const rest = [...parts];
-  const take = (mark: string) => (hasNamespaces && rest[0]?.startsWith(mark) ? rest.shift()?.slice(1).toLowerCase() : "");
+  const take = (mark: string) =>
+    hasNamespaces && rest[0]?.startsWith(mark) ? rest.shift()?.slice(1).toLowerCase() : "";
   return [{ partition: take("_") || agent.partition, namespace: take("~") ?? "" }, rest];
 }
 

@@ -15,7 +15,7 @@ enum APIReference {
     ("Events", ["/v1/event/"]),
     ("Network coordinates", ["/v1/coordinate/"]),
     ("Access control", ["/v1/acl/"]),
-    ("Namespaces", ["/v1/namespace"]),
+    ("Namespaces", ["/v1/namespace"]), ("Admin partitions", ["/v1/partition"]),
     ("Config entries", ["/v1/config", "/v1/discovery-chain/", "/v1/exported-services"]),
     ("Service mesh", ["/v1/connect/", "/v1/agent/connect/"]),
     ("Cluster peering", ["/v1/peering"]),
@@ -45,6 +45,7 @@ enum APIReference {
     | Nodes | `node-meta=KEY:VALUE` selects nodes by metadata and can be repeated. `near=NODE` sorts by estimated round-trip time; `_agent` means this agent's node. |
     | Selecting data | \(SelectingParameters.names.sorted().map { "`\($0)`" }.joined(separator: ", ")) get status 400 on routes that do not list them. |
     | [Namespaces](../guides/namespaces.md) | With `tenancy.enabled`, routes that list `ns` work in the namespace of the body, of `?ns=`, of `X-Consul-Namespace`, or else of the token. `ns=*` reads all that the token may. Other routes ignore it. Without that setting, a namespace or partition in a parameter or header gets status 400, and so does any but `default` in a body. |
+    | [Partitions](../guides/partitions.md) | Routes that list `partition` work in the partition of the body, of `?partition=`, of `X-Consul-Partition`, of the token unless that is the default, or else of the agent. An agent's own services and checks are only in its own partition. |
     | Format | `?pretty` indents JSON. Larger responses are compressed for clients that accept gzip. |
     """
 

@@ -30,7 +30,9 @@ const state = (member: AgentMember) => states[member.Status] ?? states[0];
 function Members(): JSX.Element {
   const isOwn = datacenter.value === agent.datacenter;
   return (
-    <Loaded live={useLive<AgentMember[]>(url`/v1/agent/members?partition=${agent.partition}` + (isOwn ? "" : "&wan=1"))}>
+    <Loaded
+      live={useLive<AgentMember[]>(url`/v1/agent/members?partition=${agent.partition}` + (isOwn ? "" : "&wan=1"))}
+    >
       {(all) => (
         <SearchedList
           label="members"

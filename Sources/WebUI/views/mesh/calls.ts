@@ -49,7 +49,11 @@ export function upstreamPage({
   if (DestinationType === "prepared_query") return undefined;
   return DestinationPeer
     ? page("peers", DestinationPeer, DestinationName)
-    : pageIn({ partition: DestinationPartition, namespace: DestinationNamespace, datacenter: Datacenter }, "services", DestinationName);
+    : pageIn(
+        { partition: DestinationPartition, namespace: DestinationNamespace, datacenter: Datacenter },
+        "services",
+        DestinationName,
+      );
 }
 
 /** The registered upstreams, and for a caller that needs none the services that an intention of its own lets it call. */

@@ -70,7 +70,12 @@ export const partitionKind: Kind<Partition, Draft> = {
       <Field label="Description" value={draft.description} set={(description) => set({ description })} />
       {draft.name !== "default" && (
         <>
-          <Choice label="Gossip" options={["enabled", "disabled"]} value={draft.gossip} set={(gossip) => set({ gossip })} />
+          <Choice
+            label="Gossip"
+            options={["enabled", "disabled"]}
+            value={draft.gossip}
+            set={(gossip) => set({ gossip })}
+          />
           <BudgetFields budget={draft.budget} set={(budget) => set({ budget })} />
         </>
       )}
