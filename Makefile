@@ -73,6 +73,7 @@ dist: build
 NAME ?= web-api-postgres
 example: build
 	[ "$(PROXY)" = builtin ] || $(MAKE) python
+	[ $(NAME) != partitions ] || .ci/install-system-packages peers
 	examples/start $(NAME)
 
 # MARK: Testing. See docs/internals/testing.md.

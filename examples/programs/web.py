@@ -1,4 +1,4 @@
-"""A service over HTTP that calls others and answers with all that they said.
+"""A service over HTTP that calls others and answers with all that they said. A request for /crash ends it.
 
 ADDRESS     where it listens, as address:port
 NAME        what it calls itself
@@ -28,6 +28,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     wbufsize = 65536
 
     def do_GET(self):
+        if self.path == "/crash":
+            os._exit(1)
         text = f"{os.environ['NAME']}: {self.path}\n"
         if self.path != "/health":
             headers = {name: self.headers[name] for name in (*TRACE, "x-version") if name in self.headers}

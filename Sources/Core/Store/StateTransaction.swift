@@ -116,7 +116,8 @@ package struct StateTransaction: ~Copyable {
     assert(self.scope.isDefault && !scope.isDefault, "only the default namespace outlives another")
     within(scope) { $0.record(.everything) }
     tables.namespaces.remove(scope, owner: owner)
-    bumpIndex(IndexName.namespaceRemoval)
+    if !scope.isDefaultNamespace { within(scope.defaultNamespace) { $0.bumpIndex(IndexName.namespaceRemoval) } }
+    if !scope.isDefaultPartition { bumpIndex(IndexName.removalInPartitions) }
   }
 
   // MARK: Change notifications

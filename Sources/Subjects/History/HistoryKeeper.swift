@@ -76,7 +76,7 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   }
 
   private static func lastErasure(in tables: Tables) -> UInt64 {
-    max(tables[Change.history].lastPurge, tables.index(of: IndexName.namespaceRemoval))
+    max(tables[Change.history].lastPurge, tables.anyRemovalIndex)
   }
 
   func snapshotWritten() { save() }

@@ -12,16 +12,18 @@ struct NamespaceRead: DescribedQuery, IndexedQuery {
   var parent = Scope.default
 
   func evaluate(_ state: StateSnapshot) -> QueryResult<Namespace?> {
-    result(state.namespace(parent.with(namespace: name)), state)
+    result(state.namespace(parent.with(namespace: name)), state.in(parent))
   }
 
   func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<Namespace?> {
-    LimitedResult(reader.knows(parent.with(namespace: name)) ? evaluate(state) : result(nil, state))
+    LimitedResult(
+      reader.knows(parent.with(namespace: name))
+        ? evaluate(state) : result(nil, state.in(parent, for: reader.in(parent))))
   }
 
-  private func result(_ namespace: Namespace?, _ state: StateSnapshot) -> QueryResult<Namespace?> {
+  private func result(_ namespace: Namespace?, _ partition: StateSnapshot) -> QueryResult<Namespace?> {
     QueryResult(
-      index: namespace?.modifyIndex ?? state.tables.index(of: IndexName.namespaceRemoval), value: namespace,
+      index: namespace?.modifyIndex ?? partition.tables.removalIndex, value: namespace,
       watch: [.namespaces])
   }
 
@@ -47,17 +49,20 @@ struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
 
   func permission(_ reader: Reader) -> Permission? { isComplete ? .operatorRead : nil }
 
-  func evaluate(_ state: StateSnapshot) -> QueryResult<[Namespace]> { list(state.tables.in(parent).scopes, state) }
-
-  func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[Namespace]> {
-    LimitedResult(list(state.tables.in(parent).scopes.filter(reader.knows), state))
+  func evaluate(_ state: StateSnapshot) -> QueryResult<[Namespace]> {
+    list(state.tables.in(parent).scopes, state, since: state.tables.in(parent).removalIndex)
   }
 
-  private func list(_ scopes: [Scope], _ state: StateSnapshot) -> QueryResult<[Namespace]> {
+  func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[Namespace]> {
+    let removal = state.in(parent, for: reader.in(parent)).tables.removalIndex
+    return LimitedResult(list(state.tables.in(parent).scopes.filter(reader.knows), state, since: removal))
+  }
+
+  private func list(_ scopes: [Scope], _ state: StateSnapshot, since removal: UInt64) -> QueryResult<[Namespace]> {
     let found = scopes.compactMap {
       isComplete ? state.tables.record(of: $0) ?? state.namespace($0) : state.namespace($0)
     }
-    let index = found.reduce(state.tables.index(of: IndexName.namespaceRemoval)) { max($0, $1.modifyIndex) }
+    let index = found.reduce(removal) { max($0, $1.modifyIndex) }
     return QueryResult(index: index, value: found.sorted { bytewiseLess($0.name, $1.name) }, watch: [.namespaces])
   }
 

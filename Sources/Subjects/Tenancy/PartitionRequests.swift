@@ -19,7 +19,7 @@ struct PartitionRead: DescribedQuery, IndexedQuery {
   }
 
   private func result(_ partition: Partition?, _ state: StateSnapshot) -> QueryResult<Partition?> {
-    let index = partition?.modifyIndex ?? state.tables.index(of: IndexName.namespaceRemoval)
+    let index = partition?.modifyIndex ?? state.tables.index(of: IndexName.removalInPartitions)
     return QueryResult(index: index, value: partition, watch: [.partitions])
   }
 
@@ -44,7 +44,7 @@ struct PartitionList: PlainQuery, IndexedQuery {
 
   private func list(_ scopes: [Scope], _ state: StateSnapshot) -> QueryResult<[Partition]> {
     let found = scopes.compactMap(state.partition)
-    let index = found.reduce(state.tables.index(of: IndexName.namespaceRemoval)) { max($0, $1.modifyIndex) }
+    let index = found.reduce(state.tables.index(of: IndexName.removalInPartitions)) { max($0, $1.modifyIndex) }
     return QueryResult(index: index, value: found.sorted { bytewiseLess($0.name, $1.name) }, watch: [.partitions])
   }
 

@@ -68,7 +68,7 @@ import Testing
   }
 
   @Test(arguments: [
-    #"{"Kind": "service-resolver", "Name": "a", "Redirect": {"SamenessGroup": "europe"}}"#,
+    #"{"Kind": "service-resolver", "Name": "a", "Redirect": {"Partition": "east"}}"#,
     #"{"Kind": "service-defaults", "Name": "a", "Namespace": "billing"}"#,
   ])
   func entriesThatWouldNotWorkBlock(json: String) throws {

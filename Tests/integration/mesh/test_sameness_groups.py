@@ -51,6 +51,7 @@ def test_proxies_dns_and_queries_go_to_the_first_member_that_is_healthy(clusters
         clusters[name].agent.put(f"/v1/agent/service/maintenance/api-{name}?enable={str(is_on).lower()}")
 
     all_find("home")
+    assert resolve(home.agent, "api.service.unknown.sg.consul") == []
     set_maintenance("home", True)
     all_find("far")
     home.configure({"Kind": "proxy-defaults", "Name": "global", "FailoverPolicy": {"Mode": "order-by-locality"}})

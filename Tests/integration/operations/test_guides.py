@@ -51,15 +51,25 @@ def test_the_guide_to_namespaces_leads_two_teams_to_an_intention(shell, binary):
         shell.follow(page)
 
 
+@pytest.mark.duration(10)
+def test_the_guide_to_partitions_leads_to_an_agent_that_finds_an_exported_service(shell, binary):
+    page = "docs/guides/partitions.md"
+    with contextlib.closing(Agent(binary, name="n1", arguments=[f"-hcl={blocks(page, 'hcl')[0]}"], tuned=False).start()) as agent:
+        wait_until("a leader", lambda: agent.ask("/v1/status/leader"))
+        shell.follow(page)
+
+
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("proxy", ["envoy", "builtin"])
-def test_one_command_starts_two_peered_clusters(shell, programs, binary, tmp_path, proxy):
+@pytest.mark.parametrize("name", ["peering", "partitions"])
+def test_one_command_starts_an_example_with_several_clusters(shell, programs, binary, tmp_path, name, proxy):
+    (tmp_path / "examples").symlink_to(PROJECT / "examples")
     (programs / "envoy").symlink_to(program("envoy", "Tests/integration/requirements.txt"))
     variables = {"PROXY": proxy, "PATH": f"{programs}:{os.environ['PATH']}", "TMPDIR": str(tmp_path)}
-    with subprocess.Popen([PROJECT / "examples/start", f"--binary={binary}", "peering"], env=variables, stdout=subprocess.PIPE) as example:
+    with subprocess.Popen([PROJECT / "examples/start", f"--binary={binary}", name], env=variables, stdout=subprocess.PIPE) as example:
         try:
             assert example.stdout.readline().startswith(b"Running.")
-            shell.follow("examples/peering/README.md")
+            shell.follow(f"examples/{name}/README.md")
         finally:
             example.terminate()
 

@@ -121,9 +121,9 @@ class Nomad:
             nomad tls cert create -server -additional-ipaddress={SERVERS[0]}
             nomad tls cert create -client""")
 
-    def start_server(self, ip: str) -> None:
+    def start_server(self, ip: str, expected: int = len(SERVERS)) -> None:
         # A busy machine must not make the client look dead.
-        server = {"enabled": True, "bootstrap_expect": len(SERVERS), "num_schedulers": 1, "heartbeat_grace": "5m"}
+        server = {"enabled": True, "bootstrap_expect": expected, "num_schedulers": 1, "heartbeat_grace": "5m"}
         self._start("server", ip, self.agent.folder / f"nomad-{ip}", {"server": server}, [])
 
     def start_client(self) -> None:

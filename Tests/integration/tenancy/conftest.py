@@ -28,9 +28,10 @@ def join(cluster):
     """Starts a client agent in a partition that exists. All of them have the node name `worker`."""
     numbers = itertools.count(10)
     with contextlib.ExitStack() as agents:
-        def start(partition):
-            agent = agents.enter_context(agent_in(cluster, partition, f"127.53.{next(numbers)}.1"))
-            wait_until_joined(agent)
+        def start(partition, **config):
+            agent = agent_in(cluster, partition, f"127.53.{next(numbers)}.1")
+            agent.config |= config
+            wait_until_joined(agents.enter_context(agent))
             return agent
 
         yield start

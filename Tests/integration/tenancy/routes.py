@@ -45,7 +45,7 @@ def transaction(team: Team) -> object:
             {"Service": {"Verb": "set", "Node": "shared", "Service": team.service(Port=82)}}]
 
 
-# The bodies of the routes in namespaces that are neither GET nor DELETE.
+# The bodies of the routes in namespaces and partitions that are neither GET nor DELETE.
 BODIES: dict[str, Callable[[Team], object]] = {
     "/v1/agent/service/register": Team.local_service,
     "/v1/agent/service/deregister/:id": nothing,
@@ -90,6 +90,12 @@ BODIES: dict[str, Callable[[Team], object]] = {
     "/v1/connect/intentions": intention,
     "/v1/connect/intentions/exact": lambda team: {"Action": "deny", "Description": team.name},
     "/v1/connect/intentions/:id": intention,
+    "/v1/agent/force-leave/:node": nothing,
+    "/v1/coordinate/update": Team.coordinate,
+    "/v1/namespace": lambda team: {"Name": "another", "Description": team.name},
+    "/v1/namespace/:name": described,
+    "/v1/peering/token": Team.peering,
+    "/v1/peering/establish": lambda _: {"PeerName": "another", "PeeringToken": "invalid"},
     "/v1/internal/acl/authorize": lambda _: [{"Resource": "key", "Segment": "app/config", "Access": "read"}],
     "/v1/internal/service-virtual-ip": lambda _: {"Service": "web", "ManualVIPs": ["10.0.0.1"]},
 }
@@ -103,9 +109,8 @@ class Route(NamedTuple):
     def __str__(self) -> str:
         return f"{self.method} {self.pattern}"
 
-    @property
-    def is_namespaced(self) -> bool:
-        return "ns" in self.parameters
+    def is_scoped_for(self, team: Team) -> bool:
+        return team.parameter in self.parameters
 
     @property
     def removes(self) -> bool:
@@ -126,8 +131,8 @@ class Route(NamedTuple):
         return re.sub(r":kind/:name|:\w+", value, self.pattern) + "?" + "&".join(filter(None, (own, *options)))
 
     def body(self, team: Team) -> object:
-        """A new route in namespaces fails here until it has an entry in `BODIES`."""
-        return BODIES[self.pattern](team) if self.is_namespaced and self.method not in ("GET", "DELETE") else None
+        """A new route in namespaces or partitions fails here until it has an entry in `BODIES`."""
+        return BODIES[self.pattern](team) if self.is_scoped_for(team) and self.method not in ("GET", "DELETE") else None
 
 
 def _table() -> list[Route]:

@@ -1,4 +1,4 @@
-"""Namespaces that have one of everything, under the same names."""
+"""Namespaces and partitions that have one of everything, under the same names."""
 import base64
 import dataclasses
 import time
@@ -7,6 +7,8 @@ from typing import Any
 
 from harness import Agent, wait_until
 from joserfc import jwk, jwt
+
+from .partitions import create_partition
 
 ENABLED = {"tenancy": {"enabled": True}}
 NODE = {"Node": "shared", "Address": "192.0.2.1"}
@@ -42,14 +44,27 @@ def token_in(agent: Agent, namespace: str, rules: str) -> str:
 
 @dataclasses.dataclass
 class Team:
-    """The name of its namespace is also in every value that it stores."""
+    """The name of its namespace or partition is also in every value that it stores."""
 
     name: str
+    # Whether it has a `namespace` or a `partition`.
+    level: str = "namespace"
+    # The client agent in its partition.
+    agent: Agent | None = None
     token: str = ""
     # By the first words of the routes that take them. A team that was never filled has ids that name nothing.
     ids: dict[str, str] = dataclasses.field(default_factory=lambda: {
         kind: str(uuid.uuid4()) for kind in ("session", "acl/token", "acl/policy", "acl/role", "acl/binding-rule", "connect/intentions", "query")})
     first_index: int = 1
+
+    @property
+    def parameter(self) -> str:
+        return "ns" if self.level == "namespace" else "partition"
+
+    @property
+    def scope(self) -> str:
+        """The part of a query that names it."""
+        return f"{self.parameter}={self.name}"
 
     def is_in(self, text: str) -> bool:
         """Whether the text has its name, a value or an id of it."""
@@ -64,20 +79,34 @@ class Team:
         return {"Name": "web", "ID": "local", "Port": 80, "Tags": [self.name], "Connect": {"SidecarService": sidecar},
                 "Check": {"CheckID": "beat", "Notes": self.name, "TTL": "1h"}}
 
+    def coordinate(self) -> dict[str, Any]:
+        return {"Node": "shared", "Segment": self.name, "Coord": {"Vec": [0] * 8, "Error": 1, "Adjustment": 0, "Height": 0.001}}
+
+    def peering(self) -> dict[str, Any]:
+        return {"PeerName": "same", "Meta": {"team": self.name}}
+
     def fill(self, agent: Agent) -> None:
         """With the agent's own token, which may also write nodes."""
         def put(path: str, body: object = None, method: str = "PUT") -> Any:
-            return agent.call(method, path, body, headers={"X-Consul-Namespace": self.name})
+            return agent.call(method, path, body, headers={f"X-Consul-{self.level.title()}": self.name})
 
-        self.token = create_namespace(agent, self.name)
+        if self.level == "namespace":
+            self.token = create_namespace(agent, self.name)
+        else:
+            self.token = create_partition(agent, self.name)
+            put("/v1/catalog/register", NODE | {"NodeMeta": {"team": self.name}})
+            put("/v1/coordinate/update", self.coordinate())
+            put("/v1/namespace", {"Name": "same", "Description": self.name})
+            wait_until("it has a peering", lambda: agent.request("POST", f"/v1/peering/token?{self.scope}", self.peering()).status == 200)
+            put("/v1/config", {"Kind": "exported-services", "Name": self.name, "Services": [{"Name": self.name, "Consumers": [{"Peer": "same"}]}]})
         put("/v1/kv/app/config", self.name)
-        self.first_index = agent.request("GET", f"/v1/kv/app/config?ns={self.name}").consul_index
+        self.first_index = agent.request("GET", f"/v1/kv/app/config?{self.scope}").consul_index
         put("/v1/kv/app/config?flags=1", self.name)
         put(f"/v1/kv-ttl/app/{self.name}?ttl=1h", self.name)
         check = {"CheckID": "alive", "Name": self.name, "ServiceID": "web", "Status": "warning"}
-        put("/v1/catalog/register", NODE | {"Service": self.service(), "Check": check})
-        put("/v1/catalog/register", NODE | {"Service": self.service(self.name)})
-        put("/v1/catalog/register", NODE | {"Service": self.service("gate", Kind="ingress-gateway")})
+        put("/v1/catalog/register", NODE | {"SkipNodeUpdate": True, "Service": self.service(), "Check": check})
+        put("/v1/catalog/register", NODE | {"SkipNodeUpdate": True, "Service": self.service(self.name)})
+        put("/v1/catalog/register", NODE | {"SkipNodeUpdate": True, "Service": self.service("gate", Kind="ingress-gateway")})
         put("/v1/agent/service/register", self.local_service())
         put("/v1/agent/check/pass/beat")
         meta = {"Meta": {"team": self.name}}
@@ -99,4 +128,4 @@ class Team:
 
     def wait_until_synced(self, agent: Agent) -> None:
         wait_until(f"the catalog has the local services of {self.name}",
-                   lambda: len(agent.ask(f"/v1/health/node/{agent.name}?ns={self.name}&filter=ServiceID!=%22%22") or []) == 2)
+                   lambda: len(agent.ask(f"/v1/health/node/{agent.name}?{self.scope}&filter=ServiceID!=%22%22") or []) == 2)

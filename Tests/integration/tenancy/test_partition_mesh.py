@@ -7,7 +7,7 @@ from mesh.services import Answering, Service
 from mesh.sites import GATEWAY_RULES, only_gateways_between
 
 from .partitions import create_partition
-from .teams import ENABLED, NODE
+from .teams import ENABLED, NODE, token_in
 
 
 class Site(Mesh):
@@ -120,11 +120,13 @@ def test_a_service_fails_over_along_its_group_to_a_partition_and_a_peer(site, bi
             one.gateway()
             one.start("api", 9090)
         west.start("web", 8080, Upstreams=[west.upstream("api", 9191)])
+        stranger = token_in(west.agent, "default", 'key "k" { policy = "read" }')
         with only_gateways_between(east.ip, west.ip, far.ip):
             for mesh, name in (west, "west"), (east, "east"), (far, "far"):
                 reaches(west.at(9191), f"api-{name}")
                 wait_until("the catalog agrees", lambda name=name: [it["Service"]["ID"] for it in west.agent.get(
                     "/v1/health/service/api?sameness-group=twins&passing")] == [f"api-{name}"])
+                assert west.agent.call("GET", "/v1/health/service/api?sameness-group=twins&passing", token=stranger) == []
                 mesh.agent.put(f"/v1/agent/service/maintenance/api-{name}?enable=true")
             fails(west.at(9191))
             west.agent.put("/v1/agent/service/maintenance/api-west?enable=false")

@@ -163,7 +163,7 @@ def test_diagnose_finds_a_failed_agent_of_any_partition(cluster, agent, join):
 
 
 @pytest.mark.parametrize(("config", "complaint"), [
-    ({"partition": "east"}, "tenancy.enabled"), (ENABLED | {"partition": "east", "server": True}, "server"),
+    ({"tenancy": {"claim_enterprise": True}}, "tenancy.enabled"), (ENABLED | {"partition": "east", "server": True}, "server"),
     (ENABLED | {"partition": "1st"}, "cannot name a partition"),
 ])
 def test_a_partition_that_an_agent_cannot_be_in_is_refused(binary, config, complaint):

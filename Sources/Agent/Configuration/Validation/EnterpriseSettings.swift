@@ -11,9 +11,13 @@ enum EnterpriseSettings {
     ("reporting.snapshot_retention_time", ["reporting.snapshot_retention_time"]),
   ]
 
+  private static let ignoredPartition =
+    "\"partition\" has no effect without tenancy.enabled, so this agent is in the default partition"
+
   static func warnings(_ values: SettingValues) -> [String] {
     // The audit log does work, given a sink.
     names.filter { $0.paths.contains { values[$0] != nil } && ($0.shown != "audit" || values["audit.sink"] == nil) }
       .map { "\"\($0.shown)\" is not supported and has no effect: remove it" }
+      + (values["partition"] != nil && !values.bool("tenancy.enabled") ? [ignoredPartition] : [])
   }
 }

@@ -190,11 +190,7 @@ private func checkTenancy(_ configuration: RuntimeConfiguration) throws(Configur
   if configuration.claimsEnterprise, !configuration.hasTenancy {
     throw .invalid("tenancy.claim_enterprise needs tenancy.enabled")
   }
-  if scope.isDefault { return }
-  // Otherwise its services would join those of the default partition.
-  guard configuration.hasTenancy else {
-    throw .invalid("partition needs tenancy.enabled, on this agent and on the servers")
-  }
+  if scope.isDefault || !configuration.hasTenancy { return }
   if configuration.isServer { throw .invalid("servers are in the default partition: remove partition") }
   if let problem = scope.nameProblem { throw .invalid("partition: \(problem)") }
 }

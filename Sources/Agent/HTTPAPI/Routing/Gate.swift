@@ -248,7 +248,10 @@ final class Gate: Sendable {
       named = try Namespaces.asked(inBody: body).completed(by: named)
     }
     if level == .partition { named.namespace = Scope.defaultName }
-    if router.endpoints[admitted.endpoint].path.hasPrefix("/v1/agent/"), level != .partition {
+    let path = router.endpoints[admitted.endpoint].path
+    // Servers configure the proxies of any partition that are registered in the catalog.
+    let isOfCatalog = path == "/v1/agent/connect/proxy/" && admitted.request.query.has("node-name")
+    if path.hasPrefix("/v1/agent/"), level != .partition, !isOfCatalog {
       if let other = named.partition, other != api.ownScope.partition {
         throw .badRequest(
           "This agent is in partition \(api.ownScope.partition.goQuoted); ask one in \(other.goQuoted), or name none")

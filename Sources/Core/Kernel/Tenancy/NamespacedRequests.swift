@@ -130,7 +130,7 @@ extension ReadQuery {
     guard let value = Self.joined(parts.map(\.result.value)) else {
       throw .invalid("\(Self.method) cannot read all namespaces at once")
     }
-    let index = parts.reduce(state.tables.sharedIndex(of: IndexName.namespaceRemoval)) { max($0, $1.result.index) }
+    let index = parts.reduce(state.tables.removalIndex) { max($0, $1.result.index) }
     return LimitedResult(
       QueryResult(index: index, value: value, watch: parts.flatMap(\.result.watch) + [.namespaces]),
       isFiltered: parts.contains(where: \.isFiltered))

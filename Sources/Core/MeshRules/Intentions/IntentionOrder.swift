@@ -68,6 +68,10 @@ extension Intention {
     sourcePeer = source.peer
     if !source.peer.isEmpty || (!source.samenessGroup.isEmpty && source.partition.isEmpty) { sourcePartition = "" }
     sourceSamenessGroup = source.samenessGroup
+    // Without the field, programs would take the source for one in the destination's partition.
+    if !entry.scope.isDefaultPartition, source.peer.isEmpty, source.samenessGroup.isEmpty {
+      sourcePartition = self.source.scope.partition
+    }
     destination = entry.service
     sourceType = source.type
     action = source.action

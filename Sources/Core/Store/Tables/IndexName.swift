@@ -4,6 +4,8 @@ package enum IndexName {
   package static let restore = "snapshot-restore"
   /// Contains the last term in which a server of Consul led, instead of an index.
   package static let consulTerm = "consul-leader-term"
-  /// The log index at which a namespace or a partition was last removed.
+  /// In the default namespace of a partition: the log index at which another of its namespaces was last removed.
   package static let namespaceRemoval = "namespace-removal"
+  /// The log index at which a partition, or a namespace of any but the default partition, was last removed.
+  package static let removalInPartitions = "removal-in-partitions"
 }

@@ -65,7 +65,21 @@ extension Tables {
 
   /// The log index at which `scope` came into being, or at which it may have ceased to exist.
   package var scopeIndex: UInt64 {
-    scope.isDefault ? 0 : namespaces[scope]?.createIndex ?? sharedIndex(of: IndexName.namespaceRemoval)
+    scope.isDefault ? 0 : namespaces[scope]?.createIndex ?? removalIndex
+  }
+
+  /// The log index at which a namespace of the current partition may last have ceased to exist.
+  package var removalIndex: UInt64 {
+    if scope.isDefaultPartition { return sharedIndex(of: IndexName.namespaceRemoval) }
+    guard let partition = namespaces[scope.defaultNamespace] else {
+      return sharedIndex(of: IndexName.removalInPartitions)
+    }
+    return max(partition.createIndex, partitionIndex(of: IndexName.namespaceRemoval))
+  }
+
+  /// The same for all partitions.
+  package var anyRemovalIndex: UInt64 {
+    max(sharedIndex(of: IndexName.namespaceRemoval), sharedIndex(of: IndexName.removalInPartitions))
   }
 
   /// Changes the tables of each namespace, for values that are neither replicated nor watched.

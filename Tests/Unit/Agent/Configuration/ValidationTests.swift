@@ -81,8 +81,14 @@ import Testing
       "server = true primary_gateways = [\"a\"]",
       "primary_gateways is set, but this is the primary datacenter: remove it, or correct primary_datacenter"
     ),
-    ("segment = \"x\"", "network segments are not supported: remove segment and segments"),
-    ("segments { name = \"a\" port = 1 }", "network segments are not supported: remove segment and segments"),
+    (
+      "segment = \"x\"",
+      "network segments are not supported: remove segment and segments. Admin partitions also separate gossip"
+    ),
+    (
+      "segments { name = \"a\" port = 1 }",
+      "network segments are not supported: remove segment and segments. Admin partitions also separate gossip"
+    ),
     ("raft_protocol = 2", "raft_protocol version 2 is not supported: remove the option, or set it to 3"),
     (
       "ui = true ui_dir = \"/tmp\"",
@@ -234,8 +240,8 @@ import Testing
       (
         "partition = \"p\" audit { enabled = true }",
         [
-          "\"partition\" is not supported and has no effect: remove it",
           "\"audit\" is not supported and has no effect: remove it",
+          "\"partition\" has no effect without tenancy.enabled, so this agent is in the default partition",
         ]
       ),
       (

@@ -14,9 +14,9 @@ import Testing
       (.understood, "web.service.ns", "usual web.service.ns"),
       (.understood, "web.service.service.ns", "service web.service"),
       (.preferred, "n1.node.dc2", "usual n1.node.dc2"),
-      (.understood, "web.service.east.ap", "east/default web.service"),
+      (.understood, "web.service.east.ap", "east/usual web.service"),
       (.understood, "web.service.east.ap.shop.ns", "east/shop web.service"),
-      (.understood, "n1.node.east.ap.dc2.dc", "east/default n1.node.dc2.dc"),
+      (.understood, "n1.node.east.ap.dc2.dc", "east/usual n1.node.dc2.dc"),
       (.understood, "web.service.*.ap", nil), (.understood, "web.service.*.ns", nil),
       (.refused, "web.service.shop.ns", "default web.service.shop.ns"),
     ] as [(NamespaceLabels, String, String?)])

@@ -72,7 +72,6 @@ struct ServiceAnswersTests {
     ("web.service.default.dc1.dc.consul", .a, .nameError()),
     ("web.service.ns1.ns.consul", .a, .nameError()),
     ("web.service.part1.ap.consul", .a, .nameError()),
-    ("web.service.group.sg.consul", .a, .nameError()),
     ("web.service.peer1.peer.consul", .a, .nameError()),
   ])
   func namesOfServices(name: String, type: DNSRecordType, expected: Answer) throws {

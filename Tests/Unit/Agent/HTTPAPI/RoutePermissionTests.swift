@@ -62,7 +62,8 @@ import Testing
     "PUT /v1/operator/autopilot/configuration", "POST /v1/operator/keyring", "PUT /v1/operator/keyring",
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
     "PUT /v1/operator/feature/", "PUT /v1/operator/state/compare", "PUT /v1/operator/state/repair",
-    "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/",
+    "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/", "PUT /v1/partition", "PUT /v1/partition/",
+    "DELETE /v1/partition/",
   ]
 
   /// Routes that need no permission of their own.

@@ -152,9 +152,9 @@ import Testing
     write([.meshWrite]) { _ in ManualVirtualIPAssignment(service: "secret", addresses: ["192.0.2.5"]) },
     read([.nodeRead("secret")]) { _ in CatalogByAddress(address: RightsWorld.address) },
     read(instance) { _ in HealthServiceNodes(service: "secret") },
-    read(instance, .silent) { _ in GroupServiceNodes(HealthServiceNodes(service: "secret"), group: "twins") },
     read([.serviceRead("secret")], .denied) { _ in ImportingPartitions(service: "secret") },
-    read([.serviceWriteAny], .denied) { _ in ExportingPartitions() },
+    // These need partitions, as in Tests/integration/tenancy/test_partition_mesh.py.
+    open("Health.GroupServiceNodes"), open("Internal.ExportingPartitions"),
     read([.nodeRead("secret")]) { _ in HealthNodeChecks(node: "secret") },
     read([.nodeRead("secret")]) { _ in HealthChecksInState(status: "any") },
     read([.nodeRead("secret")]) { _ in HealthProblems() },

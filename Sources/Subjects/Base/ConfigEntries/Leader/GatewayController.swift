@@ -57,7 +57,7 @@ final class GatewayController: LeaderTask {
     var names = Self.changedEntries(batch, in: .default)
     for (scope, batch) in batch.namespaces { names += Self.changedEntries(batch, in: scope) }
     if names.isEmpty, batch.namespaces.isEmpty { return }
-    let removal = store.current.tables.index(of: IndexName.namespaceRemoval)
+    let removal = store.current.tables.anyRemovalIndex
     let isDue = state.withLock { state in
       state.changed?.append(contentsOf: names)
       guard exchange(&state.lastRemoval, with: removal) != removal else { return !names.isEmpty }

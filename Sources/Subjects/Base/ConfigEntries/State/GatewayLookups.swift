@@ -293,7 +293,7 @@ extension StateSnapshot {
     let ingress = gateways.compactMap { $0.as(IngressGateway.self) }
     var result = read(inEach: tables.scopes(in: named)) { $0.following([Void](), catalog: !gateways.isEmpty, ingress) }
     if named.contains(where: \.isAllNamespaces) {
-      result.index = max(result.index, tables.sharedIndex(of: IndexName.namespaceRemoval))
+      result.index = max(result.index, tables.removalIndex)
       result.watch.append(.namespaces)
     }
     return result.map { _ in value }

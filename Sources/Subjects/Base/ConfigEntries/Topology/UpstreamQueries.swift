@@ -52,7 +52,7 @@ extension UpstreamQuery {
     result.watch += [service, anyService].map { .mentions(of: $0, as: .source) } + state.tables.linkWatch
     result.watch.append(.configEntry(.serviceIntentions, ServiceIntentions.keyOfAllNamespaces))
     if isAnywhere {
-      result.index = max(result.index, state.tables.sharedIndex(of: IndexName.namespaceRemoval))
+      result.index = max(result.index, state.tables.removalIndex)
       result.watch.append(.namespaces)
     }
     result.watch.append(.configEntries(.samenessGroup))

@@ -22,6 +22,7 @@ struct OptionChange {
   private static let companions: [String: [String: Dynamic]] = [
     "bootstrap": ["server": true], "bootstrap_expect": ["server": true],
     "connect.enable_mesh_gateway_wan_federation": ["server": true, "connect.enabled": true],
+    "partition": ["tenancy.enabled": true], "tenancy.claim_enterprise": ["tenancy.enabled": true],
     "primary_gateways": ["server": true, "primary_datacenter": "primary"],
     "addresses.https": ["ports.https": 8501], "addresses.grpc": ["ports.grpc": 8502, "ports.grpc_tls": 8503],
     "addresses.grpc_tls": ["ports.grpc_tls": 8503], "ports.grpc": ["ports.grpc_tls": 8503],

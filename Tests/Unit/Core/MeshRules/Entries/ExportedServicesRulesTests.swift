@@ -4,9 +4,15 @@ import Testing
 
 @Suite struct ExportedServicesRulesTests {
   static let refused: [Refusal] = [
+    Refusal(#"{"Kind": "sameness-group", "Name": "g"}"#, "Members is empty; add the partitions and peers of the group"),
     Refusal(
-      #"{"Kind": "sameness-group", "Name": "group", "Members": [{"Peer": "east"}]}"#,
-      "sameness groups are not supported; list peers in failover targets and exports instead"),
+      #"{"Kind": "sameness-group", "Name": "g", "Members": [{}]}"#, "Members[0] needs either a Partition or a Peer"),
+    Refusal(
+      #"{"Kind": "sameness-group", "Name": "g", "Members": [{"Peer": "east"}, {"Peer": "EAST"}]}"#,
+      "Members[1] repeats an earlier member; remove it"),
+    Refusal(
+      #"{"Kind": "sameness-group", "Name": "g", "DefaultForFailover": true, "Members": [{"Peer": "east"}]}"#,
+      "DefaultForFailover needs the group's own partition; set IncludeLocal, or list it among the Members"),
     Refusal(
       #"{"Kind": "exported-services"}"#,
       "there is a single exported-services entry; name it \"default\""),
@@ -37,12 +43,6 @@ import Testing
       "Partition": "b"}]}]}
       """#,
       "Services[0].Consumers[0]: a consumer is a single Peer, Partition or SamenessGroup; list them separately"),
-    Refusal(
-      #"""
-      {"Kind": "exported-services", "Name": "default", "Services": [{"Name": "web", "Consumers": [{
-      "SamenessGroup": "b"}]}]}
-      """#,
-      "Services[0].Consumers[0]: sameness groups are not supported; list the peers instead"),
   ]
 
   @Test("invalid entries are rejected with the reason", arguments: refused)

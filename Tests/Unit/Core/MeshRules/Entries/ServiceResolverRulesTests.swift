@@ -5,18 +5,6 @@ import Testing
 @Suite struct ServiceResolverRulesTests {
   static let refused: [Refusal] = [
     Refusal(
-      #"""
-      {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "last", "Policy": {
-      "Mode": "order-by-locality", "Regions": ["us"]}}}}
-      """#,
-      "Failover[\"*\"]: Policy is not supported; remove it, and list Targets in the order to try"),
-    Refusal(
-      #"""
-      {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "last", "Policy": {
-      "Mode": "sequential"}}}}
-      """#,
-      "Failover[\"*\"]: Policy is not supported; remove it, and list Targets in the order to try"),
-    Refusal(
       #"{"Kind": "service-resolver"}"#,
       "Name is required"),
     Refusal(
@@ -59,9 +47,6 @@ import Testing
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other", "Partition": "n"}}"#,
       "Redirect: Partition is not supported; remove it"),
-    Refusal(
-      #"{"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other", "SamenessGroup": "g"}}"#,
-      "Redirect: SamenessGroup is not supported; remove it"),
     Refusal(
       #"""
       {"Kind": "service-resolver", "Name": "web", "Redirect": {"Service": "other"}, "Failover": {"*": {
@@ -109,10 +94,7 @@ import Testing
       {"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "b", "Policy": {
       "Mode": "nonsense"}}}}
       """#,
-      "Failover[\"*\"]: Policy is not supported; remove it, and list Targets in the order to try"),
-    Refusal(
-      #"{"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Service": "b", "SamenessGroup": "g"}}}"#,
-      "Failover[\"*\"]: SamenessGroup is not supported; remove it"),
+      "Failover[\"*\"].Policy.Mode is unknown; use sequential or order-by-locality"),
     Refusal(
       #"{"Kind": "service-resolver", "Name": "web", "ConnectTimeout": "-1s"}"#,
       "ConnectTimeout '-1s' is negative; use 0 or more"),

@@ -116,7 +116,7 @@ import Testing
     #expect(try problem("*", "web")?.contains("different namespace") == true)
     #expect(try problem("default", "*") == "the CSR is for the wildcard *: name one service")
     let partition = "spiffe://\(Self.domain)/ap/other/ns/default/dc/dc1/svc/web"
-    #expect(try Self.problem([partition])?.contains("is not the SPIFFE ID of") == true)
+    #expect(try Self.problem([partition])?.contains("other") == true)
   }
 
   @Test func whatIsSignedNamesItsHolderOnly() throws {

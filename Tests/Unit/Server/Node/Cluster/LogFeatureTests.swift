@@ -114,7 +114,7 @@ import Testing
       "a named port in the mesh", "a range of virtual IPs", "a config entry with PrioritizeByLocality",
       "a config entry with RateLimits", "a config entry with the extension builtin/fault-injection",
       "a config entry with a JWT requirement at an API gateway", "a key with a TTL", "a rollback with a condition",
-      "a check that expects a status or a text", "a namespace",
+      "a check that expects a status or a text", "a namespace", "an admin partition", "a sameness group",
     ]
     for (build, unknown) in [(Release.build, Set<String>()), ("2.1.0:abcdef01", own)] {
       let software = try #require(ServerSoftware(build: build))

@@ -1,0 +1,3 @@
+Kind     = "exported-services"
+Name     = "east"
+Services = [{ Name = "api", Consumers = [{ SamenessGroup = "twins" }] }]

@@ -1,0 +1,4 @@
+Kind         = "sameness-group"
+Name         = "twins"
+IncludeLocal = true
+Members      = [{ Partition = "west" }]
