@@ -2,7 +2,7 @@
 /// for, so each is refused unless the route lists it.
 package enum SelectingParameters {
   package static let names: Set = [
-    "at", "filter", "history", "node-meta", "passing", "peer", "sameness-group", "segment", "sg", "tag",
+    "at", "filter", "history", "node-meta", "passing", "peer", "segment", "tag",
   ]
 
   package static func refusal(_ query: QueryParameters, on route: Route) -> HTTPError? {
