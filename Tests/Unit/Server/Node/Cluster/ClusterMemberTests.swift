@@ -1,3 +1,5 @@
+import Model
+import Synchronization
 import Testing
 
 @testable import ProconsulKernel
@@ -65,6 +67,28 @@ struct ClusterMemberTests {
     table.forget(.server("s2"))
     #expect(table.servers.map(\.name) == ["S1"])
     #expect(table.member(named: "s1")?.name == "S1")
+  }
+
+  @Test func aServerAnnouncesTheSizeOfTheDatacenterWithoutCountingAsChanged() {
+    let table = MemberTable(datacenter: "dc1")
+    let changes = Mutex(0)
+    table.put(.server("s1"))
+    table.observeServers { changes.withLock { $0 += 1 } }
+    for (announced, size) in [("4096", 4096), ("-1", 1), ("999999999", 100_000)] {
+      table.put(.server("s1", tags: [MemberTable.sizeTag: announced]))
+      #expect(table.datacenterSize == size)
+    }
+    #expect(changes.withLock { $0 } == 0)
+    table.put(.server("s1", status: .failed, tags: [MemberTable.sizeTag: "4096"]))
+    #expect(changes.withLock { $0 } == 1)
+  }
+
+  @Test func aMemberOfAPartitionIsNeverAServer() {
+    let (table, east) = (MemberTable(datacenter: "dc1"), Scope(partition: "east"))
+    table.change(.changed(.server("s1")), inPartition: east)
+    table.change(.changed(.client("c1")), inPartition: east)
+    #expect(table.servers.isEmpty && table.members().isEmpty)
+    #expect(table.members(ofPartition: east).map(\.name) == ["c1"] && table.datacenterSize == 1)
   }
 
   @Test func gossipTellsLetterCasesApartAndTheTableKeepsAllWhoClaimAName() {
