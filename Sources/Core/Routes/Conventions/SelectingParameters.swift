@@ -2,13 +2,12 @@
 /// for, so each is refused unless the route lists it.
 package enum SelectingParameters {
   package static let names: Set = [
-    "at", "filter", "history", "node-meta", "passing", "peer", "segment", "tag",
+    "at", "filter", "history", "node-meta", "passing", "peer", "sameness-group", "segment", "tag",
   ]
 
   package static func refusal(_ query: QueryParameters, on route: Route) -> HTTPError? {
     for (name, value) in query.pairs where names.contains(name) && selects(name, value) {
       if route.documentation.parameters.contains(name) { continue }
-
       return .badRequest("This route cannot select by ?\(name); remove it")
     }
     return nil
