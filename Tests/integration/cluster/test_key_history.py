@@ -240,7 +240,7 @@ def test_a_team_follows_and_takes_back_its_own_keys_through_a_secured_client_age
 @pytest.mark.parametrize("request_line", [
     "GET /v1/kv-changes/?limit=0", "GET /v1/kv-changes/?index=", "GET /v1/kv-history/", "GET /v1/kv-history/a?at=now",
     "GET /v1/kv-list/?separator=/", "GET /v1/kv-list/?index=5", "PUT /v1/kv-rollback/a", "PUT /v1/kv-rollback/?to=1",
-    "GET /v1/kv-changes/?filter=Key==a", "GET /v1/kv/a?at=3", "GET /v1/health/service/web?sameness-group=g", "GET /v1/session/list?peer=east",
+    "GET /v1/kv-changes/?filter=Key==a", "GET /v1/kv/a?at=3", "GET /v1/catalog/service/web?sameness-group=g", "GET /v1/session/list?peer=east",
     "DELETE /v1/kv-history/", "PUT /v1/kv-ttl/a", "PUT /v1/kv-ttl/a?ttl=30", "PUT /v1/kv-ttl/a?ttl=-1s", "PUT /v1/kv-ttl/a?ttl=5s&acquire=x",
 ])
 def test_a_request_that_is_unclear_is_refused(development_agent, request_line):

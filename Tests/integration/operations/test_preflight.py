@@ -199,7 +199,7 @@ def test_enterprise_and_newer_releases_are_explained(binary, recorded):
         status, _, lines = examine(binary, environment)
     assert status == 2
     assert_findings(
-        blockers(lines), ("enterprise", "cannot share", "[a]"), ("cannot read the namespaces", "[billing]"), ("no admin partitions", "[eu]"),
+        blockers(lines), ("enterprise", "cannot share", "[a]"), ("cannot read the namespaces", "[billing]"), ("cannot read the partitions", "[eu]"),
         ("no network areas", "[dc9]"), ("Raft protocol 2", "[b]"),
         ("members", "segments", "[d]"), ("agent", "segments"), ("blocker ca", "pan-distributed-issuer"), ("auth method jwt1",),
         ("services", "field AI"), ("sameness-group/all",), ("control-plane-request-limit/global",),

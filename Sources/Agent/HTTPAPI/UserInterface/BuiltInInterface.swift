@@ -42,6 +42,7 @@ enum BuiltInInterface {
       "intentions": settings.allowsIntentionsByDefault ? "allow" : "deny",
       "metrics": settings.ui.metricsProxy == nil ? "" : settings.ui.metricsProvider,
       "dashboard": settings.ui.serviceDashboard, "namespaces": String(settings.hasTenancy),
+      "partition": settings.scope.partition,
     ]
     let attributes = facts.map { " data-\($0.key)=\"\(Redirect.escaped($0.value))\"" }.joined()
     return document(

@@ -1,4 +1,4 @@
-import { agent, datacenter, url } from "../../data/agent";
+import { agent, datacenter, hasNamespaces, url, withQuery } from "../../data/agent";
 import { worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health } from "../../data/records";
@@ -29,10 +29,10 @@ const state = (member: AgentMember) => states[member.Status] ?? states[0];
 /** Of another datacenter, an agent knows the servers at most. */
 function Members(): JSX.Element {
   const isOwn = datacenter.value === agent.datacenter;
+  // Whichever partition the address has, a client agent knows only its own pool.
+  const members = hasNamespaces ? url`/v1/agent/members?partition=${agent.partition}` : "/v1/agent/members";
   return (
-    <Loaded
-      live={useLive<AgentMember[]>(url`/v1/agent/members?partition=${agent.partition}` + (isOwn ? "" : "&wan=1"))}
-    >
+    <Loaded live={useLive<AgentMember[]>(isOwn ? members : withQuery(members, "wan=1"))}>
       {(all) => (
         <SearchedList
           label="members"
