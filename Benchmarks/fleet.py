@@ -38,7 +38,8 @@ class Fleet:
             "AuthorityFile": files.ca, "CertificateFile": files.certificate, "KeyFile": files.key,
             "Pools": [{"Partition": name, "GossipKey": server.config["encrypt"], "Tokens": _create_tokens(server, agents // len(partitions), name)}
                       for name in partitions],
-            "Streams": _has_streams(server),
+            # Agents stream only in the default partition.
+            "Streams": _has_streams(server) and not any(partitions),
             "StartingMax": int(os.environ.get("BENCH_STARTING", STARTING)),
         }))
         self._command = [program, str(settings)]

@@ -116,7 +116,7 @@ extension FleetGossip {
 
   private func read(from channel: any Channel, isServing: Bool, done: @escaping (StreamReader.Outcome) -> Void) {
     let deadline = loop.scheduleTask(in: TimeAmount(settings.streamTimeout.duration)) { channel.close(promise: nil) }
-    let reader = StreamReader(codec, isServing: isServing) { [self] in
+    let reader = StreamReader(codec, label: settings.label, isServing: isServing) { [self] in
       guard !isServing, !servers.isEmpty else { return true }
       guard nextDecoding <= .now() else { return false }
       nextDecoding = .now() + Self.decodingInterval

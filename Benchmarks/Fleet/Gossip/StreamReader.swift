@@ -18,6 +18,7 @@ final class StreamReader: ChannelInboundHandler {
   private static let skippedMinimum = 4096
 
   private let codec: PacketCodec
+  private let label: String
   private let isServing: Bool
   private let decodes: () -> Bool
   private var done: ((Outcome) -> Void)?
@@ -29,8 +30,12 @@ final class StreamReader: ChannelInboundHandler {
   /// - Parameters:
   ///   - isServing: whether the other side has opened the stream.
   ///   - decodes: whether a large message that begins to arrive is wanted.
-  init(_ codec: PacketCodec, isServing: Bool, decodes: @escaping () -> Bool, done: @escaping (Outcome) -> Void) {
+  init(
+    _ codec: PacketCodec, label: String, isServing: Bool, decodes: @escaping () -> Bool,
+    done: @escaping (Outcome) -> Void
+  ) {
     self.codec = codec
+    self.label = label
     self.isServing = isServing
     self.decodes = decodes
     self.done = done
@@ -40,9 +45,11 @@ final class StreamReader: ChannelInboundHandler {
     let buffer = unwrapInboundIn(data)
     receivedCount += buffer.readableBytes
     if !isSkipping { buffer.withUnsafeReadableBytes { bytes += $0 } }
-    if expectedCount == nil, bytes.count >= Self.headerCount {
-      let count = bytes[1..<Self.headerCount].reduce(0) { $0 << 8 | Int($1) }
-      expectedCount = Self.headerCount + count
+    // Whoever opens a stream begins with the label of the pool: a type, a length and the text.
+    let start = isServing && !label.isEmpty ? 2 + label.utf8.count : 0
+    if expectedCount == nil, bytes.count >= start + Self.headerCount {
+      let count = bytes[start + 1..<start + Self.headerCount].reduce(0) { $0 << 8 | Int($1) }
+      expectedCount = start + Self.headerCount + count
       isSkipping = count >= Self.skippedMinimum && !decodes()
       if isSkipping { bytes = [] }
     }
