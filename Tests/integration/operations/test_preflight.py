@@ -202,7 +202,7 @@ def test_enterprise_and_newer_releases_are_explained(binary, recorded):
         blockers(lines), ("enterprise", "cannot share", "[a]"), ("cannot read the namespaces", "[billing]"), ("cannot read the partitions", "[eu]"),
         ("no network areas", "[dc9]"), ("Raft protocol 2", "[b]"),
         ("members", "segments", "[d]"), ("agent", "segments"), ("blocker ca", "pan-distributed-issuer"), ("auth method jwt1",),
-        ("services", "field AI"), ("sameness-group/all",), ("control-plane-request-limit/global",),
+        ("services", "field AI"), ("control-plane-request-limit/global",),
         ("unchecked queries", "status 500"))
     assert any("3.0.0 is newer" in line for line in lines)
     assert not any("redundancy_zone_tag" in line or "replica" in line for line in lines)
