@@ -99,9 +99,10 @@ final class Zone: Sendable {
   /// The suffixes of names in a datacenter or of a peer.
   func suffixes(datacenter: String, peer: String, partition: String = "") -> Suffixes {
     if !partition.isEmpty {
-      let (kind, name) = peer.isEmpty ? ("dc", datacenter.isEmpty ? self.datacenter : datacenter) : ("peer", peer)
-      let place = domain.prefixed(by: kind.utf8)?.prefixed(by: name.utf8)?.prefixed(by: "ap".utf8)?.prefixed(
-        by: partition.utf8)
+      let datacenter = datacenter.isEmpty ? self.datacenter : datacenter
+      let (kind, name) = peer.isEmpty ? ("dc", datacenter) : ("peer", peer)
+      let cluster = domain.prefixed(by: kind.utf8)?.prefixed(by: name.utf8)
+      let place = cluster?.prefixed(by: "ap".utf8)?.prefixed(by: partition.utf8)
       return place.flatMap { Suffixes($0, addresses: domain) } ?? local
     }
     if peer.isEmpty {

@@ -28,10 +28,12 @@ extension Agent: AgentControl {
 
   package func members(wan: Bool, in partition: Scope) -> [AgentMember]? {
     if wan, !isServer { return nil }
-    let isOwn = wan || partition == configuration.scope
-    let all =
-      isOwn
-      ? members.members(of: wan ? .wan : .lan) : pools.partitions[partition]?.members.map(ClusterMember.init) ?? []
+    let all: [ClusterMember]
+    if wan || partition == configuration.scope {
+      all = members.members(of: wan ? .wan : .lan)
+    } else {
+      all = pools.partitions[partition]?.members.map(ClusterMember.init) ?? []
+    }
     // The agent itself comes first.
     let own = wan ? "\(nodeName).\(configuration.datacenter)" : nodeName
     return (all.filter { $0.name == own } + all.filter { $0.name != own }).map { AgentMember($0) }

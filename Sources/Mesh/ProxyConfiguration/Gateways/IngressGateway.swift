@@ -78,9 +78,8 @@ private struct IngressServiceParts {
 
   func host(port: Int) -> VirtualHost {
     // DNS resolves these names to the gateways, in every datacenter and under any domain.
-    let hosts =
-      settings.hosts.isEmpty
-      ? ["\(name.name).ingress.\(name.scope.isDefaultNamespace ? "" : "\(name.namespace).")*"] : settings.hosts
+    let namespaceLabel = name.scope.isDefaultNamespace ? "" : "\(name.namespace)."
+    let hosts = settings.hosts.isEmpty ? ["\(name.name).ingress.\(namespaceLabel)*"] : settings.hosts
     var host = VirtualHost(name.label, hosts, port: port, parts.routes)
     host.requestHeaders = settings.requestHeaders
     host.responseHeaders = settings.responseHeaders
