@@ -86,8 +86,9 @@ package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuer
 /// Creates a partition or replaces its record, and returns that.
 struct PartitionWrite: DescribedWrite {
   static let method = "Partition.Write"
-  /// Every server is a member of each partition's gossip pool.
   static let countMax = 1000
+  /// Every server is a member of each pool, and runs all of them on the thread of its LAN pool.
+  static let poolsMax = 250
 
   var partition = Partition()
 
@@ -102,6 +103,11 @@ struct PartitionWrite: DescribedWrite {
     let old = context.state.tables.partition(of: scope)
     if old == nil, !scope.isDefault, context.state.tables.partitions.count > Self.countMax {
       throw .invalid("a datacenter can have at most \(Self.countMax) partitions besides the default")
+    }
+    if !scope.isDefault, !partition.disableGossip, old?.hasGossip != true,
+      context.state.tables.partitionRecords.rows.values.count(where: \.value.hasGossip) >= Self.poolsMax
+    {
+      throw .invalid("at most \(Self.poolsMax) partitions besides the default can have gossip: set DisableGossip")
     }
     var new = Partition(name: scope.partition)
     new.description = partition.description

@@ -125,12 +125,12 @@ final class PartitionPools: Sendable {
     }
   }
 
-  /// An agent in a small partition would otherwise call the servers as often as one in a small datacenter. The size is rounded down
-  /// to its first three binary digits, so that it seldom changes.
+  /// An agent in a small partition would otherwise call the servers as often as one in a small datacenter. The size is rounded up
+  /// to two binary digits, since every change is gossiped to all agents.
   private func announceSizeIfChanged() {
     let exact = members.datacenterSize
-    let shift = max(0, Int.bitWidth - exact.leadingZeroBitCount - 3)
-    let size = exact < Self.smallestAnnouncedSize ? 0 : (exact >> shift) << shift
+    let shift = max(0, Int.bitWidth - exact.leadingZeroBitCount - 2)
+    let size = exact < Self.smallestAnnouncedSize ? 0 : (((exact - 1) >> shift) + 1) << shift
     if announcedSize.withLock({ exchange(&$0, with: size) }) != size { announce(size, to: all) }
   }
 

@@ -80,7 +80,8 @@ package struct PacketCodec: Sendable {
   }
 
   private static func nonce(_ random: inout some RandomNumberGenerator) -> [UInt8] {
-    (0..<Encryption.nonceCount).map { _ in UInt8.random(in: 0...255, using: &random) }
+    // Each draw from the system's generator is a system call.
+    withUnsafeBytes(of: (random.next() as UInt64, random.next() as UInt64)) { Array($0.prefix(Encryption.nonceCount)) }
   }
 
   // MARK: Streams

@@ -13,7 +13,7 @@ struct GossipMetrics {
 
   private let registry = MetricsRegistry.shared
   private let labels: [MetricLabel]
-  private let tallied: [(KeyPath<SwimTally, Int>, MetricCounter)]
+  private let tallied: [((SwimTally) -> Int, MetricCounter)]
   private let members: (joined: MetricCounter, left: MetricCounter, failed: MetricCounter, updated: MetricCounter)
   private let events: MetricCounter
   private let gossip: MetricSample
@@ -67,23 +67,23 @@ struct GossipMetrics {
   }
 
   /// Records what the core did in a step.
-  mutating func stepEnded(_ core: SerfCore, since start: UInt64) {
-    let tally = core.swim.tally
-    for (number, counter) in tallied where tally[keyPath: number] > counted[keyPath: number] {
-      counter.increment(by: tally[keyPath: number] - counted[keyPath: number])
+  mutating func stepEnded(_ tally: SwimTally, since start: UInt64) {
+    if tally == counted { return }
+    for (number, counter) in tallied where number(tally) > number(counted) {
+      counter.increment(by: number(tally) - number(counted))
     }
     if tally.gossipRounds > counted.gossipRounds { gossip.record(since: start) }
     if tally.probes > counted.probes {
       registry.sample("memberlist.probeNode", labels).record(tally.lastProbe.inSeconds * 1000)
     }
     counted = tally
-    // Twice per interval of the registry.
-    guard sampledAt.map({ start &- $0 >= 5_000_000_000 }) ?? true else { return }
-    sampledAt = start
-    sample(core)
   }
 
-  private func sample(_ core: SerfCore) {
+  /// Twice per interval of the registry.
+  func needsSample(at now: UInt64) -> Bool { sampledAt.map { now &- $0 >= 5_000_000_000 } ?? true }
+
+  mutating func sample(_ core: SerfCore, at now: UInt64) {
+    sampledAt = now
     let statistics = core.statistics
     registry.gauge("memberlist.health.score", labels).set(Double(statistics.healthScore))
     for (name, depth) in [

@@ -32,14 +32,6 @@ package final class GossipPool: Sendable {
     }
   }
 
-  private struct Published {
-    /// As the core has them. Readers are rare and do the sorting, which would take the loop too long in a large pool.
-    var members: [String: SerfCore.Entry] = [:]
-    var statistics = GossipStatistics()
-    var coordinate: Coordinate?
-    var keyring = GossipKeyring()
-  }
-
   package let settings: GossipSettings
   let loop: any EventLoop
   let reactor: NIOLoopBoundBox<GossipReactor?>
@@ -48,7 +40,9 @@ package final class GossipPool: Sendable {
 
   /// State published for other threads.
   private final class SharedState: Sendable {
-    let value = Mutex(Published())
+    /// Members are as the core has them. Readers are rare and do the sorting, which would take the loop too long in a large pool.
+    let members = Mutex<[String: SerfCore.Entry]>([:])
+    let status = Mutex(GossipReactor.Status())
   }
 
   // MARK: Lifecycle
@@ -102,17 +96,9 @@ package final class GossipPool: Sendable {
     let starting = loop.flatSubmit { () -> EventLoopFuture<Void> in
       let reactor = GossipReactor(
         core, network: options.network, loop: loop, logger: logger, files: files, tunnel: options.tunnel,
-        publish: { core, membersChanged in
-          let members = membersChanged ? core.members : nil
-          let statistics = core.statistics
-          let coordinate = core.ownCoordinate
-          let keyring = core.swim.codec.keyring
-          published.value.withLock {
-            if let members { $0.members = members }
-            $0.statistics = statistics
-            $0.coordinate = coordinate
-            $0.keyring = keyring
-          }
+        publish: { status, members in
+          if let members { published.members.withLock { $0 = members } }
+          published.status.withLock { $0 = status }
         }, listener: listener)
       box.value = reactor
       if let host = options.host {
@@ -196,17 +182,17 @@ package final class GossipPool: Sendable {
 
   /// All known members, including failed and left ones, sorted by name.
   package var members: [Member] {
-    published.value.withLock { $0.members }.values.map(\.member).sorted { bytewiseLess($0.name, $1.name) }
+    published.members.withLock { $0 }.values.map(\.member).sorted { bytewiseLess($0.name, $1.name) }
   }
 
-  package var memberCount: Int { published.value.withLock { $0.members.count } }
+  package var memberCount: Int { published.members.withLock { $0.count } }
 
-  package var statistics: GossipStatistics { published.value.withLock { $0.statistics } }
+  package var statistics: GossipStatistics { published.status.withLock { $0.statistics } }
 
   /// This node's network coordinate; nil if coordinates are disabled.
-  package var coordinate: Coordinate? { published.value.withLock { $0.coordinate } }
+  package var coordinate: Coordinate? { published.status.withLock { $0.coordinate } }
 
-  package var keyring: GossipKeyring { published.value.withLock { $0.keyring } }
+  package var keyring: GossipKeyring { published.status.withLock { $0.keyring } }
 
   /// The known coordinates of all members.
   package func coordinates() async -> [String: Coordinate] {
@@ -222,7 +208,8 @@ package final class GossipPool: Sendable {
 
   /// The statistics in `consul info`.
   package var statisticsTable: [(name: String, value: String)] {
-    let (members, statistics) = published.value.withLock { ($0.members, $0.statistics) }
+    let members = published.members.withLock { $0 }
+    let statistics = statistics
     func count(_ status: MemberStatus) -> String { String(members.values.count { $0.member.status == status }) }
     return [
       ("coordinate_resets", String(statistics.coordinateResets)), ("encrypted", String(statistics.isEncrypted)),

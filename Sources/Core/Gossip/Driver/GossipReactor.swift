@@ -8,23 +8,30 @@ import ProconsulTelemetry
 
 /// Connects one core to sockets and timers. Runs on one event loop.
 final class GossipReactor {
-  /// Maximum number of incoming streams. Many members may join at once, each with a small request.
-  static let servedStreamsMax = 1024
-  /// Maximum number of those with more than `smallRequestMax` bytes of a request in memory.
-  private static let largeStreamsMax = 128
-  private static let smallRequestMax = 8192
+  /// What other threads read. Copying the whole core for them would cost more than most steps.
+  struct Status: Sendable {
+    var statistics = GossipStatistics()
+    var coordinate: Coordinate?
+    var keyring = GossipKeyring()
+  }
+
+  /// - Parameter members: nil if they are unchanged.
+  typealias Publisher = (Status, _ members: [String: SerfCore.Entry]?) -> Void
+
   /// With more members than this, the published list may lag slightly.
   private static let immediateMembersMax = 256
   private static let publishPause = TimeAmount.milliseconds(20)
+  /// The timers of guests are rounded up to this many nanoseconds, so that one wake-up of the thread serves many pools.
+  private static let guestTimerStep: Int64 = 25_000_000
 
   let loop: any EventLoop
   let logger: Logger
   private(set) var core: SerfCore
   private let listener: @Sendable (GossipEvent) -> Void
-  private let publish: (SerfCore, _ membersChanged: Bool) -> Void
+  private let publish: Publisher
   private let files: GossipFiles
   /// Nil without a tunnel.
-  private let tunneled: OutgoingPackets?
+  let tunneled: OutgoingPackets?
 
   private var datagrams: (any Channel)?
   private var server: (any Channel)?
@@ -33,32 +40,32 @@ final class GossipReactor {
   private var guests: [[UInt8]: GossipReactor] = [:]
   /// The one whose sockets this one uses.
   private weak var host: GossipReactor?
-  private var asked: [StreamID: any Channel] = [:]
-  private var served: [StreamID: any Channel] = [:]
-  private var largeStreams: Set<StreamID> = []
-  private var pushPulls = PushPullQueue()
-  private var pushPullTimer: Scheduled<Void>?
+  var asked: [StreamID: any Channel] = [:]
+  var served: [StreamID: any Channel] = [:]
+  var largeStreams: Set<StreamID> = []
+  var pushPulls = PushPullQueue()
+  var pushPullTimer: Scheduled<Void>?
   /// When the core began the step whose effects are being carried out.
-  private var stepStart = GossipInstant(nanoseconds: 0)
-  private var lastServed: StreamID = 0
+  private(set) var stepStart = GossipInstant(nanoseconds: 0)
+  var lastServed: StreamID = 0
   private var timer: (at: GossipInstant, task: Scheduled<Void>)?
   private var publishedVersion: UInt64 = 0
   private var isPublishing = false
-  private var random = SystemRandomNumberGenerator()
+  var random = SystemRandomNumberGenerator()
   private var lastRequest: UInt64 = 0
   private var joins: [UInt64: EventLoopPromise<(Int, [(NodeAddress, GossipError)])>] = [:]
   private var queries: [UInt64: @Sendable (QueryOutcome) -> Void] = [:]
   private var keys: [UInt64: EventLoopPromise<KeyOperationResult>] = [:]
   private var leaving: [EventLoopPromise<Void>] = []
-  private var isStopped = false
+  private(set) var isStopped = false
   private var isReading = false
   private var refusals = LogThrottle()
-  private var metrics: GossipMetrics
+  private(set) var metrics: GossipMetrics
 
   init(
     _ core: SerfCore, network: String, loop: any EventLoop, logger: Logger, files: GossipFiles,
     tunnel: (any GossipTunnel)?,
-    publish: @escaping (SerfCore, Bool) -> Void, listener: @escaping @Sendable (GossipEvent) -> Void
+    publish: @escaping Publisher, listener: @escaping @Sendable (GossipEvent) -> Void
   ) {
     self.core = core
     metrics = GossipMetrics(network: network)
@@ -72,7 +79,7 @@ final class GossipReactor {
 
   var codec: PacketCodec { core.swim.codec }
 
-  private var now: GossipInstant { GossipInstant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds)) }
+  var now: GossipInstant { GossipInstant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds)) }
 
   // MARK: Lifecycle
 
@@ -131,13 +138,14 @@ final class GossipReactor {
   // MARK: Steps
 
   /// Runs a step of the core and executes its effects.
-  private func step(_ body: (inout SerfCore, GossipInstant) -> Void) {
+  func step(_ body: (inout SerfCore, GossipInstant) -> Void) {
     guard !isStopped else { return }
     let start = MetricClock.now
     stepStart = now
     body(&core, stepStart)
     carryOut()
-    metrics.stepEnded(core, since: start)
+    metrics.stepEnded(core.swim.tally, since: start)
+    if metrics.needsSample(at: start) { metrics.sample(core, at: start) }
   }
 
   private func carryOut() {
@@ -152,7 +160,8 @@ final class GossipReactor {
     let hasChanged = core.membersVersion != publishedVersion
     guard hasChanged, !completes, core.members.count > Self.immediateMembersMax else {
       publishedVersion = core.membersVersion
-      return publish(core, hasChanged)
+      let status = Status(statistics: core.statistics, coordinate: core.ownCoordinate, keyring: core.swim.codec.keyring)
+      return publish(status, hasChanged ? core.members : nil)
     }
     guard !isPublishing else { return }
     isPublishing = true
@@ -164,7 +173,8 @@ final class GossipReactor {
   }
 
   private func schedule() {
-    guard !isStopped, let deadline = core.nextDeadline else { return }
+    guard !isStopped, var deadline = core.nextDeadline else { return }
+    if host != nil { deadline = deadline.roundedUp(toMultipleOf: Self.guestTimerStep) }
     if let timer {
       if timer.at <= deadline { return }
       timer.task.cancel()
@@ -216,7 +226,7 @@ final class GossipReactor {
   }
 
   /// Logs a rejected message, throttled: peers may send any number of them.
-  private func note(_ text: String, _ metadata: Logger.Metadata) {
+  func note(_ text: String, _ metadata: Logger.Metadata) {
     guard let suppressed = refusals.admit(now: UInt64(clamping: now.nanoseconds)) else { return }
     logger.warning(
       "\(text)", metadata: suppressed > 0 ? metadata.merging(["others": "\(suppressed)"]) { $1 } : metadata)
@@ -268,141 +278,6 @@ final class GossipReactor {
     // No promise is needed: packets may get lost anyway.
     datagrams.write(
       AddressedEnvelope(remoteAddress: remote, data: datagrams.allocator.buffer(bytes: packet)), promise: nil)
-  }
-
-  // MARK: Outgoing streams
-
-  private func open(_ stream: StreamID, to recipient: GossipRecipient, _ message: StreamMessage, _ timeout: GoDuration)
-  {
-    let timeout = TimeAmount.nanoseconds(max(1_000_000, timeout.nanoseconds))
-    guard let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random) else {
-      return failed(stream, .invalidAddress)
-    }
-    // A stream carries a ping when packets have gone unanswered.
-    if case .ping = message { tunneled?.renew(recipient.name) }
-    let bound = NIOLoopBound(self, eventLoop: loop)
-    connect(to: recipient, timeout: timeout).assumeIsolated().whenComplete { [self] result in
-      do {
-        let channel = try result.get()
-        try channel.pipeline.syncOperations.addHandler(
-          GossipStreamHandler(on: loop) { GossipStream(bound.value, stream, .asking, on: channel, timeout: timeout) })
-        asked[stream] = channel
-        count(message, size: bytes.count, sentOn: channel)
-        channel.writeAndFlush(channel.allocator.buffer(bytes: bytes), promise: nil)
-      } catch {
-        failed(stream, error as? GossipError ?? .connection("\(error)"))
-      }
-    }
-  }
-
-  private func connect(to recipient: GossipRecipient, timeout: TimeAmount) -> EventLoopFuture<any Channel> {
-    if let tunnel = tunneled?.tunnel, tunnel.isNeeded(for: recipient.name) {
-      return tunnel.connect(to: recipient.name, carrying: .stream, on: loop)
-    }
-    guard let remote = recipient.address.socketAddress() else {
-      return loop.makeFailedFuture(GossipError.invalidAddress)
-    }
-    return ClientBootstrap(group: loop).connectTimeout(timeout).connect(to: remote).flatMapErrorThrowing {
-      throw GossipError.connection("dial tcp \(recipient.address): \(Self.text($0))")
-    }
-  }
-
-  private func count(_ message: StreamMessage, size: Int, sentOn channel: any Channel) {
-    metrics.streamsOpened.increment()
-    metrics.streamBytesSent.increment(by: size)
-    guard case .pushPull = message else { return }
-    channel.closeFuture.whenComplete { [sample = metrics.pushPull, start = MetricClock.now] _ in
-      sample.record(since: start)
-    }
-  }
-
-  private static func text(_ error: any Error) -> String {
-    switch error {
-    case let error as IOError: "connect: \(errnoText(error.errnoCode))"
-    case ChannelError.connectTimeout: "i/o timeout"
-    default: "\(error)"
-    }
-  }
-
-  func answered(_ stream: StreamID, _ message: StreamMessage) {
-    step { core, now in core.answered(stream, message, now) }
-  }
-
-  func failed(_ stream: StreamID, _ error: GossipError) {
-    step { core, now in core.streamFailed(stream, error, now) }
-  }
-
-  func closed(_ stream: StreamID, _ role: GossipStream.Role) {
-    switch role {
-    case .asking: asked[stream] = nil
-    case .serving:
-      served[stream] = nil
-      largeStreams.remove(stream)
-    }
-  }
-
-  // MARK: Incoming streams
-
-  /// Accepts a connection, or closes it if there are too many.
-  func serve(_ channel: any Channel) -> GossipStream? {
-    guard served.count < Self.servedStreamsMax, !isStopped else {
-      note("too many gossip streams", ["limit": "\(Self.servedStreamsMax)"])
-      channel.close(promise: nil)
-      return nil
-    }
-    metrics.streamsAccepted.increment()
-    lastServed &+= 1
-    served[lastServed] = channel
-    return GossipStream(
-      self, lastServed, .serving, on: channel, timeout: .nanoseconds(core.settings.streamTimeout.nanoseconds * 2))
-  }
-
-  /// Whether an incoming stream may hold so many bytes of its request.
-  func admits(_ byteCount: Int, on stream: StreamID) -> Bool {
-    if byteCount <= Self.smallRequestMax || largeStreams.contains(stream) { return true }
-    guard largeStreams.count < Self.largeStreamsMax else {
-      note("too many gossip streams with large requests", ["limit": "\(Self.largeStreamsMax)"])
-      return false
-    }
-    largeStreams.insert(stream)
-    return true
-  }
-
-  func requested(_ stream: StreamID, _ message: StreamMessage, from sender: NodeAddress?) {
-    guard let sender else { return }
-    guard case .pushPull(let state) = message else {
-      return step { core, now in core.requested(stream, message, from: sender, now) }
-    }
-    switch pushPulls.add(PushPullRequest(stream: stream, state: state, sender: sender), now) {
-    case .answerNow: answerPushPulls()
-    case .answer(let time):
-      let deadline = NIODeadline.uptimeNanoseconds(UInt64(clamping: time.nanoseconds))
-      pushPullTimer = loop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in answerPushPulls() }
-    case .wait: break
-    }
-  }
-
-  private func answerPushPulls() {
-    pushPullTimer.take()?.cancel()
-    let requests = pushPulls.take()
-    step { core, now in core.requested(requests, now) }
-  }
-
-  /// Reports an invalid message to the peer.
-  func refuse(_ stream: StreamID, _ error: GossipError) {
-    note("gossip stream rejected", ["error": "\(error)"])
-    answer([stream], .error("\(error)"))
-  }
-
-  private func answer(_ streams: [StreamID], _ message: StreamMessage) {
-    let channels = streams.compactMap { served[$0] }
-    guard !channels.isEmpty, let bytes = try? codec.sealStream(message.encoded, opens: false, using: &random) else {
-      return
-    }
-    if case .pushPull = message { pushPulls.encoded(from: stepStart, to: now) }
-    metrics.streamBytesSent.increment(by: bytes.count * channels.count)
-    let buffer = ByteBuffer(bytes: bytes)
-    for channel in channels { channel.writeAndFlush(buffer).whenComplete { _ in channel.close(promise: nil) } }
   }
 
   // MARK: Requests

@@ -1,7 +1,7 @@
 import Model
 
 /// What the membership core has done since its start, for metrics.
-struct SwimTally: Sendable {
+struct SwimTally: Sendable, Equatable {
   /// Messages that changed what is known of a node.
   var alive = 0
   var suspect = 0

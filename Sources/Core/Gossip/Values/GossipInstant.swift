@@ -15,6 +15,11 @@ package struct GossipInstant: Sendable, Hashable, Comparable {
     return Self(nanoseconds: overflow ? (duration.nanoseconds > 0 ? .max : .min) : sum)
   }
 
+  /// - Parameter step: nanoseconds.
+  func roundedUp(toMultipleOf step: Int64) -> Self {
+    self + GoDuration(nanoseconds: (step - nanoseconds % step) % step)
+  }
+
   static func - (a: Self, b: Self) -> GoDuration {
     let (difference, overflow) = a.nanoseconds.subtractingReportingOverflow(b.nanoseconds)
     return GoDuration(nanoseconds: overflow ? .max : difference)
