@@ -26,7 +26,8 @@ node_prefix "" { policy = "read" }
 class Fleet:
     """`with` starts the process, in which no agent runs yet. FleetProgram.swift lists its commands."""
 
-    def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int, partitions: Sequence[str] = ("",)) -> None:
+    def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int, partitions: Sequence[str] = ("",), *,
+                 changes_common_service: bool = True) -> None:
         """`cluster` is a `secured_cluster` whose certificates are in `folder`. The partitions share the agents equally."""
         if not os.access(program, os.X_OK):
             raise Missing(f"{program} is missing: build it with `make fleet`, or name it with --fleet")
@@ -38,8 +39,8 @@ class Fleet:
             "AuthorityFile": files.ca, "CertificateFile": files.certificate, "KeyFile": files.key,
             "Pools": [{"Partition": name, "GossipKey": server.config["encrypt"], "Tokens": _create_tokens(server, agents // len(partitions), name)}
                       for name in partitions],
-            # Agents stream only in the default partition.
-            "Streams": _has_streams(server) and not any(partitions),
+            "Streams": _has_streams(server),
+            "ChangesCommonService": changes_common_service,
             "StartingMax": int(os.environ.get("BENCH_STARTING", STARTING)),
         }))
         self._command = [program, str(settings)]

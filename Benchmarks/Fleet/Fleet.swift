@@ -149,10 +149,9 @@ final class Fleet {
   /// Twenty changes a second in services with ten watchers, over all partitions, and one in the service that all agents of this
   /// partition watch.
   func beginChanges() {
-    let common = Layout.commonService...Layout.commonService
-    for (services, pause) in [
-      (layout.watchedServices, TimeAmount.milliseconds(50 * Int64(settings.pools.count))), (common, .seconds(1)),
-    ] {
+    var schedule = [(layout.watchedServices, TimeAmount.milliseconds(50 * Int64(settings.pools.count)))]
+    if settings.changesCommonService { schedule.append((Layout.commonService...Layout.commonService, .seconds(1))) }
+    for (services, pause) in schedule {
       // The gossip loop is nearly idle, so the rate does not fall when the agents are busy.
       let task = gossipLoop.scheduleRepeatedTask(
         initialDelay: .nanoseconds(.random(in: 0..<pause.nanoseconds)), delay: pause

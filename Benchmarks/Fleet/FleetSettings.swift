@@ -15,6 +15,8 @@ struct FleetSettings: Record {
   var pools: [PoolSettings] = []
   /// Whether watches use the gRPC stream, or else blocking queries.
   var streams = true
+  /// Whether the service that all agents of a partition watch changes, too.
+  var changesCommonService = true
   /// How many agents may be between their start and their first complete sync.
   var startingMax = Int.max
   /// How long a command waits for a condition.
@@ -28,6 +30,7 @@ struct FleetSettings: Record {
     $0.field("KeyFile", \.keyFile)
     $0.field("Pools", \.pools)
     $0.field("Streams", \.streams)
+    $0.field("ChangesCommonService", \.changesCommonService)
     $0.field("StartingMax", \.startingMax)
     $0.field("Timeout", \.timeout)
   }

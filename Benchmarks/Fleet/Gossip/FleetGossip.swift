@@ -112,7 +112,9 @@ final class FleetGossip {
 
   /// Queues the changes of the member list for the real members, and tells the agents about the servers.
   func spreadNews() {
-    for (message, name) in membership.takeBroadcasts() {
+    let broadcasts = membership.takeBroadcasts()
+    if broadcasts.isEmpty { return }
+    for (message, name) in broadcasts {
       let encoded = message.encoded
       queue { $0.membership.add(encoded, name: name) }
     }

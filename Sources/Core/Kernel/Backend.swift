@@ -15,7 +15,7 @@ package struct QueryOptions: Sendable, Equatable {
   package var token = ""
   /// The namespace, or all of a partition.
   package var scope: Scope
-  /// False for an outsider to the default namespace, which would learn from the index of a stream when a service changes.
+  /// False for an outsider to the namespace, which would learn from the index of a stream when a service changes.
   package var mayStream = true
   package var consistency = Consistency.leaseBased
   /// Block until the result's index exceeds this; 0 does not block.

@@ -258,22 +258,24 @@ final class Gate: Sendable {
       }
       named.partition = api.ownScope.partition
     }
-    var ownScope = Scope.default
+    var permissions: TokenPermissions?
     if infersScope(admitted) {
       let failsLikeRead = router.endpoints[admitted.endpoint].traits.contains(.metaOnFailure)
       let resolved = ResolvedToken(
         resolver: api.resolver, token: token, in: .default, unknownToken: admitted.route.unknownToken,
         failsLikeRead: failsLikeRead)
-      let permissions = try resolved.permissions()
-      ownScope = permissions.authorizer.ownScope
-      admitted.request.options.mayStream = !permissions.isOutsider
+      permissions = try resolved.permissions()
     }
 
+    let ownScope = permissions?.authorizer.ownScope ?? .default
     let scope = Scope(namespace: named.namespace, partition: named.partition, token: ownScope, agent: api.ownScope)
     if scope.isAllNamespaces, level != .namespaceOrAll {
       throw .badRequest("This route is about one namespace; name it instead of *")
     }
     admitted.request.options.scope = scope
+    if let permissions, !scope.isAllNamespaces {
+      admitted.request.options.mayStream = !permissions.in(scope).isOutsider
+    }
     if !scope.isDefault { admitted.observer?.audited?.chose(scope) }
     admitted.request.namesScope = named.namespace != nil
     admitted.request.acceptsNamespaces = true

@@ -56,9 +56,9 @@ package final class AgentCache: Sendable {
     return lastGood.read(query, stale, on: loop, completion) { [self] in readFromCache(query, $0, on: loop, $1) }
   }
 
-  /// Streams carry only the default namespace.
+  /// A stream carries one namespace.
   private func views(for options: QueryOptions) -> (any EventStreams)? {
-    options.scope.isDefault && options.mayStream ? views : nil
+    options.mayStream && !options.scope.isAllNamespaces ? views : nil
   }
 
   /// The common case, which needs nothing to wait with: a stream has the answer, and it may be served as it is.

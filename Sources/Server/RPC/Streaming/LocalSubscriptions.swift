@@ -13,6 +13,9 @@ struct LocalSubscriptions: Sendable {
   /// The subscriber keeps its view, and tries another server.
   private static let notCurrent = GRPCStatus(.unavailable, ServerError.noLeader.description)
 
+  /// The subscriber uses blocking queries instead. Whether the namespace exists is not told.
+  private static let notStreamed = GRPCStatus(.failedPrecondition, "this token gets no stream of this namespace")
+
   private let server: any LocalReplica
   private let publisher: EventPublisher
 
@@ -32,8 +35,10 @@ struct LocalSubscriptions: Sendable {
     let subscribe = { @Sendable [request] () throws(GRPCStatus) -> Subscription in
       // Taken before the token is resolved, so that its access index is not ahead of the permissions.
       let state = server.store.current
+      let permissions = try permissions(request.token, in: request.scope)
+      guard state.tables.contains(request.scope), permissions?.reader.mayStream ?? true else { throw Self.notStreamed }
       let subscription = Subscription(
-        call, publisher, server.store, try permissions(request.token), formerNumbers: formerNumbers,
+        call, publisher, server.store, permissions, formerNumbers: formerNumbers,
         metadata: heldAccessIndex == nil ? [:] : [SubscribeService.accessIndexName: String(state.accessIndex)])
       let isOutdated = state.permissions(of: request.token, mayDifferSince: heldAccessIndex ?? 0)
       subscription.start(subject, seen: request.index, mayResume: !isOutdated)
@@ -52,15 +57,23 @@ struct LocalSubscriptions: Sendable {
     return awaited
   }
 
-  private func permissions(_ token: String) throws(GRPCStatus) -> Subscription.Permissions? {
+  private func permissions(_ token: String, in scope: Scope) throws(GRPCStatus) -> Subscription.Permissions? {
     guard let resolver = server.access else { return nil }
-    do throws(AccessControlError) {
-      let authorizer = try resolver.authorizer(for: token)
-      return Subscription.Permissions(
-        authorizer: authorizer, audience: StreamAuthorization(token, authorizer, resolver),
-        isAnonymous: token.isEmpty || token == ACLToken.anonymousSecret.revealed)
+    do {
+      // In this order, a change between the two ends the stream.
+      let audience = StreamAuthorization(token, try resolver.authorizer(for: token), resolver)
+      let reader = try RequestAuthorization(token, in: scope, resolver).reader()
+      return Subscription.Permissions(reader: reader, audience: audience)
     } catch {
       throw GRPCStatus(.permissionDenied, ServerError.tokenNotFound.description)
     }
+  }
+}
+
+extension Reader {
+  /// What a token of another partition sees depends on exports, which streams do not follow. An outsider would learn from the
+  /// indexes when a service changes. It is admitted to the default namespace, where older agents cannot fall back.
+  fileprivate var mayStream: Bool {
+    isUnlimited || (ownScope.isInSamePartition(as: scope) && (scope.isDefault || !isOutsider))
   }
 }

@@ -1,3 +1,4 @@
+import ProconsulBaseSubjects
 import Model
 
 // The messages of `subscribe` (wire/protobuf.md). At most one member of a `oneof` is set.
@@ -53,6 +54,10 @@ struct SubscribeRequest: ProtobufMessage {
     $0.field(9, \.wildcardSubject)
     $0.field(10, \.namedSubject)
   }
+
+  var scope: Scope {
+    Scope(namespace: namedSubject?.namespace ?? namespace, partition: namedSubject?.partition ?? partition)
+  }
 }
 
 struct StreamEvent: ProtobufMessage {
@@ -94,10 +99,34 @@ struct ServiceHealthUpdate: ProtobufMessage {
   /// A `CatalogOp`.
   var op = CatalogOp.register
   var instance: CheckServiceNode?
+  /// `Scope.description` of the service, unless that is the default. An extension, which other implementations ignore.
+  var scope = ""
 
   static let layout = ProtobufLayout<ServiceHealthUpdate> {
     $0.field(1, \.op)
     $0.field(2, \.instance)
+    $0.field(1000, \.scope)
+  }
+}
+
+extension ServiceHealthUpdate {
+  init(_ op: Int, _ instance: ServiceInstance) {
+    let scope = instance.service.value.scope
+    self.init(op: op, instance: CheckServiceNode(instance), scope: scope.isDefault ? "" : scope.description)
+  }
+
+  /// The instance in its namespace, which the messages of services and checks leave out.
+  var scopedInstance: ServiceInstance? {
+    guard let instance = instance?.instance else { return nil }
+    if scope.isEmpty { return instance }
+    var service = instance.service.value
+    service.scope = Scope(described: scope)
+    let checks = instance.checks.map { row in
+      var check = row.value
+      check.scope = check.serviceID.isEmpty ? service.scope.defaultNamespace : service.scope
+      return Row(check)
+    }
+    return ServiceInstance(node: instance.node, service: Row(service), checks: checks)
   }
 }
 

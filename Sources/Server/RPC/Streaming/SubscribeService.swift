@@ -9,6 +9,8 @@ package import ProconsulServer
 /// section 10.1).
 package struct SubscribeService: Sendable {
   static let path = "/subscribe.StateChangeSubscription/Subscribe"
+  /// For other namespaces than the default. Older servers refuse it; at `path` they would answer from the default.
+  static let scopedPath = "/subscribe.StateChangeSubscription/SubscribeInNamespace"
   /// What subscribers send. Consul names its gRPC library here; agents of Proconsul 0.3 send nothing, and know named ports by
   /// other field numbers (wire/protobuf.md).
   static let metadata: HPACKHeaders = ["user-agent": "proconsul"]
@@ -35,15 +37,19 @@ package struct SubscribeService: Sendable {
   }
 
   package func register(in grpc: inout GRPCServer) {
-    grpc.serverStreaming(Self.path) { [self] request, message, call in
-      do throws(GRPCStatus) {
-        return try begin(message, request.metadata, call)
-      } catch {
-        call.finish(error)
-        return nil
+    for path in [Self.path, Self.scopedPath] {
+      grpc.serverStreaming(path) { [self] request, message, call in
+        do throws(GRPCStatus) {
+          return try begin(message, request.metadata, call)
+        } catch {
+          call.finish(error)
+          return nil
+        }
       }
     }
   }
+
+  static func path(in scope: Scope) -> String { scope.isDefault ? path : scopedPath }
 
   static func usesFormerNumbers(_ metadata: HPACKHeaders) -> Bool { !metadata.contains(name: "user-agent") }
 
@@ -63,7 +69,7 @@ package struct SubscribeService: Sendable {
     if !request.datacenter.isEmpty, request.datacenter != server.datacenter {
       var forwarded = Self.usesFormerNumbers(metadata) ? [:] : Self.metadata
       forwarded.add(contentsOf: metadata[Self.viewIndexName].map { (Self.viewIndexName, $0) })
-      return try forward(message, to: request.datacenter, call, metadata: forwarded)
+      return try forward(message, to: request.datacenter, call, path: Self.path(in: request.scope), metadata: forwarded)
     }
     return try local.begin(request, metadata, call)
   }
@@ -80,8 +86,8 @@ package struct SubscribeService: Sendable {
       guard !request.wildcardSubject, !name.isEmpty else {
         throw GRPCStatus(.invalidArgument, "topic \(topic) requires the name of a service as its subject")
       }
-      return .health(name.folded, connect: topic == .serviceHealthConnect, peer: peer.folded)
-    case .serviceList where peer.isEmpty:
+      return .health(name.folded, connect: topic == .serviceHealthConnect, peer: peer.folded, scope: request.scope)
+    case .serviceList where peer.isEmpty && request.scope.isDefault:
       guard request.wildcardSubject else {
         throw GRPCStatus(.invalidArgument, "topic \(topic) requires a wildcard subject")
       }
@@ -93,7 +99,7 @@ package struct SubscribeService: Sendable {
   // MARK: Other datacenters
 
   private func forward(
-    _ message: ByteBuffer, to datacenter: String, _ call: GRPCServerCall, metadata: HPACKHeaders
+    _ message: ByteBuffer, to datacenter: String, _ call: GRPCServerCall, path: String, metadata: HPACKHeaders
   ) throws(GRPCStatus) -> any GRPCCallHandler {
     guard server.members.datacenters.contains(datacenter) else {
       throw GRPCStatus(.unavailable, ServerError.noPathToDatacenter(datacenter).description)
@@ -104,7 +110,7 @@ package struct SubscribeService: Sendable {
     guard !servers.isEmpty else {
       throw GRPCStatus(.unavailable, ServerError.datacenterUnreachable(datacenter).description)
     }
-    let forwarded = ForwardedSubscription(call, in: datacenter, remoteServers.users, metadata: metadata)
+    let forwarded = ForwardedSubscription(call, in: datacenter, remoteServers.users, path: path, metadata: metadata)
     connect(forwarded, Array(message.readableBytesView), to: servers[...])
     return forwarded
   }
@@ -145,13 +151,15 @@ private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, Serve
   }
 
   private let call: GRPCServerCall
+  private let path: String
   private let metadata: HPACKHeaders
   private let box: NIOLoopBoundBox<Confined>
   private var confined: Confined { box.value }
 
   private let users: ServerUsers
 
-  init(_ call: GRPCServerCall, in datacenter: String, _ users: ServerUsers, metadata: HPACKHeaders) {
+  init(_ call: GRPCServerCall, in datacenter: String, _ users: ServerUsers, path: String, metadata: HPACKHeaders) {
+    self.path = path
     self.metadata = metadata
     self.call = call
     self.users = users
@@ -179,7 +187,7 @@ private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, Serve
       switch connection {
       case .success(let connection):
         call.sendHead()
-        confined.remoteCall = connection.call(SubscribeService.path, request, metadata: metadata, self)
+        confined.remoteCall = connection.call(path, request, metadata: metadata, self)
       case .failure(let status): call.finish(status)
       }
     }

@@ -20,10 +20,8 @@ final class Subscription: GRPCCallHandler, Sendable {
 
   /// The token's permissions when the subscription started.
   struct Permissions: Sendable {
-    let authorizer: any Authorizer
+    let reader: Reader
     let audience: StreamAuthorization
-    /// Anonymous subscribers are not told that results were filtered.
-    let isAnonymous: Bool
   }
 
   /// Limit of unsent event bytes; beyond it the subscriber has to resubscribe.
@@ -111,7 +109,8 @@ final class Subscription: GRPCCallHandler, Sendable {
   /// Nil if this subscriber can take the frames that all others share.
   private func ownVersion(of updates: [TopicUpdate]) -> (updates: [TopicUpdate], isFiltered: Bool)? {
     let visible = visible(updates)
-    let isFiltered = visible.count < updates.count && permissions?.isAnonymous == false
+    // Anonymous subscribers are not told that results were filtered.
+    let isFiltered = visible.count < updates.count && permissions?.reader.isAnonymous == false
     if usesFormerNumbers, visible.contains(where: { $0.formerPayload != nil }) {
       return (visible.map(\.withFormerNumbers), isFiltered)
     }
@@ -119,10 +118,8 @@ final class Subscription: GRPCCallHandler, Sendable {
   }
 
   private func visible(_ updates: [TopicUpdate]) -> [TopicUpdate] {
-    guard let permissions, !permissions.authorizer.isUnlimited else { return updates }
-    return updates.filter { update in
-      update.permissions.allSatisfy { permissions.authorizer.allows($0, at: update.peer) }
-    }
+    guard let reader = permissions?.reader, !reader.isUnlimited else { return updates }
+    return updates.filter { $0.isVisible(to: reader) }
   }
 
   // MARK: Events

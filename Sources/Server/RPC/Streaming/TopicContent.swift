@@ -1,3 +1,4 @@
+import ProconsulKernel
 import Model
 import NIOCore
 import ProconsulAuthorization
@@ -9,7 +10,7 @@ import ProconsulStore
 enum TopicSubject: Hashable, Sendable {
   /// The instances of a service, by its folded name; with `connect`, those that provide it in the mesh. With `peer`, also
   /// folded, the imported ones.
-  case health(String, connect: Bool, peer: String = "")
+  case health(String, connect: Bool, peer: String = "", scope: Scope = .default)
   /// The names of all services.
   case serviceNames
 }
@@ -22,21 +23,24 @@ enum TopicContent: Sendable {
   case names([String])
 }
 
-/// One encoded change, with the permissions needed to see it.
+/// One encoded change, with the names that decide who may see it.
 struct TopicUpdate: Sendable {
-  let permissions: [Permission]
+  /// Nil for the name of a service.
+  private var node: String?
+  private let service: ServiceName
   /// The peer that the instance is imported from; "" for a local one.
-  private(set) var peer = ""
+  private var peer = ""
   /// The payload of an `Event`, without its index.
   private(set) var payload: [UInt8]
   /// The payload for agents of Proconsul 0.3, if it differs.
   private(set) var formerPayload: [UInt8]?
 
   init(_ op: Int, _ instance: ServiceInstance) {
-    permissions = [.nodeRead(instance.node.value.node), .serviceRead(instance.service.value.service)]
+    node = instance.node.value.node
+    service = ServiceName(instance.service.value.service, in: instance.service.value.scope)
     peer = instance.node.value.peerName
     var event = StreamEvent()
-    event.serviceHealth = ServiceHealthUpdate(op: op, instance: Self.message(op, instance))
+    event.serviceHealth = ServiceHealthUpdate(op, op == CatalogOp.deregister ? Self.withBareNode(instance) : instance)
     payload = event.protobuf()
     if instance.service.value.hasPortNames { formerPayload = event.protobuf(formerNumbers: true) }
   }
@@ -48,19 +52,24 @@ struct TopicUpdate: Sendable {
   }
 
   init(_ op: Int, name: String) {
-    permissions = [.serviceRead(name)]
+    service = ServiceName(name, in: .default)
     var event = StreamEvent()
     event.service = ServiceListUpdate(op: op, name: name)
     payload = event.protobuf()
   }
 
+  /// The terminating gateway of a service may be in another namespace than the reader's.
+  func isVisible(to reader: Reader) -> Bool {
+    if let node, !reader.allows(.nodeRead(node), at: peer) { return false }
+    return reader.in(service.scope).allows(.serviceRead(service.name), at: peer)
+  }
+
   /// A deregistration contains only the names of the node and the service.
-  private static func message(_ op: Int, _ instance: ServiceInstance) -> CheckServiceNode {
-    guard op == CatalogOp.deregister else { return CheckServiceNode(instance) }
+  private static func withBareNode(_ instance: ServiceInstance) -> ServiceInstance {
     var node = Node()
     node.node = instance.node.value.node
     node.peerName = instance.node.value.peerName
-    return CheckServiceNode(ServiceInstance(node: Row(node), service: instance.service, checks: []))
+    return ServiceInstance(node: Row(node), service: instance.service, checks: [])
   }
 }
 
@@ -68,8 +77,8 @@ extension TopicSubject {
   /// The topic's content in one version of the state.
   func content(_ state: StateSnapshot) -> QueryResult<TopicContent> {
     switch self {
-    case .health(let name, let connect, let peer):
-      let found = state.healthServiceNodes(name, peer: peer, connect: connect)
+    case .health(let name, let connect, let peer, let scope):
+      let found = state.read(in: scope) { $0.healthServiceNodes(name, peer: peer, connect: connect) }
       // Gateways are listed after the service's own instances.
       return found.map { .instances(connect ? $0.sorted { InstancePosition($0) < InstancePosition($1) } : $0) }
     case .serviceNames: return Self.names(state).map { .names($0) }
@@ -140,20 +149,21 @@ extension ServiceInstance {
   }
 }
 
-/// The position of an instance in the catalog: by node and id, ignoring case.
+/// The position of an instance in the catalog: by node and id, ignoring case. Gateways of two namespaces can have the same of both.
 struct InstancePosition: Comparable {
   let node: String
   let id: String
+  let scope: Scope
 
-  init(_ instance: ServiceInstance) { self.init(instance.node.value.node, instance.service.value.id) }
-
-  init(_ node: String, _ id: String) {
-    self.node = node.folded
-    self.id = id.folded
+  init(_ instance: ServiceInstance) {
+    node = instance.node.value.node.folded
+    id = instance.service.value.id.folded
+    scope = instance.service.value.scope
   }
 
   static func < (a: InstancePosition, b: InstancePosition) -> Bool {
-    a.node == b.node ? bytewiseLess(a.id, b.id) : bytewiseLess(a.node, b.node)
+    if a.node != b.node { return bytewiseLess(a.node, b.node) }
+    return a.id == b.id ? a.scope < b.scope : bytewiseLess(a.id, b.id)
   }
 }
 

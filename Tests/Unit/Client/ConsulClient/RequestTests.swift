@@ -21,6 +21,14 @@ struct RequestTests {
     #expect(request.url == "http://127.0.0.1:8500/v1/kv/a%20b/%C3%A9%3F%25&=.x")
   }
 
+  @Test("A client for another partition keeps its namespace, and leaves the first client as it was")
+  func partitionAndNamespace() async throws {
+    let transport = RecordingTransport { _ in .json("[]") }
+    let shop = ConsulClient(transport).inNamespace("shop")
+    for client in [shop.inPartition("east"), shop] { _ = try await client.catalog.nodes() }
+    #expect(transport.sent.map(\.path) == ["/v1/catalog/nodes?ns=shop&partition=east", "/v1/catalog/nodes?ns=shop"])
+  }
+
   @Test("Options become parameters, sorted by name")
   func options() async throws {
     var options = QueryOptions()

@@ -105,7 +105,7 @@ struct HealthView: Sendable {
   private static func apply(
     _ update: ServiceHealthUpdate, to instances: inout [ServiceInstance], _ share: (ServiceInstance) -> ServiceInstance
   ) {
-    guard let instance = update.instance?.instance else { return }
+    guard let instance = update.scopedInstance else { return }
     let position = InstancePosition(instance)
     let index = lowerBound(of: position, in: instances)
     let exists = index < instances.count && InstancePosition(instances[index]) == position

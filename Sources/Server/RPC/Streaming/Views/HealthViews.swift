@@ -17,6 +17,7 @@ package final class HealthViews: HealthStreams {
     let connect: Bool
     let datacenter: String
     let peer: String
+    let scope: Scope
     let token: String
   }
 
@@ -25,7 +26,7 @@ package final class HealthViews: HealthStreams {
     package var retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 256, lifetime: .minutes(20))
     /// Timeout for the first response.
     package var answerTimeout = TimeAmount.seconds(60)
-    /// How long streaming is not retried after a server without support for it.
+    /// How long streaming is not retried after a server has refused it.
     package var refusalTime = TimeAmount.minutes(1)
     /// The first delay before a failed stream is reopened; doubles with every failure.
     package var firstPause = TimeAmount.milliseconds(200)
@@ -113,6 +114,7 @@ package final class HealthViews: HealthStreams {
     let key = Key(
       service: query.service.folded, connect: query.connect,
       datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, peer: query.peer.folded,
+      scope: options.scope,
       token: options.token)
     return services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
   }
@@ -131,7 +133,7 @@ package final class HealthViews: HealthStreams {
     guard let observer = state.withLock({ $0.observer }) else { return }
     var query = HealthServiceNodes(service: key.service, connect: key.connect)
     query.peer = key.peer
-    var options = QueryOptions(in: .default)
+    var options = QueryOptions(in: key.scope)
     options.datacenter = key.datacenter
     options.token = key.token
     observer(query, options, query.answer(view).answer)

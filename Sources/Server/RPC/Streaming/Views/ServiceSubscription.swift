@@ -157,7 +157,8 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     }
     guard let start else { return }
     let call = connection.call(
-      SubscribeService.path, request(seen: start.seen), metadata: start.metadata, Responses(self, attempt: attempt))
+      SubscribeService.path(in: key.scope), request(seen: start.seen), metadata: start.metadata,
+      Responses(self, attempt: attempt))
     let isOver = state.withLock { state in
       guard state.attempt == attempt else { return true }
       switch state.phase {
@@ -181,6 +182,10 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     var subject = NamedSubject()
     subject.key = key.service
     subject.peerName = key.peer
+    if !key.scope.isDefault {
+      subject.namespace = key.scope.namespace
+      subject.partition = key.scope.partition
+    }
     request.namedSubject = subject
     return request.protobuf()
   }
@@ -250,9 +255,10 @@ final class ServiceSubscription: ServerUser, SweptEntry {
 
   private func failed(_ status: GRPCStatus, error: ServerError? = nil, at address: String?) {
     switch status.code {
-    case .unimplemented:
+    case .unimplemented where key.scope.isDefault:
       views.refused()
       return end()
+    case .unimplemented, .failedPrecondition: return decline()
     case .unavailable, .unknown, .internal, .deadlineExceeded:
       if let address { views.servers.failed(address) }
     default: break
@@ -302,9 +308,23 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     }
   }
 
-  /// Closes the stream. Waiting queries go to the servers, unless the agent is shutting down.
   func end() {
     views.forget(self)
+    close()
+  }
+
+  /// The servers have no stream for this namespace and token. The subscription stays for a while and sends its queries to them, so
+  /// that not every query tries again.
+  private func decline() {
+    state.withLock { $0.view = HealthView() }
+    close()
+    loop.scheduleTask(in: views.settings.refusalTime) { [weak self] in
+      if let self { views.forget(self) }
+    }
+  }
+
+  /// Closes the stream. Waiting queries go to the servers, unless the agent is shutting down.
+  private func close() {
     let (phase, waiters) = state.withLock { state in
       defer { state.phase = .over }
       return (state.phase, Self.takeWaiters(&state))
