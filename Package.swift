@@ -41,7 +41,9 @@ let sanitizedTests: Set = [
 ]
 
 /// Those of them that use fewer seeds under the sanitizer. The others are not compiled again for it.
-let shortenedTests: Set = ["ProconsulCodecTests", "ProconsulRPCFramingTests", "ProconsulStoreTests"]
+let shortenedTests: Set = [
+  "ProconsulCodecTests", "ProconsulRPCFramingTests", "ProconsulStoreTests", "ProconsulSubjectsTests",
+]
 
 /// The tests that run simulations, with all of their seeds only when they are optimised.
 let simulationTests: Set = ["ProconsulGossipTests", "ProconsulRaftTests"]

@@ -144,7 +144,8 @@ class Datacenter:
 
 
 @contextlib.contextmanager
-def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: Mapping[str, object] | None = None) -> Iterator[Datacenter]:
+def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: Mapping[str, object] | None = None, *,
+             changes_common_service: bool = True) -> Iterator[Datacenter]:
     """After the scenarios `join`, `idle` and `steady`."""
     with (
         tempfile.TemporaryDirectory(prefix="certificates-") as folder,
@@ -152,7 +153,7 @@ def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: M
     ):
         for name in filter(None, partitions):
             cluster.servers[0].put("/v1/partition", {"Name": name})
-        with Fleet(run.fleet, cluster, Path(folder), agents, partitions) as fleet:
+        with Fleet(run.fleet, cluster, Path(folder), agents, partitions, changes_common_service=changes_common_service) as fleet:
             measured = Datacenter(run, cluster, fleet, agents, partitions)
             measured.start("join", version=1)
             measured.rest()
@@ -174,8 +175,13 @@ def in_partitions(run: Run) -> Figures:
     count = max(2, run.size(50))
 
     def cost(partitions: Sequence[str]) -> Figures:
-        with _started(run, AGENTS_PER_PARTITION * count, partitions, ENABLED) as measured:
-            return {name: value for name, value in measured.figures.items() if "leader" in name or "follower" in name}
+        # Each partition has a common service of its own, so many partitions would get more writes than one.
+        with _started(run, AGENTS_PER_PARTITION * count, partitions, ENABLED, changes_common_service=False) as measured:
+            figures = {name: value for name, value in measured.figures.items() if "leader" in name or "follower" in name}
+            # A start uses all the processor time that it can get, for as long as it takes.
+            for role in "leader", "follower":
+                figures[f"join_{role}_cpu_s"] = figures.pop(f"join_{role}_cpu_percent") / 100 * measured.figures["join_watches_s"]
+            return figures
 
     one, many = cost([""]), cost([f"team-{number}" for number in range(count)])
     return many | {f"{name}_x_one": many[name] / one[name] for name in one if one[name]}

@@ -279,7 +279,7 @@ struct RecordedSnapshotTests {
     #expect(place != nil)
   }
 
-  @Test(arguments: 1...40) func damagedStreamsNeverCrash(seed: Int) throws {
+  @Test(arguments: damageSeeds) func damagedStreamsNeverCrash(seed: Int) throws {
     var generator = SeededRandom(seed: UInt64(seed))
     let whole = try stream(of: catalog.state)
     for _ in 0..<50 {
@@ -295,3 +295,10 @@ struct RecordedSnapshotTests {
     }
   }
 }
+
+// The sanitizer makes each seed many times slower. `make test` runs them all.
+#if SANITIZED
+  private let damageSeeds = 1...10
+#else
+  private let damageSeeds = 1...40
+#endif

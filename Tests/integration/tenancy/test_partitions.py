@@ -1,4 +1,5 @@
 """What operators do with partitions, and what the agents in them can and cannot do."""
+import base64
 import contextlib
 import json
 
@@ -171,3 +172,31 @@ def test_a_partition_that_an_agent_cannot_be_in_is_refused(binary, config, compl
         file = agent.write("partition.json", json.dumps(config | {"data_dir": "data", "bind_addr": agent.ip}))
         result = agent.cli("validate", file, check=False, token=ROOT_TOKEN)
         assert result.returncode == 1 and complaint in result.stdout + result.stderr
+
+
+@pytest.mark.duration(10)
+def test_only_so_many_partitions_have_gossip(binary):
+    with Agent(binary, config=ENABLED) as agent:
+        for number in range(250):
+            agent.put("/v1/partition", {"Name": f"p{number}"})
+        refusal = agent.request("PUT", "/v1/partition", {"Name": "more"})
+        assert refusal.status == 400 and "DisableGossip" in refusal.text
+        agent.put("/v1/partition", {"Name": "more", "DisableGossip": True})
+        assert status(agent, "PUT /v1/partition/more", {}) == 400
+        agent.put("/v1/partition/p0", {"Description": "keeps its pool"})
+        agent.put("/v1/partition/p0", {"DisableGossip": True})
+        agent.put("/v1/partition/more", {})
+
+
+@pytest.mark.duration(15)
+@pytest.mark.parametrize("damage", [b"", b"\xff\x00 no key", base64.b64encode(bytes(32))], ids=["empty", "garbage", "another"])
+def test_an_agent_replaces_a_damaged_gossip_key(cluster, agent, join, damage):
+    create_partition(agent, "east")
+    east = join("east")
+    file = east.data_dir / "serf" / "partition-east.key"
+    key = file.read_bytes()
+    east.kill()
+    file.write_bytes(damage)
+    east.start()
+    wait_until("it has joined", lambda: cluster.servers[0].ip in members(east))
+    wait_until("the key is back", lambda: file.read_bytes() == key)

@@ -30,7 +30,7 @@ import Testing
     loop.advanceTime(by: .seconds(20))
   }
 
-  @Test(arguments: 0..<40 as Range<UInt64>)
+  @Test(arguments: importSeeds)
   func importsEndUpEqualToExportsWhateverFails(seed: UInt64) {
     defer { stop() }
     var random = SeededRandom(seed: seed)
@@ -133,3 +133,10 @@ import Testing
     #expect(west.peering("east")?.state == .active && east.peering("west")?.state == .active)
   }
 }
+
+// The sanitizer makes each seed many times slower. `make test` runs them all.
+#if SANITIZED
+  private let importSeeds: Range<UInt64> = 0..<4
+#else
+  private let importSeeds: Range<UInt64> = 0..<40
+#endif
