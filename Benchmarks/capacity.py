@@ -20,6 +20,9 @@ from .tenancy import ENABLED
 
 INSTANCES_PER_AGENT = 10
 AGENTS_PER_PARTITION = 100
+# For comparing processor time. Each partition has a common service of its own, so many would get more writes than one. And
+# without the pause a start takes all processors, whatever it costs.
+EQUAL_LOAD = {"ChangesCommonService": False, "StartPause": "55ms"}
 # The fleet's layout needs so many.
 FEWEST_AGENTS = 20
 # Seconds. Gossip takes up to 90 s to give up on a member if few others confirm the suspicion.
@@ -144,8 +147,8 @@ class Datacenter:
 
 
 @contextlib.contextmanager
-def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: Mapping[str, object] | None = None, *,
-             changes_common_service: bool = True) -> Iterator[Datacenter]:
+def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: Mapping[str, object] | None = None,
+             fleet_settings: Mapping[str, object] | None = None) -> Iterator[Datacenter]:
     """After the scenarios `join`, `idle` and `steady`."""
     with (
         tempfile.TemporaryDirectory(prefix="certificates-") as folder,
@@ -153,7 +156,7 @@ def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: M
     ):
         for name in filter(None, partitions):
             cluster.servers[0].put("/v1/partition", {"Name": name})
-        with Fleet(run.fleet, cluster, Path(folder), agents, partitions, changes_common_service=changes_common_service) as fleet:
+        with Fleet(run.fleet, cluster, Path(folder), agents, partitions, fleet_settings) as fleet:
             measured = Datacenter(run, cluster, fleet, agents, partitions)
             measured.start("join", version=1)
             measured.rest()
@@ -175,13 +178,8 @@ def in_partitions(run: Run) -> Figures:
     count = max(2, run.size(50))
 
     def cost(partitions: Sequence[str]) -> Figures:
-        # Each partition has a common service of its own, so many partitions would get more writes than one.
-        with _started(run, AGENTS_PER_PARTITION * count, partitions, ENABLED, changes_common_service=False) as measured:
-            figures = {name: value for name, value in measured.figures.items() if "leader" in name or "follower" in name}
-            # A start uses all the processor time that it can get, for as long as it takes.
-            for role in "leader", "follower":
-                figures[f"join_{role}_cpu_s"] = figures.pop(f"join_{role}_cpu_percent") / 100 * measured.figures["join_watches_s"]
-            return figures
+        with _started(run, AGENTS_PER_PARTITION * count, partitions, ENABLED, EQUAL_LOAD) as measured:
+            return {name: value for name, value in measured.figures.items() if "leader" in name or "follower" in name}
 
     one, many = cost([""]), cost([f"team-{number}" for number in range(count)])
     return many | {f"{name}_x_one": many[name] / one[name] for name in one if one[name]}

@@ -3,7 +3,7 @@ import concurrent.futures
 import json
 import os
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Self
 
@@ -26,24 +26,27 @@ node_prefix "" { policy = "read" }
 class Fleet:
     """`with` starts the process, in which no agent runs yet. FleetProgram.swift lists its commands."""
 
-    def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int, partitions: Sequence[str] = ("",), *,
-                 changes_common_service: bool = True) -> None:
-        """`cluster` is a `secured_cluster` whose certificates are in `folder`. The partitions share the agents equally."""
+    def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int, partitions: Sequence[str] = ("",),
+                 settings: Mapping[str, object] | None = None) -> None:
+        """`cluster` is a `secured_cluster` whose certificates are in `folder`. The partitions share the agents equally.
+
+        FleetSettings.swift lists the `settings`.
+        """
         if not os.access(program, os.X_OK):
             raise Missing(f"{program} is missing: build it with `make fleet`, or name it with --fleet")
         server = cluster.servers[0]
         files = client_files(folder)
-        settings = folder / "fleet.json"
-        settings.write_text(json.dumps({
+        file = folder / "fleet.json"
+        file.write_text(json.dumps({
             "Prefix": PREFIX, "Join": [f"{each.ip}:8301" for each in cluster.servers],
             "AuthorityFile": files.ca, "CertificateFile": files.certificate, "KeyFile": files.key,
             "Pools": [{"Partition": name, "GossipKey": server.config["encrypt"], "Tokens": _create_tokens(server, agents // len(partitions), name)}
                       for name in partitions],
             "Streams": _has_streams(server),
-            "ChangesCommonService": changes_common_service,
             "StartingMax": int(os.environ.get("BENCH_STARTING", STARTING)),
+            **(settings or {}),
         }))
-        self._command = [program, str(settings)]
+        self._command = [program, str(file)]
         self._log = folder / "fleet.log"
 
     def __enter__(self) -> Self:

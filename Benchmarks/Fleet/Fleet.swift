@@ -74,7 +74,9 @@ final class Fleet {
       running[number] = agent
       starting.append(agent)
       gossipLoop.execute { [gossip] in gossip.value.start(number) { agent.joined(servers: $0) } }
-      for loop in [loop, gossipLoop] { try loop.submit {}.wait() }
+      let pause = loop.scheduleTask(in: TimeAmount(settings.startPause.duration)) {}
+      try gossipLoop.submit {}.wait()
+      try pause.futureResult.wait()
     }
   }
 

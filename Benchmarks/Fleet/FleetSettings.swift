@@ -19,6 +19,8 @@ struct FleetSettings: Record {
   var changesCommonService = true
   /// How many agents may be between their start and their first complete sync.
   var startingMax = Int.max
+  /// The pause after starting an agent.
+  var startPause = GoDuration.zero
   /// How long a command waits for a condition.
   var timeout = GoDuration.minutes(3)
 
@@ -32,6 +34,7 @@ struct FleetSettings: Record {
     $0.field("Streams", \.streams)
     $0.field("ChangesCommonService", \.changesCommonService)
     $0.field("StartingMax", \.startingMax)
+    $0.field("StartPause", \.startPause)
     $0.field("Timeout", \.timeout)
   }
 }
