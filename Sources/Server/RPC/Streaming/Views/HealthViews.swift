@@ -104,7 +104,8 @@ package final class HealthViews: HealthStreams {
       return nil
     }
     let waiter = ViewWaiter(query, after: options.position, on: loop, fallback: fallback, completion)
-    waiter.start(service, atMost: options.minIndex > 0 ? BlockingTime.timeout(options.maxTime) : settings.answerTimeout)
+    let limit = options.minIndex > 0 ? BlockingTime.timeout(options.maxTime) : settings.answerTimeout
+    waiter.start(service, atMost: limit, grace: settings.answerTimeout - limit)
     return waiter
   }
 
@@ -200,7 +201,9 @@ final class ViewWaiter: PendingQuery, Sendable {
   }
 
   let loop: any EventLoop
-  let position: ReadPosition
+  private let seen: ReadPosition
+  /// Whether the wait is over, so that any view will do.
+  private let isDue = Atomic(false)
   private let query: HealthServiceNodes
   private let fallback: @Sendable () -> (any PendingQuery)?
   private let state: Mutex<State>
@@ -211,27 +214,35 @@ final class ViewWaiter: PendingQuery, Sendable {
     _ completion: @escaping @Sendable (Result<CachedAnswer<[ServiceInstance]>, ServerError>) -> Void
   ) {
     self.query = query
-    self.position = position
+    seen = position
     self.loop = loop
     self.fallback = fallback
     state = Mutex(State(completion: completion))
   }
 
-  func start(_ service: ServiceSubscription, atMost limit: TimeAmount) {
+  var position: ReadPosition { isDue.load(ordering: .sequentiallyConsistent) ? .start : seen }
+
+  /// - Parameter grace: how much longer a stream may take to deliver its first view.
+  func start(_ service: ServiceSubscription, atMost limit: TimeAmount, grace: TimeAmount) {
     state.withLock { $0.service = service }
-    let deadline = WaitTimer(limit, on: loop) { [weak self, weak service] in
-      guard let self, let service else { return }
+    expire(in: limit, grace: grace)
+    service.wait(self)
+  }
+
+  private func expire(in limit: TimeAmount, grace: TimeAmount) {
+    let deadline = WaitTimer(limit, on: loop) { [weak self] in
+      guard let self, let service = state.withLock({ $0.service }) else { return }
+      isDue.store(true, ordering: .sequentiallyConsistent)
+      let view = service.result(after: .start)
+      if view == nil, grace > .zero { return expire(in: grace, grace: .zero) }
       service.forget(self)
-      // Without any result this is an error; otherwise the current result is returned unchanged.
-      finish(
-        service.result(after: .start).map { .success($0) } ?? .failure(.rejected("rpc error making call: timeout")))
+      finish(view.map { .success($0) } ?? .failure(.rejected("rpc error making call: timeout")))
     }
     let isOver = state.withLock { state in
       if state.completion != nil { state.deadline = deadline }
       return state.completion == nil
     }
     if isOver { deadline.cancel() }
-    service.wait(self)
   }
 
   /// Call it on `loop`.
