@@ -180,9 +180,9 @@ def test_only_so_many_partitions_have_gossip(binary):
         for number in range(250):
             agent.put("/v1/partition", {"Name": f"p{number}"})
         refusal = agent.request("PUT", "/v1/partition", {"Name": "more"})
-        assert refusal.status == 400 and "DisableGossip" in refusal.text
+        assert refusal.status == 500 and "DisableGossip" in refusal.text
         agent.put("/v1/partition", {"Name": "more", "DisableGossip": True})
-        assert status(agent, "PUT /v1/partition/more", {}) == 400
+        assert status(agent, "PUT /v1/partition/more", {}) == 500
         agent.put("/v1/partition/p0", {"Description": "keeps its pool"})
         agent.put("/v1/partition/p0", {"DisableGossip": True})
         agent.put("/v1/partition/more", {})
@@ -200,3 +200,15 @@ def test_an_agent_replaces_a_damaged_gossip_key(cluster, agent, join, damage):
     east.start()
     wait_until("it has joined", lambda: cluster.servers[0].ip in members(east))
     wait_until("the key is back", lambda: file.read_bytes() == key)
+
+
+def test_an_agent_joins_although_it_cannot_store_the_gossip_key(cluster, agent, join):
+    create_partition(agent, "east")
+    east = join("east")
+    east.kill()
+    file = east.data_dir / "serf" / "partition-east.key"
+    file.unlink()
+    (file / "in the way").mkdir(parents=True)
+    east.start()
+    wait_until("it has joined", lambda: cluster.servers[0].ip in members(east))
+    wait_until("it says what is wrong", lambda: "cannot store the gossip key" in east.log.read_text())

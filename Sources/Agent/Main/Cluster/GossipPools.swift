@@ -70,7 +70,7 @@ final class GossipPools: Sendable {
   /// - Throws: `AgentError.listen` if a port cannot be opened.
   func start(on group: any EventLoopGroup) async throws(AgentError) {
     let options =
-      if let partitionKey { try setup.pool(ofPartition: configuration.scope, key: try partitionKey.initial()) } else {
+      if let partitionKey { try setup.pool(ofPartition: configuration.scope, key: partitionKey.initial()) } else {
         try setup.lan()
       }
     let lan = try await open(options, .lan, group)

@@ -1,3 +1,5 @@
+import ProconsulTelemetry
+import Logging
 import ProconsulAgentConfiguration
 import NIOCore
 import NIOPosix
@@ -34,9 +36,9 @@ final class PartitionKey: Sendable {
     self.loop = loop
   }
 
-  /// The key of the last run, or else one that nobody shares.
-  func initial() throws(AgentError) -> [UInt8] {
-    guard let path, let text = try SmallFile.read(path), let key = Self.decode(text) else {
+  /// The key of the last run, or else one that nobody shares. A damaged file is no error, since the servers have the key.
+  func initial() -> [UInt8] {
+    guard let path, let text = try? SmallFile.read(path), let key = Self.decode(text) else {
       return (0..<32).map { _ in UInt8.random(in: 0...255) }
     }
     known.withLock { $0 = key }
@@ -61,11 +63,21 @@ final class PartitionKey: Sendable {
         return "partition \(partition) does not exist or has no gossip, or the agent's token has no permission in it"
       }
       pool.setKeyring(try GossipKeyring(keys: [key]))
-      guard known.withLock({ exchange(&$0, with: key) }) != key, let path else { return nil }
-      try await NIOThreadPool.singleton.runIfActive { try SmallFile.replace(path, with: Model.Base64.encode(key)) }
+      if known.withLock({ exchange(&$0, with: key) }) != key { await keep(key) }
       return nil
     } catch {
       return known.withLock { $0 } == nil ? "the servers gave no gossip key for partition \(partition): \(error)" : nil
+    }
+  }
+
+  private func keep(_ key: [UInt8]) async {
+    guard let path else { return }
+    do {
+      try await NIOThreadPool.singleton.runIfActive { try SmallFile.replace(path, with: Model.Base64.encode(key)) }
+    } catch {
+      LogOutput.logger("agent.gossip").warning(
+        "cannot store the gossip key of the partition, so the next start needs a server",
+        metadata: ["error": "\(error)"])
     }
   }
 
