@@ -30,7 +30,8 @@ let cold: Set = [
 
 /// Modules without unsafe pointers, in which the sanitizer has nothing to find. `.ci/check_imports.py` checks that.
 let memorySafe: Set = [
-  "Model", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulJWT", "ProconsulMeshRules", "ProconsulOutbound",
+  "Model", "ProconsulAge", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulJWT", "ProconsulMeshRules",
+  "ProconsulOutbound",
   "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulXDS", "TransportSecurity",
 ]
 
@@ -193,6 +194,7 @@ let support: [Target] = [
     "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),
   module("ProconsulPlantedBugs", at: "Sources/Support/PlantedBugs", ["ProconsulSystem"]),
   module("ProconsulOutbound", at: "Sources/Support/Outbound", ["Basics", "ProconsulCodec"]),
+  module("ProconsulAge", at: "Sources/Support/Age", ["Crypto", "ProconsulCodec"]),
   module("ProconsulXML", at: "Sources/Support/XML", []),
   module(
     "ProconsulAWS", at: "Sources/Support/AWS",
@@ -476,6 +478,7 @@ let commandLine: [Target] = [
     "ProconsulCLI", at: "Sources/CLI",
     [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAWS",
+      "ProconsulAge", "ProconsulCloudJoin", "ProconsulStore", "ProconsulSubjects",
       "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
       "ProconsulBaseSubjects", "ProconsulCertificates", "ProconsulComparison", "ProconsulDataPlane", "ProconsulFiles",
       "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes",
@@ -529,6 +532,7 @@ let unitTests: [Target] = [
   tests("ProconsulCodecTests", at: "Tests/Unit/Support/Codec", ["Basics", "Model", "ProconsulCodec"]),
   tests("ProconsulFilesTests", at: "Tests/Unit/Support/Files", ["ProconsulFiles", "ProconsulSystem"]),
   tests("ProconsulOutboundTests", at: "Tests/Unit/Support/Outbound", ["ProconsulOutbound"]),
+  tests("ProconsulAgeTests", at: "Tests/Unit/Support/Age", ["ProconsulAge", "ProconsulCodec"]),
   tests("ProconsulHCLTests", at: "Tests/Unit/Support/HCL", ["Model", "ProconsulHCL"]),
   tests(
     "ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry",

@@ -11,6 +11,8 @@ package struct StorageRequest: Sendable {
   package var query: [String: String]
   package var headers: [(name: String, value: String)] = []
   package var body: [UInt8] = []
+  /// Maximum size of the response in bytes.
+  package var answerLimit = 1 << 20
 
   package init(_ method: OutboundRequest.Method, _ key: String, _ query: [String: String] = [:]) {
     self.method = method
@@ -44,6 +46,7 @@ extension AWSRequestSigner {
       more: request.headers + digest,
       service: "s3", region: region, now: now)
     sent.body = request.body
+    sent.answerLimit = request.answerLimit
     sent.timeout = .minutes(3)
     return ProviderFlow.askingAWS(sent).map { (response) throws(ProviderError) in
       guard response.isSuccess else { throw .provider(AWSErrorResponse.reason(response)) }

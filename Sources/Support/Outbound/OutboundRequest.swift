@@ -60,6 +60,10 @@ package struct OutboundResponse: Sendable, Equatable {
   package var entityTag: String?
   /// The header `Retry-After`.
   package var retryAfter: String?
+  /// The header `Location`.
+  package var location: String?
+  /// The header `Range`, by which a store says how much of an upload it has.
+  package var range: String?
 
   package init(status: Int, reason: String = "", body: [UInt8]) {
     self.status = status

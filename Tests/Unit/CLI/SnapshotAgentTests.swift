@@ -10,6 +10,7 @@ import Testing
     "consul-1.snap.unverified", "consul-+1.snap", "backup-1.snap", "consul-.snap", "consul-01.snap", "",
     "consul-20261228.snap", "consul-1798416000.snap",
     "consul-20261228120000.snap", "consul-1798416000000.snap", "consul--1798416000000000000.snap",
+    "consul-1798416000000000000.age", "consul-1798416000000000000.snap.age.partial",
   ])
   func otherFilesAreNoArchives(_ name: String) { #expect(ArchiveID(fileName: name) == nil) }
 
@@ -21,6 +22,17 @@ import Testing
     let stored = [3, 1, 6, 4, 2, 5].map { StoredArchive(id: id($0), size: $0 == 4 ? 0 : 100) }
     let retention = Retention(stored, keeping: retain, now: id(now)) { $0.size > 0 }
     #expect(retention.surplus == deleted.map(id) && retention.kept.first == id(now))
+  }
+
+  @Test func aDrillIsDueAtFirstAfterItsIntervalAndAfterAFailure() {
+    var status = BackupStatus()
+    func isDue(at minutes: Int64) -> Bool { status.isDrillDue(interval: .hours(1), now: id(minutes).time) }
+    #expect(isDue(at: 0) && !status.isDrillDue(interval: .zero, now: id(0).time))
+    status.drill = (.passing, "")
+    status.drillPassedAt = id(0).time
+    #expect(!isDue(at: 30) && isDue(at: 59))
+    status.drill = (.critical, "")
+    #expect(isDue(at: 30))
   }
 
   @Test func aDeletionThatFailsIsAWarning() {
@@ -69,7 +81,11 @@ import Testing
   @Test(
     arguments: [
       ["snapshot": ["intervall": "5m"]], ["snapshot": ["interval": 60]], ["snapshot": ["retain": -1]],
-      ["google_storage": ["bucket": "b"]], ["aws_storage": ["s3_region": "eu-west-1"]],
+      ["google_storage": ["bucket": "gs://b"]], ["google_storage": ["key_prefix": "p"]],
+      ["azure_blob_storage": ["account_name": "acme"]],
+      ["azure_blob_storage": ["account_name": "a.test/", "container_name": "c"]],
+      ["azure_blob_storage": ["account_name": "acme", "container_name": "c", "account_key": "AA==", "tenant_id": "t"]],
+      ["google_storage": ["bucket": "b"], "local_storage": ["path": "/a"]], ["aws_storage": ["s3_region": "eu-west-1"]],
       ["login": ["auth_method": "k8s"]], ["login": ["meta": ["a": "b"]]], ["aws_storage": ["s3_enable_kms": true]],
       ["aws_storage": ["s3_bucket": "b"], "local_storage": ["path": "/a"]],
       ["aws_storage": ["s3_bucket": "b", "s3_static_snapshot_name": "n", "s3_key_prefix": "dc2"]],

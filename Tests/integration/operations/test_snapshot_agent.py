@@ -112,6 +112,11 @@ def test_archives_go_to_a_bucket_that_checks_signatures(binary, tmp_path):
         assert refused.returncode == 1 and '"dc2/latest.snap"' in refused.stderr
         assert "s3://backups/dc2/latest.snap" in save("-aws-s3-static-snapshot-name=dc2/latest.snap").stdout
         assert s3.head_object(Bucket="backups", Key="dc2/latest.snap")["ContentLength"] > 0
+        for where in [], ["-aws-s3-static-snapshot-name=dc2/latest.snap"]:
+            agent.put("/v1/kv/large/17", "spoiled")
+            agent.cli("snapshot", "restore", "-newest", "-aws-s3-bucket=backups", "-aws-s3-region=us-east-1", f"-aws-s3-endpoint={MOTO}",
+                      "-aws-access-key-id=a", "-aws-secret-access-key=b", *where)
+            assert agent.request("GET", "/v1/kv/large/17?raw").body == last
     stored = sorted(it["Key"] for it in s3.list_objects_v2(Bucket="backups", Prefix="consul-")["Contents"])
     assert len(stored) == 2 and stored[0].startswith("consul-snapshot/consul-")
     assert s3.head_object(Bucket="backups", Key=stored[0])["ServerSideEncryption"] == "AES256"

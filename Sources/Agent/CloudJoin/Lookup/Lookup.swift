@@ -10,6 +10,8 @@ final class Lookup: Sendable {
   static let pageMax = 1000
   /// Of one page, in bytes.
   static let pageSizeMax = 16 << 20
+  /// The length of an error in bytes, with room for 1 KiB of a program's standard error.
+  private static let errorMax = 1280
 
   let host: any DiscoveryHost
   private let secrets: Mutex<Set<String>>
@@ -21,6 +23,16 @@ final class Lookup: Sendable {
 
   /// Nil if unset or empty.
   func variable(_ name: String) -> String? { host.variables[name].flatMap { $0.isEmpty ? nil : $0 } }
+
+  /// Runs the steps. Their error shows no secret.
+  func run<Value>(_ steps: (Lookup) async throws -> Value) async throws(DiscoveryError) -> Value {
+    do {
+      return try await steps(self)
+    } catch {
+      // Secrets first, so that none is cut in half.
+      throw DiscoveryError(hidingSecrets(in: "\(error)").shortened(to: Self.errorMax).printable())
+    }
+  }
 
   // MARK: Secrets
 
@@ -103,9 +115,9 @@ final class Lookup: Sendable {
   }
 
   /// The access token in the response of an OAuth 2.0 token endpoint (RFC 6749, section 5.1).
-  func accessToken(in response: Dynamic) throws -> Secret {
-    guard let token = response["access_token"]?.text else {
-      throw DiscoveryError("the token service sent no access_token")
+  func accessToken(in response: Dynamic, named name: String = "access_token") throws -> Secret {
+    guard let token = response[name]?.text else {
+      throw DiscoveryError("the token service sent no \(name)")
     }
     return Secret(token)
   }

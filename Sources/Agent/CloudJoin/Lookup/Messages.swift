@@ -30,16 +30,16 @@ extension OutboundRequest {
 }
 
 /// The error responses of all providers.
-enum ErrorResponse {
+package enum ErrorResponse {
   /// The code and message; nil for a body in no known form, which is not shown because it may be anything.
-  static func reason(in body: [UInt8]) -> String? {
+  package static func reason(in body: [UInt8]) -> String? {
     var parts: [String?] = []
     if let json = try? Dynamic(json: body) {
       let error = json["error"]
       let code = json["__type"]?.text ?? error?.text ?? error?["code"]?.text
       let message = error?["message"] ?? json["error_description"] ?? json["message"] ?? json["Message"]
       parts = [code, message?.text]
-    } else if let error = (try? XMLElement(xml: body))?.first("Error") {
+    } else if let root = try? XMLElement(xml: body), let error = root.name == "Error" ? root : root.first("Error") {
       parts = [error["Code"]?.text, error["Message"]?.text]
     }
     let reason = parts.compactMap { $0 }.joined(separator: ": ")

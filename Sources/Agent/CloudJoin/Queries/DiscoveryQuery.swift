@@ -6,8 +6,6 @@ package struct DiscoveryQuery: Sendable, CustomStringConvertible {
   static let sizeMax = 16 << 10
   /// One agent that answers is enough to join, and each address costs a connection.
   static let addressMax = 1000
-  /// The length of an error in bytes, with room for 1 KiB of a program's standard error.
-  private static let errorMax = 1280
 
   /// The query without its secrets.
   package let description: String
@@ -57,13 +55,8 @@ package struct DiscoveryQuery: Sendable, CustomStringConvertible {
   ///
   /// - Returns: `host` or `host:port` of each server, without duplicates.
   package func addresses(on host: any DiscoveryHost) async throws(DiscoveryError) -> [String] {
-    let lookup = Lookup(host, secrets: secrets)
-    do {
-      var seen: Set<String> = []
-      return Array(try await provider.addresses(lookup).filter { seen.insert($0).inserted }.prefix(Self.addressMax))
-    } catch {
-      // Secrets first, so that none is cut in half.
-      throw DiscoveryError(lookup.hidingSecrets(in: "\(error)").shortened(to: Self.errorMax).printable())
-    }
+    let found = try await Lookup(host, secrets: secrets).run(provider.addresses)
+    var seen: Set<String> = []
+    return Array(found.filter { seen.insert($0).inserted }.prefix(Self.addressMax))
   }
 }

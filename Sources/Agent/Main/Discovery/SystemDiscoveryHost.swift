@@ -1,23 +1,25 @@
 import Basics
-import Model
+package import Model
 import NIOPosix
-import ProconsulCloudJoin
+package import ProconsulCloudJoin
 import ProconsulDNS
 import ProconsulFiles
-import ProconsulOutbound
+package import ProconsulOutbound
 import ProconsulSystem
 import ProconsulTelemetry
 
 /// This machine and its network.
-struct SystemDiscoveryHost: DiscoveryHost {
+package struct SystemDiscoveryHost: DiscoveryHost {
   /// In bytes. A kubeconfig has some kilobytes for each cluster.
   private static let fileMax = 4 << 20
 
-  let variables = Environment.all
+  package let variables = Environment.all
 
-  var now: Timestamp { WallClock.now() }
+  package var now: Timestamp { WallClock.now() }
 
-  func read(_ path: String) async throws -> [UInt8]? {
+  package init() {}
+
+  package func read(_ path: String) async throws -> [UInt8]? {
     do {
       return try await NIOThreadPool.singleton.runIfActive {
         try Files.read(path, limit: Self.fileMax, waitsForPipes: false)
@@ -27,15 +29,15 @@ struct SystemDiscoveryHost: DiscoveryHost {
     }
   }
 
-  func send(_ request: OutboundRequest) async throws(OutboundFailure) -> OutboundResponse {
+  package func send(_ request: OutboundRequest) async throws(OutboundFailure) -> OutboundResponse {
     try await OutboundClient.shared.send(request).get()
   }
 
-  func run(_ command: [String], variables: [String: String]) async throws -> ProgramResult {
+  package func run(_ command: [String], variables: [String: String]) async throws -> ProgramResult {
     try await DiscoveryProgram.run(command, variables: variables)
   }
 
-  func serviceRecords(of name: String, at nameServers: [String]) async throws -> [ServiceTarget] {
+  package func serviceRecords(of name: String, at nameServers: [String]) async throws -> [ServiceTarget] {
     let question = DNSQuestion(name: try DNSName(name), type: .srv)
     let loop = MultiThreadedEventLoopGroup.singleton.next()
     guard let response = try await DNSClient.ask(question, at: nameServers, on: loop, logger: LogOutput.logger("agent"))

@@ -94,6 +94,8 @@ package final class OutboundClient: ProviderTransport {
     var answer = OutboundResponse(status: Int(response.status.code), reason: response.status.reasonPhrase, body: [])
     answer.entityTag = response.headers.first(name: "etag")
     answer.retryAfter = response.headers.first(name: "retry-after")
+    answer.location = response.headers.first(name: "location")
+    answer.range = response.headers.first(name: "range")
     do {
       // The library's deadline ends with the head of the response.
       answer.body = try await withThrowingTaskGroup(of: [UInt8].self) { tasks in

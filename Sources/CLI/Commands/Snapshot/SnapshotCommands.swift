@@ -23,6 +23,7 @@ enum SnapshotCommands {
     entries: [
       .command("agent", "Saves snapshots on a schedule") { SnapshotAgentCommand.command },
       .command("decode", "Shows the records of a snapshot as JSON") { decode },
+      .command("drill", "Proves that the newest stored snapshots can be restored") { drill },
       .command("inspect", "Summarises a snapshot file") { inspect },
       .command("restore", "Restores a snapshot to the servers") { restore },
       .command("save", "Saves a snapshot of the servers' state") { save },
@@ -34,28 +35,6 @@ enum SnapshotCommands {
       throw CommandFailure("Too many arguments (expected 1, got \(invocation.arguments.count))")
     }
     return file
-  }
-
-  // MARK: Restoring
-
-  private static var restore: Command {
-    Command(
-      usage: "Usage: consul snapshot restore [options] FILE",
-      about: """
-        Replaces the state of the servers of a datacenter with a snapshot. It is meant for disaster recovery in a new
-        cluster. A damaged file is rejected.
-
-            $ consul snapshot restore backup.snap
-        """,
-      clientFlags: ClientFlags.query
-    ) { invocation in
-      let file = try file(invocation)
-      let archive = try await explaining("Error opening snapshot file") { try FileReader.read(file) }
-      let client = try invocation.client()
-      try await explaining("Error restoring snapshot") { try await client.snapshots.restore(archive) }
-      invocation.console.out("Restored snapshot")
-      return 0
-    }
   }
 
   // MARK: Saving
@@ -75,13 +54,14 @@ enum SnapshotCommands {
             $ consul snapshot save -append-filename=dc,status backup.snap
         """,
       clientFlags: ClientFlags.query,
-      flags: [appended.any]
+      flags: [appended.any] + AgeFlags.writing
     ) { invocation in
       var file = try file(invocation)
+      let recipients = try AgeFlags.keys(invocation).readRecipients()
       let client = try invocation.client()
       if !invocation[appended].isEmpty { file = try await name(file, with: invocation[appended], client) }
       let unverified = "\(file).unverified"
-      let metadata = try await SnapshotFile(unverified).download(client, invocation.queryOptions)
+      let metadata = try await SnapshotFile(unverified).download(client, invocation.queryOptions, for: recipients)
       do {
         try FileSystem.move(unverified, to: file)
       } catch {

@@ -5,21 +5,22 @@ import ProconsulSnapshotArchive
 extension SnapshotCommands {
   static var decode: Command {
     Command(
-      usage: "Usage: consul snapshot decode FILE",
+      usage: "Usage: consul snapshot decode [options] FILE",
       about: """
         Shows the records of a snapshot file, one JSON object per line: {"Data": …, "Type": "KVS"}. The first one is the
         header of the snapshot. Records of a namespace other than the default also have "Namespace".
 
             $ consul snapshot decode backup.snap
-        """
+        """,
+      flags: [AgeFlags.identityFile.any]
     ) { invocation in
-      let file = try file(invocation)
+      let file = SnapshotFile(try file(invocation), try AgeFlags.keys(invocation).decryptor())
       let console = invocation.console
       do {
         // Verify the file before printing anything.
-        let metadata = try SnapshotFile(file).read { _ in }
+        let metadata = try file.read { _ in }
         console.out(line("SnapshotHeader", metadata.json))
-        _ = try SnapshotFile(file).records { element in
+        _ = try file.records { element in
           try show(element, in: .default, on: console)
         }
       } catch {

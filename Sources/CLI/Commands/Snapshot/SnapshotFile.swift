@@ -1,3 +1,4 @@
+import ProconsulAge
 import ConsulClient
 import Model
 import ProconsulFiles
@@ -8,19 +9,32 @@ import ProconsulSystem
 /// that its size does not matter.
 struct SnapshotFile {
   let path: String
+  /// Nil without a key.
+  private let decryptor: AgeDecryptor?
 
-  init(_ path: String) { self.path = path }
+  init(_ path: String, _ decryptor: AgeDecryptor? = nil) {
+    self.path = path
+    self.decryptor = decryptor
+  }
 
   /// Saves a snapshot of the servers in this file, and verifies what is on disk. After a failure there is no file.
-  func download(_ client: ConsulClient, _ options: QueryOptions) async throws -> SnapshotArchiveMetadata {
+  ///
+  /// - Parameter recipients: if there are any, nothing reaches the disk unencrypted.
+  func download(_ client: ConsulClient, _ options: QueryOptions, for recipients: [AgeRecipient]) async throws
+    -> SnapshotArchiveMetadata
+  {
+    var encryptor = recipients.isEmpty ? nil : try AgeEncryptor(to: recipients)
     let archive = try await explaining("Error saving snapshot") { try await client.snapshots.save(options) }
     do {
       try await explaining("Error writing unverified snapshot file") {
         let output = try OpenFile(path, .overwrite)
-        for try await piece in archive { try output.write(piece) }
+        for try await piece in archive { try output.write(encryptor?.consume(piece) ?? piece) }
+        try output.write(encryptor?.finish() ?? [])
         try output.synchronize()
       }
-      return try await explaining("Error verifying snapshot file") { try read { _ in } }
+      return try await explaining("Error verifying snapshot file") {
+        try SnapshotFile(path, encryptor?.decryptor).read { _ in }
+      }
     } catch {
       try? FileSystem.removeFile(path)
       throw error
@@ -33,9 +47,9 @@ struct SnapshotFile {
   func read(_ body: @escaping (UnsafeRawBufferPointer) throws -> Void) throws -> SnapshotArchiveMetadata {
     let name = path.split(separator: "/").last.map(String.init) ?? path
     if name == "state.bin" { return try readState(body) }
-    let reader = try SnapshotArchiveReader(state: body)
-    try Files.forEachPiece(of: path) { try reader.consume($0) }
-    return try reader.finish()
+    var reading = try ArchiveReading(decryptor, state: body)
+    try Files.forEachPiece(of: path) { try reading.consume(Array($0)) }
+    return try reading.finish()
   }
 
   private func readState(_ body: (UnsafeRawBufferPointer) throws -> Void) throws -> SnapshotArchiveMetadata {

@@ -19,13 +19,13 @@ extension SnapshotCommands {
             $ consul snapshot inspect backup.snap
             $ consul snapshot inspect -kvdetails -kvdepth=3 -kvfilter=app/ backup.snap
         """,
-      flags: [details.any, depth.any, filter.any, format.any]
+      flags: [details.any, depth.any, filter.any, format.any, AgeFlags.identityFile.any]
     ) { invocation in
-      let file = try file(invocation)
+      let file = SnapshotFile(try file(invocation), try AgeFlags.keys(invocation).decryptor())
       let statistics = SnapshotStatistics(
         groupsKeys: invocation[details], depth: invocation[depth], prefix: invocation[filter])
       do {
-        statistics.metadata = try SnapshotFile(file).records { statistics.add($0) }
+        statistics.metadata = try file.records { statistics.add($0) }
       } catch {
         throw SnapshotFile.failure(error)
       }

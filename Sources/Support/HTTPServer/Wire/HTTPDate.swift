@@ -1,7 +1,7 @@
 import ProconsulSystem
 
 /// The value of the `Date` header (RFC 9110 section 5.6.7), computed once per second.
-struct HTTPDate {
+package struct HTTPDate {
   private var second: Int = -1
   private(set) var text: [UInt8] = []
 
@@ -20,7 +20,7 @@ struct HTTPDate {
   ]
 
   /// `Sun, 06 Nov 1994 08:49:37 GMT`
-  static func format(unixSeconds: Int) -> [UInt8] {
+  package static func format(unixSeconds: Int) -> [UInt8] {
     let time = CalendarTime(unixSeconds: Int64(unixSeconds))
     func two(_ value: Int) -> String { value < 10 ? "0\(value)" : "\(value)" }
     let date = "\(days[time.weekday % 7]), \(two(time.day)) \(months[(time.month - 1) % 12]) \(time.year)"

@@ -8,6 +8,24 @@ import Testing
 @Suite struct ProviderTests {
   private static let token = #"{"access_token": "granted"}"#
 
+  @Test(arguments: [false, true])
+  func aFederatedIdentityIsExchangedForAToken(impersonates: Bool) async throws {
+    let account = impersonates ? #""service_account_impersonation_url": "https://iam.test/a:generateAccessToken","# : ""
+    let file = """
+      {"type": "external_account", "audience": "pool", "subject_token_type": "jwt", \(account)
+       "credential_source": {"file": "/t", "format": {"type": "json", "subject_token_field_name": "id"}}}
+      """
+    let host = FakeHost(files: ["/c": file, "/t": #"{"id": "mine"}"#]) { _ in
+      (200, #"{"access_token": "federated", "accessToken": "impersonated"}"#)
+    }
+    let token = try await GoogleEnvironment.accessToken(scope: "storage", file: "/c", on: host)
+    #expect(token.revealed == (impersonates ? "impersonated" : "federated"))
+    let exchange = try #require(host.sent.first?.request)
+    #expect(exchange.url == "https://sts.googleapis.com/v1/token" && exchange.text.hasSuffix("=jwt&subject_token=mine"))
+    #expect(exchange.text.contains(impersonates ? "%2Fcloud-platform&" : "%2Fstorage&"))
+    #expect(host.sent.last?.request.header("Authorization") == (impersonates ? "Bearer federated" : ""))
+  }
+
   @Test func gceNeedsBothTagAndLabelInAnyZone() async throws {
     let user = #"{"type": "authorized_user", "client_id": "i", "client_secret": "s", "refresh_token": "r"}"#
     let host = FakeHost(

@@ -24,17 +24,19 @@ struct Backup: Sendable {
   let stores: [any SnapshotStore]
   let scratchFolder: String
   let schedule: SnapshotAgentSettings.Schedule
+  let encryption: SnapshotAgentSettings.Encryption
   let logger: Logger
 
   /// A store that fails does not keep the archive from the others. Old archives are only deleted where the new one is.
   @discardableResult
   func save() async throws -> Saved {
-    let id = ArchiveID(nanoseconds: WallClock.nanoseconds)
+    let recipients = try encryption.readRecipients()
+    let id = ArchiveID(nanoseconds: WallClock.nanoseconds, isEncrypted: !recipients.isEmpty)
     removeLeftovers(before: id)
     var options = QueryOptions()
     options.allowStale = schedule.isStale
     let file = SnapshotFile("\(scratchFolder)/\(id.fileName)\(Self.unverified)")
-    let metadata = try await file.download(client, options)
+    let metadata = try await file.download(client, options, for: recipients)
     defer { try? FileSystem.removeFile(file.path) }
     var saved = Saved(id: id, index: metadata.index, size: metadata.size)
     var failures: [String] = []
@@ -51,6 +53,17 @@ struct Backup: Sendable {
     }
     guard failures.isEmpty else { throw CommandFailure(failures.joined(separator: "; ")) }
     return saved
+  }
+
+  /// - Returns: a line for each archive that has passed.
+  @discardableResult
+  func drill() async throws -> String {
+    var lines: [String] = []
+    try await RestoreDrill(stores: stores, encryption: encryption).run {
+      logger.info("Drill: \($0)")
+      lines.append($0)
+    }
+    return lines.joined(separator: "\n")
   }
 
   /// The newest archive of the store that is furthest behind; nil if one has none, or cannot say.

@@ -12,6 +12,37 @@ struct BackupStatus: Sendable {
   var failures = 0
   /// Why it cannot even wait for the lock.
   var lockProblem: String?
+  /// The outcome of the last drill; nil before the first.
+  var drill: (status: CheckStatus, output: String)?
+  var drillPassedAt: Timestamp?
+  var drillFailures = 0
+
+  /// A drill follows a snapshot. One that has failed is repeated after the next.
+  func isDrillDue(interval: GoDuration, now: Timestamp) -> Bool {
+    guard interval != .zero else { return false }
+    guard let drillPassedAt, drill?.status == .passing else { return true }
+    // Snapshots are not taken to the second, so the full interval would often be missed by a moment.
+    return now.since(drillPassedAt).duration >= interval.duration * 0.9
+  }
+
+  struct Check {
+    let id: String
+    let name: String
+    let status: CheckStatus
+    var output = ""
+  }
+
+  /// The first says that the instance runs. Monitoring knows the first two by the names that Consul gives them.
+  func checks(interval: GoDuration, now: Timestamp) -> [Check] {
+    var checks = [Check(id: "alive", name: "Consul Snapshot Agent Alive", status: .passing)]
+    if let (status, output) = check(interval: interval, now: now) {
+      checks.append(Check(id: "saving", name: "Consul Snapshot Agent Saving Snapshots", status: status, output: output))
+    }
+    if let (status, output) = drill, leadingSince != nil {
+      checks.append(Check(id: "drill", name: "Consul Snapshot Agent Restore Drill", status: status, output: output))
+    }
+    return checks
+  }
 
   /// Nil for an instance that stands by without a problem.
   func check(interval: GoDuration, now: Timestamp) -> (status: CheckStatus, output: String)? {
@@ -47,6 +78,11 @@ struct BackupStatus: Sendable {
         "deletion_failures", "gauge", "Failures to delete old snapshots after the last one.",
         Int64(saved?.deletionFailures.count ?? 0)
       ),
+      (
+        "last_drill_success_timestamp_seconds", "gauge", "When its last drill passed; 0 if none has.",
+        drillPassedAt?.unixSeconds ?? 0
+      ),
+      ("drill_failures_total", "counter", "Failed drills.", Int64(drillFailures)),
     ]
     return all.map { metric in
       let name = "consul_snapshot_agent_" + metric.name

@@ -101,6 +101,7 @@ final class SnapshotAgent: Sendable {
           $0.problem = nil
         }
         failures = 0
+        await drillIfDue()
         delay = status.withLock { $0.delay(interval: schedule.interval, now: WallClock.now()) }
       } catch {
         if Task.isCancelled { return }
@@ -115,22 +116,40 @@ final class SnapshotAgent: Sendable {
     }
   }
 
+  /// Between snapshots, so that retention does not delete what is being read.
+  private func drillIfDue() async {
+    guard status.withLock({ $0.isDrillDue(interval: schedule.drillInterval, now: WallClock.now()) }) else { return }
+    do {
+      let output = try await backup.drill()
+      change {
+        $0.drill = (.passing, output)
+        $0.drillPassedAt = WallClock.now()
+      }
+    } catch {
+      if Task.isCancelled { return }
+      logger.error("The drill has failed: \(describe(error))")
+      change {
+        $0.drill = (.critical, describe(error))
+        $0.drillFailures += 1
+      }
+    }
+  }
+
   // MARK: Reporting
 
   private func keepReporting() async {
-    // Nil until the service is registered.
-    var hasSavingCheck: Bool?
+    // The checks that the service is registered with.
+    var registered: [String] = []
     for await _ in reports.stream {
-      let saving = status.withLock { $0.check(interval: schedule.interval, now: WallClock.now()) }
+      let checks = status.withLock { $0.checks(interval: schedule.interval, now: WallClock.now()) }
       do {
-        if hasSavingCheck != (saving != nil) { try await client.agent.register(service(saving: saving?.status)) }
-        hasSavingCheck = saving != nil
-        try await client.agent.update(check: serviceID + ":alive", to: .passing)
-        if let saving {
-          try await client.agent.update(check: serviceID + ":saving", to: saving.status, output: saving.output)
+        if registered != checks.map(\.id) { try await client.agent.register(service(with: checks)) }
+        registered = checks.map(\.id)
+        for check in checks {
+          try await client.agent.update(check: "\(serviceID):\(check.id)", to: check.status, output: check.output)
         }
       } catch {
-        hasSavingCheck = nil
+        registered = []
         if !Task.isCancelled {
           logger.warning("failed to update the checks", metadata: ["error": "\(describe(error))"])
         }
@@ -138,22 +157,19 @@ final class SnapshotAgent: Sendable {
     }
   }
 
-  /// Monitoring knows the checks by the names that Consul gives them.
-  private func service(saving: CheckStatus?) -> ServiceDefinition {
-    func check(_ suffix: String, _ name: String, _ status: CheckStatus) -> CheckType {
-      var check = CheckType()
-      check.checkID = "\(serviceID):\(suffix)"
-      check.name = name
-      check.status = status.rawValue
-      check.ttl = GoDuration(Self.reportInterval * 3)
-      return check
-    }
-    var alive = check("alive", "Consul Snapshot Agent Alive", .passing)
-    alive.deregisterCriticalServiceAfter = schedule.deregisterAfter
+  private func service(with checks: [BackupStatus.Check]) -> ServiceDefinition {
     var service = ServiceDefinition()
     service.id = serviceID
     service.name = schedule.service
-    service.checks = [alive] + (saving.map { [check("saving", "Consul Snapshot Agent Saving Snapshots", $0)] } ?? [])
+    service.checks = checks.map { reported in
+      var check = CheckType()
+      check.checkID = "\(serviceID):\(reported.id)"
+      check.name = reported.name
+      check.status = reported.status.rawValue
+      check.ttl = GoDuration(Self.reportInterval * 3)
+      return check
+    }
+    service.checks[0].deregisterCriticalServiceAfter = schedule.deregisterAfter
     return service
   }
 

@@ -14,6 +14,8 @@ struct SnapshotAgentSettings: Record {
     var lockKey = "consul-snapshot/lock"
     var maxFailures = 3
     var scratchPath = ""
+    /// Zero for no drills.
+    var drillInterval = GoDuration.zero
 
     static let schema = Schema<Schedule>("snapshot") {
       $0.field("interval", \.interval)
@@ -24,6 +26,7 @@ struct SnapshotAgentSettings: Record {
       $0.field("lock_key", \.lockKey)
       $0.field("max_failures", \.maxFailures)
       $0.field("local_scratch_path", \.scratchPath)
+      $0.field("drill_interval", \.drillInterval)
     }
   }
 
@@ -59,52 +62,24 @@ struct SnapshotAgentSettings: Record {
     static let schema = Schema<Folder>("local_storage") { $0.field("path", \.path) }
   }
 
-  struct Bucket: Record {
-    var accessKeyID = ""
-    var secretAccessKey = ""
-    var sessionToken = ""
-    var role = ""
-    var roleSession = ""
-    var webIdentityTokenFile = ""
-    var stsEndpoint = ""
-    /// Unused: no request goes to IAM.
-    var iamEndpoint = ""
-    var region = ""
-    var name = ""
-    var keyPrefix = "consul-snapshot"
-    var endpoint = ""
-    var isEncrypted = false
-    var usesKMS = false
-    var kmsKey = ""
-    var staticName = ""
-    var usesPathStyle = false
+  struct Encryption: Record {
+    var recipients: [String] = []
+    var recipientsFile = ""
+    /// For drills and restores.
+    var identityFile = ""
 
-    static let schema = Schema<Bucket>("aws_storage") {
-      $0.field("access_key_id", \.accessKeyID)
-      $0.field("secret_access_key", \.secretAccessKey)
-      $0.field("session_token", \.sessionToken)
-      $0.field("role_arn", \.role)
-      $0.field("role_session_name", \.roleSession)
-      $0.field("web_identity_token_file", \.webIdentityTokenFile)
-      $0.field("sts_endpoint", \.stsEndpoint)
-      $0.field("iam_endpoint", \.iamEndpoint)
-      $0.field("s3_region", \.region)
-      $0.field("s3_bucket", \.name)
-      $0.field("s3_key_prefix", \.keyPrefix)
-      $0.field("s3_endpoint", \.endpoint)
-      $0.field("s3_server_side_encryption", \.isEncrypted)
-      $0.field("s3_enable_kms", \.usesKMS)
-      $0.field("s3_kms_key", \.kmsKey)
-      $0.field("s3_static_snapshot_name", \.staticName)
-      $0.field("s3_force_path_style", \.usesPathStyle)
+    static let schema = Schema<Encryption>("encryption") {
+      $0.field("recipients", \.recipients)
+      $0.field("recipients_file", \.recipientsFile)
+      $0.field("identity_file", \.identityFile)
     }
   }
 
   struct Destinations: Record {
     var folders: [Folder] = []
-    var buckets: [Bucket] = []
-    var azure: [[String: String]] = []
-    var google: [[String: String]] = []
+    var buckets: [S3Settings] = []
+    var azure: [AzureSettings] = []
+    var google: [GoogleSettings] = []
 
     static let schema = Schema<Destinations>("backup_destinations") {
       $0.field("local_storage", \.folders)
@@ -129,9 +104,10 @@ struct SnapshotAgentSettings: Record {
   var log = Log()
   var schedule = Schedule()
   var folder = Folder()
-  var bucket = Bucket()
-  var azure: [String: String] = [:]
-  var google: [String: String] = [:]
+  var bucket = S3Settings()
+  var azure = AzureSettings()
+  var google = GoogleSettings()
+  var encryption = Encryption()
   var destinations = Destinations()
 
   static let schema = Schema<SnapshotAgentSettings>("snapshot_agent") {
@@ -153,6 +129,7 @@ struct SnapshotAgentSettings: Record {
     $0.field("azure_blob_storage", \.azure)
     $0.field("google_storage", \.google)
     $0.field("backup_destinations", \.destinations)
+    $0.field("encryption", \.encryption)
   }
 
   /// - Parameters:
@@ -177,20 +154,32 @@ struct SnapshotAgentSettings: Record {
     return settings
   }
 
-  var buckets: [Bucket] { (bucket.name.isEmpty ? [] : [bucket]) + destinations.buckets }
+  var buckets: [S3Settings] { (bucket.name.isEmpty ? [] : [bucket]) + destinations.buckets }
+
+  /// Consul's example lists a block with empty values for each provider.
+  var containers: [AzureSettings] { ([azure] + destinations.azure).filter { $0 != AzureSettings() } }
+  var googleBuckets: [GoogleSettings] { ([google] + destinations.google).filter { $0 != GoogleSettings() } }
+
+  /// Such a bucket replaces the folder beside it.
+  private var hasTopLevelBucket: Bool { !(bucket.name + azure.container + google.name).isEmpty }
 
   /// Without any destination, it is the working directory.
   var folders: [String] {
     let listed = destinations.folders.map(\.path)
-    if bucket.name.isEmpty, !folder.path.isEmpty { return [folder.path] + listed }
-    return listed.isEmpty && buckets.isEmpty ? ["."] : listed
+    if !hasTopLevelBucket, !folder.path.isEmpty { return [folder.path] + listed }
+    return listed.isEmpty && buckets.isEmpty && containers.isEmpty && googleBuckets.isEmpty ? ["."] : listed
+  }
+
+  func stores(variables: [String: String]) throws -> [any SnapshotStore] {
+    var stores: [any SnapshotStore] = try folders.map { try FolderStore($0) }
+    stores += try buckets.map { try S3Bucket.store($0, variables: variables) }
+    stores += try containers.map { try AzureContainer.store($0) }
+    return stores + googleBuckets.map(GoogleBucket.store)
   }
 
   private var problem: String? {
-    let otherClouds = [azure, google] + destinations.azure + destinations.google
-    if otherClouds.contains(where: { $0.values.contains { !$0.isEmpty } }) {
-      return "Azure and Google storage are not supported; use a folder, or a store with the API of S3"
-    }
+    if let problem = (containers.compactMap(\.problem) + googleBuckets.compactMap(\.problem)).first { return problem }
+    if schedule.drillInterval < .zero { return "drill_interval is negative" }
     if login.method.isEmpty ? login != Login() : login.bearerToken.isEmpty && login.bearerTokenFile.isEmpty {
       return "a login needs auth_method, and bearer_token or bearer_token_file"
     }
@@ -199,7 +188,7 @@ struct SnapshotAgentSettings: Record {
     if schedule.maxFailures < 1 { return "max_failures must be at least 1" }
     if schedule.lockKey.isEmpty || schedule.service.isEmpty { return "lock_key and service must not be empty" }
     if folders.contains("") { return "a local_storage has no path" }
-    if buckets.contains(where: \.name.isEmpty) || bucket.name.isEmpty && bucket != Bucket() {
+    if buckets.contains(where: \.name.isEmpty) || bucket.name.isEmpty && bucket != S3Settings() {
       return "an aws_storage has no s3_bucket"
     }
     if buckets.contains(where: { $0.role.isEmpty != $0.webIdentityTokenFile.isEmpty }) {
@@ -213,11 +202,11 @@ struct SnapshotAgentSettings: Record {
 
   /// A setting that would do nothing, while somebody relies on it.
   private func ineffective(_ flags: Set<String>) -> String? {
-    if !bucket.name.isEmpty, flags.contains("local_storage.path") || !["", "."].contains(folder.path) {
+    if hasTopLevelBucket, flags.contains("local_storage.path") || !["", "."].contains(folder.path) {
       return "the local path has no effect beside a bucket: remove it, or list both under backup_destinations"
     }
     for bucket in buckets {
-      let hasPrefix = flags.contains("aws_storage.s3_key_prefix") || bucket.keyPrefix != Bucket().keyPrefix
+      let hasPrefix = flags.contains("aws_storage.s3_key_prefix") || bucket.keyPrefix != S3Settings().keyPrefix
       if !bucket.staticName.isEmpty, !bucket.keyPrefix.isEmpty, hasPrefix {
         let whole = (bucket.keyPrefix.split(separator: "/") + [bucket.staticName[...]]).joined(separator: "/")
         return
@@ -232,7 +221,9 @@ struct SnapshotAgentSettings: Record {
       if bucket.role.isEmpty, !bucket.roleSession.isEmpty { return "role_session_name has no effect without role_arn" }
     }
     let hasRetain = schedule.retain > 0 && (flags.contains("snapshot.retain") || schedule.retain != Schedule().retain)
-    if hasRetain, folders.isEmpty, buckets.allSatisfy({ !$0.staticName.isEmpty }) {
+    if hasRetain, folders.isEmpty, containers.isEmpty, googleBuckets.isEmpty,
+      buckets.allSatisfy({ !$0.staticName.isEmpty })
+    {
       return
         "retain has no effect with a static name: remove it, and let a lifecycle rule of the bucket expire old versions"
     }

@@ -1,12 +1,27 @@
-import Model
+package import Model
 import ProconsulOutbound
 
 /// Gets a token from Microsoft Entra ID with the first credentials that are complete: a client secret from the query or the
 /// `ARM_` variables, one from the `AZURE_` variables, a workload identity, a managed identity.
-struct AzureCredentials {
+package struct AzureCredentials: Sendable {
   private let tenant: String?
   private let client: String?
   private let secret: Secret?
+  /// Of those three, for errors.
+  private var names = "tenant_id, client_id and secret_access_key"
+
+  private var authority = "https://login.microsoftonline.com"
+
+  /// Empty texts count as absent.
+  ///
+  /// - Parameter authority: the URL of Entra ID in the cloud that is used.
+  package init(tenant: String, client: String, secret: Secret, authority: String) {
+    self.tenant = tenant.isEmpty ? nil : tenant
+    self.client = client.isEmpty ? nil : client
+    self.secret = secret.isEmpty ? nil : secret
+    self.authority = authority
+    names = "tenant_id, service_principal_id and service_principal_secret"
+  }
 
   init(_ settings: inout QuerySettings) {
     tenant = settings.optional("tenant_id")
@@ -14,10 +29,14 @@ struct AzureCredentials {
     secret = settings.secret("secret_access_key")
   }
 
+  package func accessToken(for resource: String, on host: any DiscoveryHost) async throws(DiscoveryError) -> Secret {
+    try await Lookup(host, secrets: []).run { try await accessToken(for: resource, $0) }
+  }
+
   /// - Parameter resource: the URL of the API that the token is for.
   func accessToken(for resource: String, _ lookup: Lookup) async throws -> Secret {
     func signIn(_ tenant: String, _ client: String, _ proof: Parameters) async throws -> Secret {
-      let authority = lookup.variable("AZURE_AUTHORITY_HOST") ?? "https://login.microsoftonline.com"
+      let authority = lookup.variable("AZURE_AUTHORITY_HOST") ?? self.authority
       let url = "\(authority.withoutFinalSlash)/\(FormEncoding.escape(tenant))/oauth2/v2.0/token"
       let form =
         [("grant_type", "client_credentials"), ("client_id", client), ("scope", "\(resource)/.default")] + proof
@@ -48,7 +67,7 @@ struct AzureCredentials {
         in: lookup.metadataJSON(managedIdentity(client ?? ownClient, resource, lookup)))
     } catch {
       throw DiscoveryError(
-        "no credentials (\(error)): assign a managed identity, or set all of tenant_id, client_id and secret_access_key"
+        "no credentials (\(error)): assign a managed identity, or set all of \(names)"
       )
     }
   }

@@ -4,8 +4,9 @@ import Model
 struct ArchiveID: Sendable, Hashable, Comparable {
   /// Since 1970.
   var nanoseconds: Int64
+  var isEncrypted = false
 
-  var fileName: String { "consul-\(nanoseconds).snap" }
+  var fileName: String { "consul-\(nanoseconds).snap" + (isEncrypted ? ".age" : "") }
   var time: Timestamp { Timestamp(unixNanoseconds: nanoseconds) }
 
   static func < (a: Self, b: Self) -> Bool { a.nanoseconds < b.nanoseconds }
@@ -15,10 +16,10 @@ extension ArchiveID {
   /// Nil for any other file, which is never touched. The number has 19 digits from 2001 on; the dates, seconds and counters by
   /// which people and scripts name their backups have fewer.
   init?(fileName: some StringProtocol) {
-    guard let number = Int64(fileName.dropFirst("consul-".count).dropLast(".snap".count)),
+    guard let number = Int64(fileName.dropFirst("consul-".count).prefix { $0 != "." }),
       number >= 1_000_000_000_000_000_000
     else { return nil }
-    self.init(nanoseconds: number)
+    self.init(nanoseconds: number, isEncrypted: fileName.hasSuffix(".age"))
     guard self.fileName == fileName else { return nil }
   }
 }
@@ -32,11 +33,18 @@ struct StoredArchive: Sendable, Hashable {
 
 /// Where archives are kept.
 protocol SnapshotStore: Sendable {
+  /// The path or URL of the folder.
+  var name: String { get }
   /// The path or URL that an archive has.
   func place(of id: ArchiveID) -> String
   /// Stores a verified archive, all of it or nothing.
   func add(_ path: String, as id: ArchiveID) async throws
+  /// Those that retention applies to.
   func archives() async throws -> [StoredArchive]
+  /// Those that can be fetched.
+  func restorable() async throws -> [StoredArchive]
+  /// Passes on the content of an archive, piece by piece.
+  func fetch(_ archive: StoredArchive, _ take: ([UInt8]) throws -> Void) async throws
   /// Whether it can be restored, as far as the store can tell.
   func isWhole(_ archive: StoredArchive) -> Bool
   func remove(_ id: ArchiveID) async throws

@@ -29,7 +29,7 @@ struct GCEProvider: Provider {
   func addresses(_ lookup: Lookup) async throws -> [String] {
     let environment = GoogleEnvironment(lookup: lookup)
     let project = if let given = self.project { given } else { try await environment.project() }
-    let token = try await environment.accessToken(file: credentialsFile)
+    let token = try await environment.accessToken(scope: "compute.readonly", file: credentialsFile)
     let zonesURL = "\(endpoint)/compute/v1/projects/\(FormEncoding.escape(project))/zones"
     let zones = try await lookup.pages { cursor in
       let parameters: Parameters = [("filter", zonePattern.map { "name eq \($0)" }), ("pageToken", cursor)]

@@ -1,3 +1,4 @@
+import Crypto
 import ConsulClient
 import ProconsulFiles
 import ProconsulSystem
@@ -15,6 +16,8 @@ final class FolderStore: SnapshotStore {
     _ = try FileReader.list(folder)
     self.folder = folder
   }
+
+  var name: String { folder }
 
   func place(of id: ArchiveID) -> String { "\(folder)/\(id.fileName)" }
 
@@ -35,8 +38,20 @@ final class FolderStore: SnapshotStore {
     let output = try OpenFile(partial, .overwrite)
     try Files.forEachPiece(of: source) { try output.write($0) }
     try output.synchronize()
-    _ = try SnapshotFile(partial).read { _ in }
+    guard try Self.digest(of: partial) == Self.digest(of: source) else { throw CommandFailure("the copy differs") }
     try FileSystem.move(partial, to: target)
+  }
+
+  private static func digest(of path: String) throws -> SHA256.Digest {
+    var hash = SHA256()
+    try Files.forEachPiece(of: path) { hash.update(bufferPointer: $0) }
+    return hash.finalize()
+  }
+
+  func restorable() throws -> [StoredArchive] { try archives() }
+
+  func fetch(_ archive: StoredArchive, _ take: ([UInt8]) throws -> Void) throws {
+    try Files.forEachPiece(of: place(of: archive.id)) { try take(Array($0)) }
   }
 
   func archives() throws -> [StoredArchive] {
@@ -52,6 +67,8 @@ final class FolderStore: SnapshotStore {
   }
 
   func isWhole(_ archive: StoredArchive) -> Bool {
+    // Without the key there is no way to tell. It was verified before it got its name.
+    if archive.id.isEncrypted { return archive.size > 0 }
     if verified.withLock({ $0.contains(archive) }) { return true }
     guard (try? SnapshotFile(place(of: archive.id)).read { _ in }) != nil else { return false }
     verified.withLock { _ = $0.insert(archive) }

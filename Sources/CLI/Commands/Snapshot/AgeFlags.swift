@@ -1,0 +1,51 @@
+import ConsulClient
+import ProconsulAge
+
+/// The keys by which archives are encrypted and decrypted.
+enum AgeFlags {
+  static let recipients = Flag.strings(
+    "age-recipient", placeholder: "key", "Encrypt to this public key of age. May be repeated.")
+  static let recipientsFile = Flag.string(
+    "age-recipients-file", placeholder: "path", "Encrypt to the public keys in this file, one a line.")
+  static let identityFile = Flag.string(
+    "age-identity-file", placeholder: "path", "File with private keys of age, for encrypted snapshots.")
+
+  static var writing: [AnyFlag] { [recipients.any, recipientsFile.any] }
+
+  static func keys(_ invocation: Invocation) -> SnapshotAgentSettings.Encryption {
+    .init(
+      recipients: invocation[recipients], recipientsFile: invocation[recipientsFile],
+      identityFile: invocation[identityFile])
+  }
+}
+
+/// The files are read at each use, so that keys can be replaced while the snapshot agent runs.
+extension SnapshotAgentSettings.Encryption {
+  /// Empty if archives are not encrypted.
+  func readRecipients() throws -> [AgeRecipient] {
+    let listed = try Self.keys(in: recipientsFile, AgeRecipient.all)
+    do throws(AgeError) {
+      return try listed + recipients.map(AgeRecipient.init)
+    } catch {
+      throw CommandFailure("Invalid configuration: \(error)")
+    }
+  }
+
+  func readIdentities() throws -> [AgeIdentity] { try Self.keys(in: identityFile, AgeIdentity.all) }
+
+  /// - Parameter drills: whether what is encrypted has to be decrypted here, too.
+  func check(drills: Bool) throws {
+    let recipients = try readRecipients()
+    guard drills, !recipients.isEmpty, try !readIdentities().contains(where: { recipients.contains($0.recipient) })
+    else { return }
+    throw CommandFailure(
+      "Invalid configuration: a drill needs the private key of a recipient in identity_file. "
+        + "To keep that key elsewhere, run `consul snapshot drill` there instead")
+  }
+
+  private static func keys<Key>(in path: String, _ parse: (String) throws -> [Key]) throws -> [Key] {
+    if path.isEmpty { return [] }
+    let text = try FileReader.readTrimmed(path)
+    do { return try parse(text) } catch { throw CommandFailure("Error reading \(path): \(error)") }
+  }
+}

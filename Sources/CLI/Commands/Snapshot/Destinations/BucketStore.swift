@@ -1,0 +1,140 @@
+import SystemPackage
+import Model
+import ProconsulAgent
+import ProconsulCloudJoin
+import ProconsulOutbound
+
+/// A bucket at a provider, with credentials that last for one operation.
+protocol Bucket {
+  /// Stores all of the file or nothing.
+  func upload(_ file: FileParts, to key: String) async throws
+  /// One page of the objects whose keys begin with `prefix`, and the cursor of the next.
+  func list(prefix: String, after cursor: String?) async throws -> (objects: [BucketObject], next: String?)
+  /// - Parameter range: the value of the header `Range`.
+  func read(_ key: String, range: String) async throws -> [UInt8]
+  func delete(_ key: String) async throws
+}
+
+struct BucketObject {
+  let key: String
+  /// In bytes.
+  let size: Int64
+  /// Only where a key can be static.
+  var modifiedAt: Timestamp?
+}
+
+/// A file as it is uploaded. One part is in memory at a time.
+struct FileParts {
+  /// S3 takes 10,000 parts of at least 5 MiB, and Google multiples of 256 KiB.
+  static let partSize = 8 << 20
+
+  let file: FileDescriptor
+  /// In bytes.
+  let size: Int64
+
+  var offsets: [Int64] { Array(stride(from: 0, to: size, by: Self.partSize)) }
+
+  func part(at offset: Int64) throws -> [UInt8] {
+    try Task.checkCancellation()
+    var bytes = [UInt8](repeating: 0, count: min(Self.partSize, Int(size - offset)))
+    let count = try bytes.withUnsafeMutableBytes { try file.read(fromAbsoluteOffset: offset, into: $0) }
+    guard count == bytes.count else { throw CommandFailure("the archive has changed during its upload") }
+    return bytes
+  }
+}
+
+/// Archives in a bucket of any provider.
+struct BucketStore: SnapshotStore {
+  /// Such as `s3://backups`.
+  private let url: String
+  /// "" or with a slash at the end.
+  private let folder: String
+  /// The one key of all archives, whose versions the bucket manages; "" if each has its own.
+  private let staticName: String
+  /// Credentials are looked up each time, since temporary ones expire between two snapshots.
+  private let connect: @Sendable () async throws -> any Bucket
+
+  init(
+    url: String, keyPrefix: String, staticName: String = "", connect: @escaping @Sendable () async throws -> any Bucket
+  ) {
+    self.url = url
+    folder = keyPrefix.split(separator: "/").map { $0 + "/" }.joined()
+    self.staticName = staticName
+    self.connect = connect
+  }
+
+  var name: String { "\(url)/\(staticName.isEmpty ? folder : staticName)" }
+
+  func place(of id: ArchiveID) -> String { "\(url)/\(key(of: id))" }
+
+  private func key(of id: ArchiveID) -> String { staticName.isEmpty ? folder + id.fileName : staticName }
+
+  func add(_ path: String, as id: ArchiveID) async throws {
+    let file = try FileDescriptor.open(path, .readOnly, options: .closeOnExec)
+    defer { try? file.close() }
+    try await connect().upload(FileParts(file: file, size: try file.seek(offset: 0, from: .end)), to: key(of: id))
+  }
+
+  func archives() async throws -> [StoredArchive] {
+    guard staticName.isEmpty else { return [] }
+    return try await objects(prefix: folder + "consul-").compactMap { object in
+      ArchiveID(fileName: object.key.dropFirst(folder.count)).map { StoredArchive(id: $0, size: object.size) }
+    }
+  }
+
+  func restorable() async throws -> [StoredArchive] {
+    if staticName.isEmpty { return try await archives() }
+    return try await objects(prefix: staticName).filter { $0.key == staticName }.map {
+      let seconds = min(max($0.modifiedAt?.unixSeconds ?? 0, 0), .max / 1_000_000_000)
+      return StoredArchive(id: ArchiveID(nanoseconds: seconds * 1_000_000_000), size: $0.size)
+    }
+  }
+
+  private func objects(prefix: String) async throws -> [BucketObject] {
+    let bucket = try await connect()
+    var found: [BucketObject] = []
+    var cursor: String?
+    while true {
+      let (objects, next) = try await bucket.list(prefix: prefix, after: cursor)
+      found += objects
+      guard let next, !next.isEmpty else { return found }
+      guard next != cursor else { throw CommandFailure("the store names a page as its own successor") }
+      cursor = next
+    }
+  }
+
+  func fetch(_ archive: StoredArchive, _ take: ([UInt8]) throws -> Void) async throws {
+    let bucket = try await connect()
+    for offset in stride(from: 0, to: archive.size, by: FileParts.partSize) {
+      let count = min(Int64(FileParts.partSize), archive.size - offset)
+      let part = try await bucket.read(key(of: archive.id), range: "bytes=\(offset)-\(offset + count - 1)")
+      guard part.count == count else { throw CommandFailure("the archive has changed during its download") }
+      try take(part)
+    }
+  }
+
+  /// The credentials need not allow reading it. An upload is stored whole or not at all.
+  func isWhole(_ archive: StoredArchive) -> Bool { archive.size > 0 }
+
+  func remove(_ id: ArchiveID) async throws { try await connect().delete(folder + id.fileName) }
+}
+
+extension OutboundRequest {
+  /// Sends a request to Azure or Google that may safely arrive twice.
+  ///
+  /// - Parameter status: is returned, too, although it is no success.
+  @discardableResult
+  func sendToStorage(accepting status: Int? = nil) async throws -> OutboundResponse {
+    var request = self
+    request.timeout = .minutes(3)
+    request.answerLimit = FileParts.partSize
+    request.retry = RetryRule(longestPause: .seconds(20), repeatsUnanswered: true) {
+      $0.status >= 500 || [408, 429].contains($0.status)
+    }
+    let response = try await OutboundClient.shared.send(request).get()
+    guard response.isSuccess || response.status == status else {
+      throw CommandFailure((ErrorResponse.reason(in: response.body) ?? response.statusText).printable())
+    }
+    return response
+  }
+}

@@ -1,0 +1,100 @@
+import ConsulClient
+import Model
+import ProconsulAge
+
+extension SnapshotCommands {
+  private static let newest = Flag.bool(
+    "newest", "Instead of FILE, restore the newest snapshot in the destinations of the snapshot agent.")
+  private static let before = Flag.string(
+    "before", placeholder: "time", "With -newest: only snapshots from before this time, such as 2026-03-01T02:40:00Z.")
+  private static let ageMax = Flag.duration("max-age", "Fail if the newest snapshot of a destination is older.")
+
+  static var restore: Command {
+    Command(
+      usage: "Usage: consul snapshot restore [options] FILE",
+      about: """
+        Replaces the state of the servers of a datacenter with a snapshot. It is meant for disaster recovery in a new
+        cluster. A damaged file is rejected.
+
+        With -newest, it takes the destinations from the flags or files of the snapshot agent. The address and token in
+        those files are not used.
+
+            $ consul snapshot restore backup.snap
+            $ consul snapshot restore -newest -config-file=snapshots.hcl -age-identity-file=key.txt
+        """,
+      clientFlags: ClientFlags.query,
+      flags: [newest.any, before.any] + SnapshotAgentFlags.reading
+    ) { invocation in
+      let archive = invocation[newest] ? try await newestArchive(invocation) : try await givenArchive(invocation)
+      let client = try invocation.client()
+      try await explaining("Error restoring snapshot") { try await client.snapshots.restore(archive) }
+      invocation.console.out("Restored snapshot")
+      return 0
+    }
+  }
+
+  private static func givenArchive(_ invocation: Invocation) async throws -> [UInt8] {
+    guard invocation[before].isEmpty, !SnapshotAgentFlags.namesDestination(invocation) else {
+      throw CommandFailure("-before and destinations need -newest, instead of FILE")
+    }
+    let file = try file(invocation)
+    let stored = try await explaining("Error opening snapshot file") { try FileReader.read(file) }
+    guard AgeDecryptor.isEncrypted(beginning: stored) else { return stored }
+    var archive: [UInt8] = []
+    var reading = try ArchiveReading(AgeFlags.keys(invocation).decryptor(), archive: { archive += $0 }, state: { _ in })
+    try await explaining("Error reading snapshot") {
+      try reading.consume(stored)
+      _ = try reading.finish()
+    }
+    return archive
+  }
+
+  /// Never an older one than asked for: a destination that cannot be listed, or an archive without a good copy, is an error.
+  private static func newestArchive(_ invocation: Invocation) async throws -> [UInt8] {
+    try invocation.requireArguments(atMost: 0)
+    guard let limit = invocation[before].isEmpty ? StoredSnapshot.present : Timestamp(invocation[before]) else {
+      throw CommandFailure("-before is not a time such as 2026-03-01T02:40:00Z")
+    }
+    let settings = try SnapshotAgentFlags.settings(invocation)
+    let decryptor = try settings.encryption.decryptor()
+    let stores = try settings.stores(variables: invocation.environment.all)
+    var found: [StoredSnapshot] = []
+    for store in stores {
+      if let newest = try await StoredSnapshot.newest(in: store, by: limit) { found.append(newest) }
+    }
+    guard let latest = found.max(by: { $0.archive.id < $1.archive.id }) else {
+      throw CommandFailure("No snapshot found in \(stores.map(\.name).joined(separator: ", "))")
+    }
+    for copy in found where copy.archive.id == latest.archive.id {
+      do {
+        let content = try await copy.content(decryptor)
+        invocation.console.out("Restoring \(copy.place), taken at \(copy.takenAt)")
+        return content
+      } catch {
+        invocation.console.err(describe(error))
+      }
+    }
+    throw CommandFailure("Nothing was restored. For the snapshot before this one, add -before=\(latest.takenAt)")
+  }
+
+  static var drill: Command {
+    Command(
+      usage: "Usage: consul snapshot drill [options]",
+      about: """
+        Fetches the newest snapshot from each destination of the snapshot agent, and builds its state in memory as a server
+        would. It needs no agent, and changes nothing. The exit code is 1 if a snapshot is missing or cannot be restored.
+
+            $ consul snapshot drill -config-file=snapshots.hcl -age-identity-file=key.txt -max-age=2h
+        """,
+      flags: [ageMax.any] + SnapshotAgentFlags.reading
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let settings = try SnapshotAgentFlags.settings(invocation)
+      let stores = try settings.stores(variables: invocation.environment.all)
+      try await RestoreDrill(stores: stores, encryption: settings.encryption, ageMax: invocation[ageMax]).run {
+        invocation.console.out($0)
+      }
+      return 0
+    }
+  }
+}

@@ -1,0 +1,77 @@
+import Crypto
+import ProconsulCodec
+
+/// The text at the start of a file, which has the file's key once for each recipient.
+struct AgeHeader {
+  struct Stanza {
+    let arguments: [String]
+    let body: [UInt8]
+  }
+
+  static let version = "age-encryption.org/v1"
+  static let malformed = AgeError("the header of the encrypted file is damaged")
+  /// In bytes: room for some 600 recipients.
+  static let sizeMax = 64 << 10
+  private static let lineLength = 64
+  private static let mark = Array("\n---".utf8)
+
+  let stanzas: [Stanza]
+  /// In bytes.
+  let size: Int
+  private let signed: [UInt8]
+  private let code: [UInt8]
+
+  static func encode(_ stanzas: [Stanza], fileKey: [UInt8]) -> [UInt8] {
+    // The body of an X25519 stanza fits on one line.
+    let lines = [version] + stanzas.flatMap { ["-> " + $0.arguments.joined(separator: " "), text($0.body)] }
+    let signed = Array(lines.joined(separator: "\n").utf8) + mark
+    let code = HMAC<SHA256>.authenticationCode(for: signed, using: codeKey(fileKey))
+    return signed + " \(text(Array(code)))\n".utf8
+  }
+
+  /// Nil if the header has not ended within `bytes`.
+  init?(beginning bytes: [UInt8]) throws(AgeError) {
+    let head = bytes.prefix(Self.sizeMax)
+    guard let mark = head.firstRange(of: Self.mark), let end = head[mark.upperBound...].firstIndex(of: 0x0A) else {
+      guard head.count < Self.sizeMax else { throw Self.malformed }
+      return nil
+    }
+    let lastLine = String(decoding: head[mark.upperBound..<end], as: UTF8.self)
+    var lines = head[..<mark.lowerBound].split(separator: 0x0A, omittingEmptySubsequences: false).map {
+      String(decoding: $0, as: UTF8.self)
+    }[...]
+    guard lines.popFirst() == Self.version, lastLine.first == " ", let code = Self.bytes(String(lastLine.dropFirst()))
+    else { throw Self.malformed }
+    var stanzas: [Stanza] = []
+    while let line = lines.popFirst() {
+      let words = line.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
+      guard words.first == "->", let last = lines.firstIndex(where: { $0.utf8.count != Self.lineLength }),
+        let body = Self.bytes(lines[...last].joined())
+      else { throw Self.malformed }
+      stanzas.append(Stanza(arguments: Array(words.dropFirst()), body: body))
+      lines = lines[(last + 1)...]
+    }
+    self.stanzas = stanzas
+    self.code = code
+    signed = Array(head[..<mark.upperBound])
+    size = end + 1
+  }
+
+  func isAuthentic(fileKey: [UInt8]) -> Bool {
+    HMAC<SHA256>.isValidAuthenticationCode(code, authenticating: signed, using: Self.codeKey(fileKey))
+  }
+
+  private static func codeKey(_ fileKey: [UInt8]) -> SymmetricKey {
+    HKDF<SHA256>.deriveKey(
+      inputKeyMaterial: SymmetricKey(data: fileKey), info: Array("header".utf8), outputByteCount: 32)
+  }
+
+  /// Base64 without padding.
+  static func text(_ bytes: [UInt8]) -> String { Base64.encode(bytes).filter { $0 != "=" } }
+
+  /// Nil for anything but what `text` returns.
+  static func bytes(_ text: String) -> [UInt8]? {
+    let padded = text + String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
+    return (try? Base64.decode(padded).get()).flatMap { Self.text($0) == text ? $0 : nil }
+  }
+}
