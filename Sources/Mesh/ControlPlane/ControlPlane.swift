@@ -95,7 +95,7 @@ package final class ControlPlane: Sendable {
     endpoints = SharedEndpoints(watches)
     pace = UpdatePace(settings.updatesPerSecond, on: loop)
     proxyless = ProxylessService(
-      watches, resolver: resolver, tenancy: settings.tenancy, overload: settings.overload, logger: logger)
+      watches, resolver: resolver, settings: settings, logger: logger)
   }
 
   package func register(in server: inout GRPCServer) {

@@ -4,12 +4,17 @@ package struct EnvoyAbilities: Sendable {
   package var hasUpstreamRBAC = true
   /// Whether the OpenTelemetry tracer can follow the sampling decision of a caller.
   package var hasParentBasedSampler = true
+  /// Whether it gets its certificates and roots by SDS. Otherwise they are inside its listeners and clusters, as with Consul.
+  package var hasSecretDiscovery = false
 
-  /// Those of the newest Envoy.
+  /// Those of a client that lists no extensions: it is taken for the newest Envoy, but gets the resources that Consul sends.
   package init() {}
 
-  /// - Parameter has: whether the Envoy lists an extension of this name.
-  package init(has: (String) -> Bool) {
+  /// - Parameter extensions: the names that the Envoy lists.
+  package init(extensions: [String]) {
+    if extensions.isEmpty { return }
+    func has(_ name: String) -> Bool { extensions.contains(name) }
+    hasSecretDiscovery = has("envoy.transport_sockets.tls")
     hasUpstreamRBAC = has("envoy.filters.http.upstream_rbac")
     hasParentBasedSampler = ["parent_based", "trace_id_ratio_based"].allSatisfy { has(Self.samplerPrefix + $0) }
   }

@@ -6,7 +6,7 @@ import ProconsulProxySpec
 struct Translation {
   let snapshot: ProxySnapshot
   let abilities: EnvoyAbilities
-  let identity: IdentityMessages
+
   /// By name.
   let routeTables: [String: RouteTable]
   private(set) var filterLog: Dynamic?
@@ -23,7 +23,7 @@ struct Translation {
   init(_ snapshot: ProxySnapshot, abilities: EnvoyAbilities = EnvoyAbilities()) {
     self.abilities = abilities
     self.snapshot = snapshot
-    identity = IdentityMessages(snapshot.identity)
+
     routeTables = Dictionary(snapshot.routeTables.lazy.map { ($0.name, $0) }, uniquingKeysWith: { $1 })
     do {
       filterLog = try snapshot.accessLogs.filterLog()
@@ -40,9 +40,7 @@ struct Translation {
     }
     translateClusters()
     translateListeners()
-    for certificate in snapshot.certificates {
-      if let message = certificate.secret { add(.secret, message, direction: .unspecified) }
-    }
+    for secret in secrets { add(.secret, secret, direction: .unspecified) }
   }
 
   private static let tracingType =

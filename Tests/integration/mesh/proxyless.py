@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import grpc  # type: ignore[import-untyped]
-from harness import Agent, wait_until_passes
+from harness import Agent, Process, wait_until_passes
 from operations.tools import blocks
 
 GUIDE = "docs/guides/proxyless-grpc.md"
@@ -59,13 +59,45 @@ def instance(name: str, address: str) -> Iterator[None]:
         server.stop(0).wait()
 
 
+SERVER = """
+import concurrent.futures, grpc
+address = "{address}"
+{listen}
+methods = {{name: grpc.unary_unary_rpc_method_handler(lambda *_: b"native") for name in ("Who", "Admin")}}
+server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("demo.Hello", methods)])
+server.start()
+server.wait_for_termination()
+"""
+
+
+def bootstrap_file(agent: Agent, folder: Path, host: str, token: str, identity: str | None) -> str:
+    """With an identity, it also starts the command that keeps its certificate."""
+    first, second = blocks(GUIDE, "json")
+    bootstrap = json.loads(first.replace("127.0.0.1", host).replace("/etc/consul.d", str(folder)).replace("TOKEN", token))
+    if identity:
+        files = folder / token
+        files.mkdir()
+        command = blocks(GUIDE, "sh")[0].replace("hello", identity).replace("/run/mesh", str(files)).split()[1:]
+        agent.cli(*command, "-once", token=token)
+        agent.spawn([agent.binary, *command], agent.cli_environment(token))
+        more = json.loads(second.replace("/run/mesh", str(files)).replace("10s", "1s"))
+        bootstrap["node"]["metadata"] |= more.pop("node")["metadata"]
+        bootstrap |= more
+    return agent.write(f"bootstrap-{token}.json", json.dumps(bootstrap))
+
+
+def native_server(agent: Agent, folder: Path, token: str, address: str) -> Process:
+    """An instance of hello that enforces its intentions."""
+    program = SERVER.format(address=address, listen=blocks(GUIDE, "python")[2])
+    return agent.spawn([sys.executable, "-c", program], {"GRPC_XDS_BOOTSTRAP": bootstrap_file(agent, folder, agent.ip, token, "hello")})
+
+
 class Caller:
     """A process with a channel to xds:///hello. `folder` has the certificates; `host` is that of the agent's gRPC port."""
 
-    def __init__(self, agent: Agent, folder: Path, host: str, token: str) -> None:
-        bootstrap = blocks(GUIDE, "json")[0].replace("127.0.0.1", host).replace("/etc/consul.d", str(folder)).replace("TOKEN", token)
-        path = agent.write(f"bootstrap-{token}.json", bootstrap)
-        program = CLIENT.format(open_channel=blocks(GUIDE, "python")[0])
+    def __init__(self, agent: Agent, folder: Path, host: str, token: str, identity: str | None = None) -> None:
+        path = bootstrap_file(agent, folder, host, token, identity)
+        program = CLIENT.format(open_channel=blocks(GUIDE, "python")[1 if identity else 0])
         self.process = subprocess.Popen([sys.executable, "-c", program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                                         env=os.environ | {"GRPC_XDS_BOOTSTRAP": path})
 

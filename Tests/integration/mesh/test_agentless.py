@@ -1,6 +1,6 @@
 """Proxies that have no agent: they are registered in the catalog, log in, and move between the servers."""
 import pytest
-from harness import program, wait_until
+from harness import get, program, wait_until
 
 from .calls import Traffic, who
 from .logins import ACCOUNTS, secured
@@ -66,6 +66,23 @@ def test_proxies_wait_for_their_registration_and_outlast_every_server(dc, kind):
         wait_until("a call", lambda: who(address) == "api")
         server.start()
         wait_until("three healthy servers", lambda: (host.ask("/v1/operator/autopilot/health") or {}).get("FailureTolerance"))
+
+
+@pytest.mark.parametrize("kind", ["envoy"])
+def test_envoy_logs_out_when_it_ends_also_before_it_is_registered(dc, kind):
+    host = dc.client
+
+    def tokens():
+        return host.get("/v1/acl/tokens?servicename=api")
+
+    waiting = start(dc, kind, "api", "api", 19001)
+    wait_until("the command waits", lambda: "unknown service ID" in waiting.output())
+    waiting.stop()
+    assert tokens() == []
+    register(host, "api", 21000)
+    envoy = start(dc, kind, "api", "api", 19001)
+    wait_until("Envoy is ready", lambda: get(f"http://{host.ip}:19001/ready")[0] == 200)
+    assert len(tokens()) == 1 and envoy.stop() == 0 and tokens() == []
 
 
 @pytest.mark.parametrize("kind", ["builtin"])

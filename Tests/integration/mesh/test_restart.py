@@ -3,9 +3,11 @@ import signal
 
 import pytest
 from harness import DEADLINE, wait_until
+from harness.secured import https_cluster
 
 from .calls import Traffic, ask, who
 from .marks import builtin_only
+from .mesh import Mesh
 from .services import Answering, Service
 
 
@@ -26,6 +28,35 @@ def test_proxies_outlive_their_agent_and_follow_the_next(start_mesh):
             mesh.agent.start().wait_until_ready()
     mesh.consul("intention", "create", "-deny", "web", "api")
     wait_until("proxies hear of changes again", lambda: ask(api)[0] == 403)
+
+
+@pytest.mark.duration(30)
+def test_restarting_the_client_agent_of_a_service_fails_none_of_its_callers_requests(binary, tmp_path, kind):
+    cluster = https_cluster(binary, tmp_path, "127.76")
+    # The only address in the server's certificate.
+    cluster.servers[0].config["addresses"] = {"grpc_tls": "127.0.0.1"}
+    cluster.servers[0].cli_variables["CONSUL_GRPC_ADDR"] = "https://127.0.0.1:8503"
+    with cluster:
+        near, far = (Mesh(agent, kind) for agent in cluster.agents)
+        far.speak("api")
+        far.configure({"Kind": "service-intentions", "Name": "api", "Sources": [{"Name": "web", "Action": "allow"}]})
+        far.agent.host(Service((far.ip, 9090), Answering, "api"))
+        # With the checks that a sidecar has by default.
+        far.agent.register("api", "api", far.ip, 9090, Check={"HTTP": f"http://{far.at(9090)}/health", "Interval": "5s"},
+                           Connect={"SidecarService": {"Proxy": {"LocalServiceAddress": far.ip}}})
+        near.service("web", 8080, upstreams={"api": 9191})
+        far.sidecars("api")
+        near.sidecars("web")
+        wait_until("web reaches api", lambda: who(near.at(9191)) == "api")
+        with Traffic(near.at(9191)) as traffic:
+            agent = far.agent
+            for ending in signal.SIGUSR2, signal.SIGKILL:
+                agent.process.send_signal(ending)
+                agent.process.wait(DEADLINE)
+                traffic.wait_for_more(10)
+                agent.start().wait_until_ready()
+                wait_until("the sidecar is back", lambda: agent.ask("/v1/agent/connect/proxies"))
+                traffic.wait_for_more(100)
 
 
 @builtin_only

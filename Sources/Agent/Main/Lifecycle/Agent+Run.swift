@@ -55,7 +55,7 @@ extension Agent {
       try SmallFile.replace(configuration.pidFile, with: "\(CurrentProcess.id)", mode: 0o644)
     }
     defer { if !configuration.pidFile.isEmpty { SmallFile.remove(configuration.pidFile) } }
-    let signals = await UnixSignalsSequence(trapping: .sighup, .sigint, .sigterm, .sigusr1)
+    let signals = await UnixSignalsSequence(trapping: .sighup, .sigint, .sigterm, .sigusr1, .sigusr2)
     agent.startMetrics()
     Disposal.returnMemoryRegularly()
     let exports = [agent.exportSpans(), agent.exportMetrics()]
@@ -132,6 +132,8 @@ extension Agent {
       case .sighup:
         reloadCount += 1
         await reloadAndReport(number: reloadCount)
+      // A restart: the services of an agent that leaves would lose their callers meanwhile.
+      case .sigusr2: exitContinuation.yield(.terminate)
       case .sigterm: exitContinuation.yield(configuration.leaveOnTerminate ? leave : .terminate)
       default: exitContinuation.yield(configuration.skipLeaveOnInterrupt ? .terminate : leave)
       }

@@ -8,6 +8,7 @@ enum ConnectCommands {
     about: "Manages the service mesh.",
     entries: [
       .group("ca", "Manages the Connect CA", CertificateAuthorityCommands.group),
+      .command("certificates", "Keeps the mesh certificate of a service in files") { CertificatesCommand.command },
       .command("envoy", "Starts Envoy as a sidecar or gateway") { EnvoyCommand.command },
       .command("expose", "Exposes a service through an ingress gateway") { ExposeCommand.command },
       .command("proxies", "Lists the proxies that an agent serves") { ProxiesCommand.command },

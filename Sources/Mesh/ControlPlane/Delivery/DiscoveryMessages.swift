@@ -67,9 +67,6 @@ struct EnvoyNode: ProtobufMessage {
     $0.field(9, \.extensions)
   }
 
-  /// A client that lists no extensions is assumed to be a current Envoy.
-  func has(_ name: String) -> Bool { extensions.isEmpty || extensions.contains { $0.name == name } }
-
   /// The catalog node on which the proxy is registered; "" for the agent's own.
   var nodeName: String { metadata["node_name"] }
   /// "" for that of the token.

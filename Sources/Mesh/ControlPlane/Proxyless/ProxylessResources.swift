@@ -5,6 +5,8 @@ import ProconsulXDS
 /// What a token gets for a service.
 enum ServiceOutcome: Equatable, Sendable {
   case configured(ProxylessConfiguration)
+  /// The listener of a server.
+  case served(EnvoyResource)
   case refused(GRPCStatus)
 }
 
@@ -49,7 +51,7 @@ struct ProxylessResources {
     for name in delivery.names(of: .cluster).union(delivery.names(of: .endpoints)) {
       switch outcome(of: name, .cluster) {
       case .configured(let configuration): clusters[name] = configuration.clusters[name] ?? before[name]
-      case .refused: break
+      case .refused, .served: break
       case nil: clusters[name] = before[name]
       }
     }
@@ -70,7 +72,10 @@ struct ProxylessResources {
   func lookup(_ type: EnvoyResourceType, _ name: String) -> ProxylessDelivery.Lookup {
     switch outcome(of: name, type) {
     case nil: return .pending
+    case .served(let listener):
+      return type == .listener ? .present(listener) : .absent(GRPCStatus(.notFound, "only a listener has this name"))
     case .refused(let status):
+      if type == .listener, let closed = ProxylessServer(listener: name)?.closedListener { return .present(closed) }
       // Clients may ignore that a listener or cluster is deleted (gRFC A88), but not that it has no endpoints.
       return type == .endpoints ? .present(ProxylessEndpoints(cluster: name).resource([])) : .absent(status)
     case .configured(let configuration):
@@ -100,11 +105,15 @@ struct ProxylessResources {
     type == .listener || type == .routes ? name : ProxylessConfiguration.service(ofCluster: name) ?? ""
   }
 
-  /// This also refuses the listeners of gRPC servers and the names of xDS federation, which have slashes.
+  /// This also refuses the names of xDS federation, which have slashes.
   private static func refusal(ofName name: String) -> ServiceOutcome? {
-    let hasSlash = name.utf8.contains(UInt8(ascii: "/"))
+    let hasSlash = name.utf8.contains(UInt8(ascii: "/")) && ProxylessServer(listener: name) == nil
     guard name.isEmpty || name == "*" || hasSlash || name.utf8.count > nameBytesMax else { return nil }
     let shown = name.shortened(to: nameBytesMax).goQuoted
-    return .refused(GRPCStatus(.notFound, "\(shown) cannot name a service; use a client with the target xds:///NAME"))
+    return .refused(
+      GRPCStatus(
+        .notFound,
+        "\(shown) cannot name a service; a client has the target xds:///NAME, and a server the template server/NAME/%s")
+    )
   }
 }

@@ -1,3 +1,4 @@
+import ProconsulCA
 import Model
 import Logging
 import NIOCore
@@ -12,33 +13,41 @@ import ProconsulTelemetry
 import ProconsulXDS
 import Synchronization
 
-/// Serves state-of-the-world xDS to gRPC clients that have no proxy (docs/guides/proxyless-grpc.md).
+/// Serves state-of-the-world xDS to gRPC clients and servers that have no proxy (docs/guides/proxyless-grpc.md).
 ///
 ///     discovery chain ─▶ services ──┬─▶ ProxylessResources ─▶ ProxylessDelivery ─▶ client
 ///     instances ───────▶ endpoints ─┘   └───────── one ProxylessStream ────────┘
 ///
 /// Services and endpoints are computed and encoded once for all clients with the same token.
 package final class ProxylessService: Sendable {
+  /// What a name stands for.
+  struct Subject: Hashable, Sendable {
+    let service: ServiceName
+    /// Nil for a client of the service.
+    let server: ProxylessServer?
+    /// Nil for a client without mutual TLS.
+    let provider: CertificateProvider?
+  }
+
   static let path = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources"
 
   let resolver: any AuthorizerResolver
   /// See `ControlPlane.Settings`.
   let tenancy: Scope?
-  let services: SharedComputations<ServiceName, ServiceOutcome>
+  let services: SharedComputations<Subject, ServiceOutcome>
   let endpoints: SharedComputations<ProxylessEndpoints, EndpointOutcome>
   let log: ProxylessLog
   private let overload: Overload?
   private let streams = Mutex<[ObjectIdentifier: ProxylessStream]>([:])
   private let readDefaultToken = Mutex<(@Sendable () -> String)?>(nil)
 
-  init(_ watches: QueryWatches, resolver: any AuthorizerResolver, tenancy: Scope?, overload: Overload?, logger: Logger)
-  {
+  init(_ watches: QueryWatches, resolver: any AuthorizerResolver, settings: ControlPlane.Settings, logger: Logger) {
     let log = ProxylessLog(logger)
     self.log = log
     self.resolver = resolver
-    self.tenancy = tenancy
-    self.overload = overload
-    services = SharedComputations(watches) { Self.outcome(of: $0, from: &$1, log) }
+    tenancy = settings.tenancy
+    overload = settings.overload
+    services = SharedComputations(watches) { Self.outcome(of: $0, settings, from: &$1, log) }
     endpoints = SharedComputations(watches) { Self.outcome(of: $0, from: &$1) }
   }
 
@@ -91,17 +100,42 @@ package final class ProxylessService: Sendable {
     return words.count == 2 && words[0].lowercased() == "bearer" ? String(words[1]) : ""
   }
 
-  private static func outcome(of name: ServiceName, from inputs: inout WatchedInputs, _ log: ProxylessLog)
-    -> ServiceOutcome?
-  {
+  private static func outcome(
+    of subject: Subject, _ settings: ControlPlane.Settings, from inputs: inout WatchedInputs, _ log: ProxylessLog
+  ) -> ServiceOutcome? {
+    guard let provider = subject.provider else { return clientOutcome(of: subject, in: nil, from: &inputs, log) }
+    guard let trustDomain = inputs.answer(ConnectCARoots(), of: .default)?.trustDomain, !trustDomain.isEmpty else {
+      return nil
+    }
+    guard let server = subject.server else { return clientOutcome(of: subject, in: trustDomain, from: &inputs, log) }
+    let callers = CallerPolicy(
+      of: subject.service, allowsByDefault: settings.allowsByDefault, hasTenancy: settings.hasTenancy, from: &inputs)
+    guard inputs.missing.isEmpty else { return nil }
+    do {
+      return .served(
+        try server.listener(admitting: callers, in: trustDomain, provider) {
+          log.warnOnce("a gRPC server cannot enforce an intention", service: server.service, $0)
+        })
+    } catch {
+      return .refused(GRPCStatus(.internal, "the intentions cannot be encoded: \(error)"))
+    }
+  }
+
+  /// - Parameter trustDomain: nil without mutual TLS.
+  private static func clientOutcome(
+    of subject: Subject, in trustDomain: String?, from inputs: inout WatchedInputs, _ log: ProxylessLog
+  ) -> ServiceOutcome? {
+    let name = subject.service
     let service = name.name
     guard let answer = inputs.answer(DiscoveryChainGet(service), of: name.scope) else {
       let refusal = AccessRefusal(.serviceRead(service), in: name.scope, accessor: "", isAnonymous: false)
       return inputs.missing.isEmpty ? .refused(GRPCStatus(.permissionDenied, refusal.description)) : nil
     }
     do {
-      let chain = DirectChain(try answer.get(), prefix: ProxylessConfiguration.clusterPrefix(of: service))
-      let configuration = try ProxylessConfiguration(service: service, routes: chain.routes, clusters: chain.clusters)
+      let chain = DirectChain(
+        try answer.get(), prefix: ProxylessConfiguration.clusterPrefix(of: service), trustDomain: trustDomain)
+      let configuration = try ProxylessConfiguration(
+        service: service, routes: chain.routes, clusters: chain.clusters, provider: subject.provider)
       for omission in configuration.omissions {
         log.warnOnce("gRPC clients cannot follow part of a service's configuration", service: service, omission)
       }

@@ -9,11 +9,13 @@ import Synchronization
 /// The xDS stream of one gRPC client. After each request, each change of an input and each check of the token, it
 /// reads what the client's names stand for, and sends what is new.
 final class ProxylessStream: GRPCCallHandler, Sendable {
-  private typealias ServiceKey = SharedComputations<ServiceName, ServiceOutcome>.Key
+  private typealias ServiceKey = SharedComputations<ProxylessService.Subject, ServiceOutcome>.Key
   private typealias EndpointKey = SharedComputations<ProxylessEndpoints, EndpointOutcome>.Key
 
   /// In the metadata of the call, or in that of the node.
   static let tokenKey = "x-consul-token"
+  /// In the metadata of the node.
+  private static let providerKey = "x-consul-certificate-provider"
   /// How long to wait for the first request and for the servers. `check` adds up to 5 s, and after 15 s a client would
   /// conclude that its service does not exist.
   private static let patience = TimeAmount.seconds(8)
@@ -26,6 +28,7 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     var nodeID: String?
     var namespace = ""
     var partition = ""
+    var provider: CertificateProvider?
     /// Nil until the token has been looked up.
     var access: ProxyAccess?
     var isLookingUpToken = false
@@ -78,6 +81,7 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     confined.nodeID = node.id.shortened(to: 256)
     confined.namespace = node.namespace
     confined.partition = node.partition
+    confined.provider = CertificateProvider(instance: node.metadata[Self.providerKey].shortened(to: 256))
     if service.tenancy != nil, let problem = Scope(namespace: node.namespace, partition: node.partition).nameProblem {
       throw GRPCStatus(.invalidArgument, problem)
     }
@@ -174,8 +178,16 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
     defer { follow(services: services, endpoints: endpoints) }
     try confined.resources.update(for: confined.delivery, isPatient: !isOverdue) { name in
       // The servers check this, too. A token without the permission must not make the agent watch anything.
-      if let refusal = access.refusal(of: .serviceRead(name)) { return .refused(refusal) }
-      let key = ServiceKey(subject: ServiceName(name, in: access.scope), token: access.token)
+      let server = ProxylessServer(listener: name)
+      if let refusal = access.refusal(of: server.map { .serviceWrite($0.service) } ?? .serviceRead(name)) {
+        return .refused(refusal)
+      }
+      if server != nil, confined.provider == nil {
+        return .refused(GRPCStatus(.invalidArgument, "a server needs \(Self.providerKey) in the metadata of its node"))
+      }
+      let subject = ProxylessService.Subject(
+        service: ServiceName(server?.service ?? name, in: access.scope), server: server, provider: confined.provider)
+      let key = ServiceKey(subject: subject, token: access.token)
       services.insert(key)
       return service.services.read(key, for: self) { [self] _ in scheduleRefresh() }
     } instances: { cluster in

@@ -109,7 +109,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   }
 
   private func begin(_ node: EnvoyNode) {
-    let abilities = EnvoyAbilities(has: node.has)
+    let abilities = EnvoyAbilities(extensions: node.extensions.map(\.name))
     var node = node
     // The list has hundreds of names and is no longer needed.
     node.extensions = []

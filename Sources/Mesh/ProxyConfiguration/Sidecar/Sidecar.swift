@@ -1,7 +1,7 @@
-import Model
+package import Model
 import ProconsulBaseSubjects
 import ProconsulMeshRules
-import ProconsulProxySpec
+package import ProconsulProxySpec
 
 /// The registration, options and mesh-wide settings of a sidecar.
 struct Sidecar {
@@ -85,12 +85,17 @@ extension ProxySnapshot {
 extension CallerPolicy {
   /// Who may call a service.
   init(of service: ServiceName, _ registration: ProxyRegistration, from inputs: inout some ProxyInputs) {
+    self.init(
+      of: service, allowsByDefault: registration.allowsByDefault, hasTenancy: registration.hasTenancy, from: &inputs)
+  }
+
+  package init(of service: ServiceName, allowsByDefault: Bool, hasTenancy: Bool, from inputs: inout some ProxyInputs) {
     self.init()
     let found = inputs.answer(IntentionMatch([service.name], as: .destination), of: service.scope)?.first
     // A proxy that may not read the intentions denies everything.
-    allowsByDefault = registration.allowsByDefault && found != nil
+    self.allowsByDefault = allowsByDefault && found != nil
     intentions = found ?? []
-    guard registration.hasTenancy else { return }
+    guard hasTenancy else { return }
     let partitions =
       [service.partition] + (inputs.answer(ImportingPartitions(service: service.name), of: service.scope) ?? [])
     intentions.removeAll { $0.sourcePeer.isEmpty && !partitions.contains($0.source.partition) }

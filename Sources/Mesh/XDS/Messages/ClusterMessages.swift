@@ -21,7 +21,7 @@ extension Translation {
       "leastRequestLbConfig": cluster.loadBalancer?.leastRequestConfig?.message,
       "circuitBreakers": hasInstances ? cluster.limits?.message ?? (isUpstream ? [:] : nil) : nil,
       "outlierDetection": cluster.passiveHealthCheck?.message ?? (hasInstances && cluster.role != .local ? [:] : nil),
-      "transportSocket": cluster.tls.map(message),
+      "transportSocket": cluster.tls.map { message($0, of: cluster.name) },
       // Disables panic mode: without healthy endpoints, callers get an error instead of an unhealthy one.
       "commonLbConfig": (isUpstream || isServiceAtGateway) && hasInstances ? ["healthyPanicThreshold": [:]] : nil,
       "altStatName": isUpstream ? .string(cluster.name) : nil,

@@ -16,7 +16,7 @@ extension Translation {
   /// The user's cluster with the mesh's TLS settings.
   func custom(_ cluster: ProxyCluster) throws -> Dynamic {
     try Self.custom(cluster.envoyJSON, as: "envoy.config.cluster.v3.Cluster")
-      .replacing("transportSocket", cluster.tls.map(message))
+      .replacing("transportSocket", cluster.tls.map { message($0, of: cluster.name) })
   }
 
   /// The user's listener, with the TLS settings and intentions of the listener that it replaces.

@@ -1,48 +1,39 @@
 import Model
 import ProconsulProxySpec
 
-/// A proxy's certificate and trusted roots, built once for all clusters and listeners.
-struct IdentityMessages {
-  let certificates: Dynamic
-  let roots: Dynamic
-
-  init(_ identity: ProxyIdentity) {
-    certificates = [.certificate(identity.certificate, identity.privateKey)]
-    roots = .roots(identity.roots)
-  }
-}
-
 extension Translation {
   /// TLS for connections that a proxy opens.
-  func message(_ tls: ClusterTLS) -> Dynamic {
+  func message(_ tls: ClusterTLS, of cluster: String) -> Dynamic {
     let names: [Dynamic] = tls.identities.flatMap { identity -> [Dynamic] in
       // An external certificate may carry the name in any SAN type.
       let kinds: [Dynamic] = tls.files == nil ? ["URI"] : ["URI", "DNS", "EMAIL", "IP_ADDRESS"]
       return kinds.map { ["sanType": $0, "matcher": ["exact": .string(identity)]] }
     }
-    let ofMesh = tls.roots.isEmpty ? identity.roots : .roots(tls.roots)
-    let roots: Dynamic? = if let files = tls.files { .file(files.authorities) } else { ofMesh }
-    return .part(
-      "tls", "transport_sockets.tls.v3.UpstreamTlsContext",
-      [
-        "commonTlsContext": .message([
-          "tlsParams": tls.versions.message,
-          "tlsCertificates": tls.files == nil ? identity.certificates : tls.files?.certificates,
-          "validationContext": roots.map {
-            .message(["trustedCa": $0, "matchTypedSubjectAltNames": .list(names)])
-          },
-        ]),
-        "sni": .text(tls.serverName),
+    var context = Dynamic.message(["tlsParams": tls.versions.message])
+    if let files = tls.files {
+      let roots: Dynamic? = .file(files.authorities)
+      context = context.with([
+        "tlsCertificates": files.certificates,
+        "validationContext": roots.map { .message(["trustedCa": $0, "matchTypedSubjectAltNames": .list(names)]) },
       ])
+    } else {
+      context = trusting(roots(of: tls, cluster: cluster), names: names, presenting([leaf], context))
+    }
+    return .part(
+      "tls", "transport_sockets.tls.v3.UpstreamTlsContext", ["commonTlsContext": context, "sni": .text(tls.serverName)])
   }
 
   /// TLS for connections that a proxy accepts.
   func message(_ tls: ListenerTLS, for requests: HTTPHandling?) -> Dynamic {
-    let names = tls.secret.map { [$0.certResource] } ?? tls.certificates
-    let given =
-      tls.secret == nil
-      ? snapshot.certificates.filter { names.contains($0.name) && !$0.certificate.isEmpty } : []
-    let secrets = names.filter { name in !given.contains { $0.name == name } }
+    var context = Dynamic.message(["tlsParams": tls.versions.message])
+    let hasOwnCertificates = tls.secret != nil || !tls.certificates.isEmpty
+    if let secret = tls.secret {
+      context.set(
+        "tlsCertificateSdsSecretConfigs", [["name": .string(secret.certResource), "sdsConfig": secret.source]])
+    } else {
+      context = presenting(hasOwnCertificates ? certificates(named: tls.certificates) : [leaf], context)
+    }
+    if !hasOwnCertificates || tls.requiresCaller { context = trusting(roots(of: tls), context) }
     // The sidecars of peers speak HTTP/2 to a mesh gateway without negotiating it.
     let offersHTTP2 = snapshot.kind != ServiceKind.meshGateway
     let protocols = requests.map { isHTTP2($0.protocol) && offersHTTP2 ? ["h2", "http/1.1"] : ["http/1.1"] }
@@ -51,67 +42,20 @@ extension Translation {
     return .part(
       "tls", "transport_sockets.tls.v3.DownstreamTlsContext",
       [
-        "commonTlsContext": .message([
-          "tlsParams": tls.versions.message,
-          "tlsCertificates": names.isEmpty
-            ? identity.certificates : .list(given.map { .certificate($0.certificate, $0.privateKey) }),
-          "tlsCertificateSdsSecretConfigs": .list(
-            secrets.map { ["name": .string($0), "sdsConfig": tls.secret?.source ?? fromControlPlane] }),
-          "validationContext": names.isEmpty || tls.requiresCaller ? validation(of: tls) : nil,
-          "alpnProtocols": negotiates ? protocols.flatMap { .list($0) } : nil,
-        ]),
+        "commonTlsContext": context.with(["alpnProtocols": negotiates ? protocols.flatMap { .list($0) } : nil]),
         "requireClientCertificate": .bool(tls.requiresCaller),
       ])
-  }
-
-  /// With peers, Envoy's SPIFFE validator picks the roots by the trust domain in the caller's certificate.
-  private func validation(of tls: ListenerTLS) -> Dynamic {
-    if tls.peerRoots.isEmpty { return ["trustedCa": identity.roots] }
-    let peers = tls.peerRoots.sorted { $0.key < $1.key }.map { ($0.key, Dynamic.roots($0.value)) }
-    let domains = ([(snapshot.trustDomain, identity.roots)] + peers).map { name, roots -> Dynamic in
-      ["name": .string(name), "trustBundle": roots]
-    }
-    return [
-      "customValidatorConfig": .part(
-        "envoy.tls.cert_validator.spiffe", "transport_sockets.tls.v3.SPIFFECertValidatorConfig",
-        ["trustDomains": .array(domains)])
-    ]
-  }
-}
-
-extension Dynamic {
-  fileprivate static func roots(_ roots: [String]) -> Dynamic {
-    ["inlineString": .string(roots.map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }.joined())]
-  }
-
-  fileprivate static func certificate(_ certificate: String, _ privateKey: Secret) -> Dynamic {
-    [
-      "certificateChain": ["inlineString": .string(certificate)],
-      "privateKey": ["inlineString": .string(privateKey.revealed)],
-    ]
   }
 }
 
 extension Optional where Wrapped == Dynamic {
-  fileprivate static func file(_ path: String) -> Dynamic? { path.isEmpty ? nil : ["filename": .string(path)] }
+  static func file(_ path: String) -> Dynamic? { path.isEmpty ? nil : ["filename": .string(path)] }
 }
 
 extension TLSFiles {
   fileprivate var certificates: Dynamic? {
     guard let certificate: Dynamic = .file(certificate), let privateKey: Dynamic = .file(privateKey) else { return nil }
     return [["certificateChain": certificate, "privateKey": privateKey]]
-  }
-}
-
-extension ProxyCertificate {
-  /// File-based certificates are delivered through SDS, so that Envoy reloads them when they change.
-  var secret: Dynamic? {
-    guard certificate.isEmpty, let certificate: Dynamic = .file(certificateFile),
-      let privateKey: Dynamic = .file(privateKeyFile)
-    else { return nil }
-    return [
-      "name": .string(name), "tlsCertificate": ["certificateChain": certificate, "privateKey": privateKey],
-    ]
   }
 }
 

@@ -30,7 +30,10 @@ package struct ProxylessConfiguration: Sendable, Equatable {
   /// - Parameters:
   ///   - service: the name in the client's target, without a slash.
   ///   - clusters: their names begin with `clusterPrefix`.
-  package init(service: String, routes: [ProxyRoute], clusters: [ProxyCluster]) throws(EnvoyMessageError) {
+  ///   - provider: nil for calls without mutual TLS.
+  package init(service: String, routes: [ProxyRoute], clusters: [ProxyCluster], provider: CertificateProvider? = nil)
+    throws(EnvoyMessageError)
+  {
     var table = ProxylessRoutes(deadEnd: Self.clusterPrefix(of: service) + "unsupported-route")
     for (index, route) in routes.enumerated() { table.add(route, at: "route \(index + 1)") }
     listener = try EnvoyResource(.listener, service, encoding: Self.listener(service))
@@ -41,11 +44,13 @@ package struct ProxylessConfiguration: Sendable, Equatable {
     for name in table.clusters.sorted() {
       // Failover becomes the priorities of one cluster, which all clients support, unlike aggregate clusters.
       let targets = known[name].map { $0.discovery == .failover ? $0.clusters.compactMap { known[$0] } : [$0] } ?? []
-      try add(name, targets: targets)
+      try add(name, targets: targets, provider)
     }
   }
 
-  private mutating func add(_ name: String, targets: [ProxyCluster]) throws(EnvoyMessageError) {
+  private mutating func add(_ name: String, targets: [ProxyCluster], _ provider: CertificateProvider?)
+    throws(EnvoyMessageError)
+  {
     let balancer = targets.first?.loadBalancer ?? LoadBalancer()
     var endpoints = ProxylessEndpoints(cluster: name, isHashed: balancer.knownPolicy?.isHashBased == true)
     for source in targets.compactMap(\.source) {
@@ -58,7 +63,9 @@ package struct ProxylessConfiguration: Sendable, Equatable {
       }
       endpoints.sources.append(source)
     }
-    let resource = try EnvoyResource(.cluster, name, encoding: Self.cluster(name, balancer))
+    let tls = provider?.clientTLS(expecting: targets.flatMap { $0.tls?.identities ?? [] })
+    let resource = try EnvoyResource(
+      .cluster, name, encoding: Self.cluster(name, balancer).with(["transportSocket": tls]))
     clusters[name] = Cluster(resource: resource, endpoints: endpoints)
   }
 
@@ -110,7 +117,7 @@ package struct ProxylessConfiguration: Sendable, Equatable {
 }
 
 extension EnvoyResource {
-  fileprivate init(_ type: EnvoyResourceType, _ name: String, encoding message: Dynamic) throws(EnvoyMessageError) {
+  init(_ type: EnvoyResourceType, _ name: String, encoding message: Dynamic) throws(EnvoyMessageError) {
     self.init(type, name, try EnvoyMessages.encode(message, as: type.rawValue))
   }
 }

@@ -46,6 +46,7 @@ enum EnvoyCommand {
             $ envoy -c web.json
 
         With -server, Envoy needs no agent: it gets the configuration of -node-name and -proxy-id from any of the servers.
+        With -login-method, this command stays as Envoy's parent, ends it when it is interrupted, and logs out when Envoy has ended.
 
         A printed configuration contains the CA certificates, but no client certificate. Only an Envoy that this
         command starts presents -client-cert to the agent.
@@ -60,10 +61,9 @@ enum EnvoyCommand {
       let connection = try await explaining("Error connecting to Consul agent") {
         try AgentlessFlags.client(invocation)
       }
-      let client = connection.client
-      var configuration = try await configuration(invocation, client)
-      if let login = connection.login { configuration.token = try await login.token() }
+
       if invocation[bootstrap] {
+        var configuration = try await configuration(invocation, connection)
         // Scripts pass arbitrary values here, because Consul ignores the flag.
         configuration.version = EnvoyVersion(invocation[version]) ?? .oldest
         // A printed configuration is read elsewhere, such as in a container, and Envoy exits if a file is missing.
@@ -71,24 +71,44 @@ enum EnvoyCommand {
         invocation.console.out(try configuration.json().prettyText)
         return 0
       }
-      if let reason = await configuration.agent.unreachable() {
-        invocation.console.err(
-          "The agent's gRPC port is unreachable, so Envoy will wait for its configuration. Check "
-            + "ports.grpc and -grpc-addr: \(reason)")
+      guard connection.login != nil else {
+        let (program, configuration) = try await prepare(invocation, connection)
+        try program.replaceThisProcess(configuration, options: invocation.arguments)
       }
-      let program = try await EnvoyProgram.find(invocation[binary], in: invocation.environment)
-      if !invocation[anyVersion] {
-        try await program.check(against: client)
-        if let warning = program.warning { invocation.console.err(warning) }
+      Interrupts.onHangup {}
+      return try await Interrupts.cancelling {
+        var status: Int32 = 0
+        try await connection.loggingOutAfter {
+          let (program, configuration) = try await prepare(invocation, connection)
+          status = try await program.runAsChild(configuration, options: invocation.arguments)
+        }
+        return status
       }
-      configuration.version = program.version
-      try program.replaceThisProcess(configuration.json(), options: invocation.arguments)
     }
   }
 
+  private static func prepare(_ invocation: Invocation, _ connection: AgentlessClient) async throws -> (
+    EnvoyProgram, Dynamic
+  ) {
+    var configuration = try await configuration(invocation, connection)
+    if let reason = await configuration.agent.unreachable() {
+      invocation.console.err(
+        "The agent's gRPC port is unreachable, so Envoy will wait for its configuration. Check "
+          + "ports.grpc and -grpc-addr: \(reason)")
+    }
+    let program = try await EnvoyProgram.find(invocation[binary], in: invocation.environment)
+    if !invocation[anyVersion] {
+      try await program.check(against: connection.client)
+      if let warning = program.warning { invocation.console.err(warning) }
+    }
+    configuration.version = program.version
+    return (program, try configuration.json())
+  }
+
   private static func configuration(
-    _ invocation: Invocation, _ client: ConsulClient
+    _ invocation: Invocation, _ connection: AgentlessClient
   ) async throws -> EnvoyBootstrap {
+    let client = connection.client
     let gateway = try GatewayRegistration(invocation)
     var envoy = EnvoyBootstrap()
     envoy.prometheus = try PrometheusEndpoint(invocation)
@@ -132,6 +152,7 @@ enum EnvoyCommand {
     envoy.agent = port.agent
     if envoy.datacenter.isEmpty { envoy.datacenter = port.datacenter }
     try complete(&envoy, invocation, client.configuration, gateway)
+    if let login = connection.login { envoy.token = try await login.token() }
     if port.prefersIPv6, !invocation.values.has(admin) { envoy.admin.host = "::1" }
     if invocation[logging] {
       invocation.console.err("Proxy \(envoy.proxyID) of \(envoy.service) asks the agent at \(envoy.agent.place)")

@@ -1,3 +1,4 @@
+import ProconsulProcesses
 import ConsulClient
 import Model
 import ProconsulAgent
@@ -71,23 +72,49 @@ struct EnvoyProgram {
     options.contains { $0 == name || $0.hasPrefix("\(name)=") }
   }
 
-  /// Replaces this process with Envoy. The configuration contains a token, so it is not passed as an argument, which other
-  /// users could read. Envoy inherits an in-memory file that is unlinked before anything is written to it.
   func replaceThisProcess(_ configuration: Dynamic, options: [String]) throws -> Never {
-    let file: OpenFile
-    do throws(SystemError) {
-      file = try Self.unnamedFile()
-      try file.write(Array(configuration.json.utf8))
-      try file.rewind()
-    } catch {
-      throw CommandFailure("Cannot pass the configuration to Envoy: \(error.message)")
-    }
+    let file = try Self.file(with: configuration)
     defer { withExtendedLifetime(file) {} }
     let words = Self.words(configuration: "/dev/fd/\(file.descriptor)", options: options)
     do {
       try CurrentProcess.replace(by: path, words: words.map(\.wireBytes))
     } catch {
       throw CommandFailure("Couldn't start \(path): \(error.message)")
+    }
+  }
+
+  /// Cancelling the task ends Envoy.
+  ///
+  /// - Returns: its exit status, as a shell reports it.
+  func runAsChild(_ configuration: Dynamic, options: [String]) async throws -> Int32 {
+    // The library passes on no descriptors but the standard ones.
+    let file = try Self.file(with: configuration)
+    let program = ChildProgram([path] + Self.words(configuration: "/dev/fd/0", options: options).dropFirst())
+    let status = try await explaining("Couldn't start \(path)") {
+      try await program.run { configuration, began in
+        try await Subprocess.run(
+          configuration,
+          input: .fileDescriptor(FileDescriptor(rawValue: file.descriptor), closeAfterSpawningProcess: false),
+          output: .currentStandardOutput, error: .currentStandardError
+        ) { began($0.processIdentifier) }.terminationStatus
+      }
+    }
+    return switch status {
+    case .exited(let code): code
+    case .signaled(let number): 128 + number
+    }
+  }
+
+  /// The configuration contains a token, so it is not passed as an argument, which other users could read. Envoy inherits an
+  /// in-memory file that is unlinked before anything is written to it.
+  private static func file(with configuration: Dynamic) throws(CommandFailure) -> OpenFile {
+    do throws(SystemError) {
+      let file = try unnamedFile()
+      try file.write(Array(configuration.json.utf8))
+      try file.rewind()
+      return file
+    } catch {
+      throw CommandFailure("Cannot pass the configuration to Envoy: \(error.message)")
     }
   }
 
