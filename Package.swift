@@ -695,7 +695,7 @@ let unitTests: [Target] = [
     ]),
   tests(
     "ProconsulKubernetesTests", at: "Tests/Unit/Kubernetes",
-    ["ConsulClient", "Model", "ProconsulKubernetes", "ProconsulTestSupport"]),
+    ["ConsulClient", "Model", "ProconsulCertificates", "ProconsulKubernetes", "ProconsulTestSupport"]),
   tests(
     "ProconsulCLITests", at: "Tests/Unit/CLI",
     [

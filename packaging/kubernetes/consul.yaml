@@ -244,6 +244,32 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  name: samenessgroups.consul.hashicorp.com
+  labels: {app: consul}
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  group: consul.hashicorp.com
+  scope: Namespaced
+  names: {kind: SamenessGroup, plural: samenessgroups, singular: samenessgroup, categories: [consul]}
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources: {status: {}}
+      schema:
+        openAPIV3Schema:
+          type: object
+          properties:
+            spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
+            status: {type: object, x-kubernetes-preserve-unknown-fields: true}
+      additionalPrinterColumns:
+        - {name: Synced, type: string, jsonPath: '.status.conditions[?(@.type=="Synced")].status'}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Message, type: string, jsonPath: '.status.conditions[?(@.type=="Synced")].message'}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
   name: servicedefaults.consul.hashicorp.com
   labels: {app: consul}
   annotations: {helm.sh/resource-policy: keep}
@@ -408,7 +434,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: consul-controller, labels: {app: consul}}
 rules:
-  - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch]}
+  - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
   - {apiGroups: [""], resources: [services], verbs: [list, watch]}
   - {apiGroups: [consul.hashicorp.com], resources: ["*"], verbs: [list, watch, patch]}
   - {apiGroups: [consul.hashicorp.com], resources: ["*/status"], verbs: [patch]}
@@ -480,7 +507,7 @@ spec:
   selector: {app: consul, component: controller}
   ports: [{name: webhook, port: 443, targetPort: 8443}]
 ---
-# The addresses of all servers, by which they join each other and sidecars find them.
+# The addresses of all servers or agents, by which they join each other and sidecars find them.
 apiVersion: v1
 kind: Service
 metadata:
@@ -519,6 +546,11 @@ metadata:
   name: consul-controller
   namespace: consul
   labels: {app: consul}
+  annotations:
+    consul.hashicorp.com/datacenter: "dc1"
+    consul.hashicorp.com/clusterName: "default"
+    consul.hashicorp.com/prefix: "consul"
+    consul.hashicorp.com/partition: "default"
 spec:
   replicas: 2
   selector: {matchLabels: {app: consul, component: controller}}
@@ -549,9 +581,10 @@ spec:
             - controller
             - -pod-name=$(POD_NAME)
             - -cluster-name=default
-            - -server=consul-server.consul.svc
-            - -http-addr=https://consul-api.consul.svc:8501
-            - -ca-file=/consul/ca/tls.crt
+            - -webhook-configuration=consul-controller
+            - "-server=consul-server.consul.svc"
+            - "-http-addr=https://consul-api.consul.svc:8501"
+            - -ca-file=/consul/ca/value
             - -tls-server-name=server.dc1.consul
             - -login-method=consul-k8s-auth-method
             - -login-meta=pod=consul/$(POD_NAME)
@@ -564,6 +597,9 @@ spec:
             - -sync-by-default=true
             - -sync-namespace-suffix=true
             - -certificate-lifetime=720h
+            - -custom-resources=true
+            - -peerings=false
+            - -name-prefix=consul
             - -log-level=info
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -572,9 +608,10 @@ spec:
           readinessProbe: {httpGet: {path: /ready, port: 8443, scheme: HTTPS}, periodSeconds: 2, timeoutSeconds: 5}
           # Until the API server no longer calls this replica.
           lifecycle: {preStop: {sleep: {seconds: 2}}}
-          volumeMounts: [{name: ca, mountPath: /consul/ca, readOnly: true}]
-      # Naming the key makes the pod wait until a server has created the CA.
-      volumes: [{name: ca, secret: {secretName: consul-ca-cert, items: [{key: tls.crt, path: tls.crt}]}}]
+          volumeMounts:
+            - {name: ca, mountPath: /consul/ca, readOnly: true}
+      volumes:
+        - {name: ca, secret: {secretName: consul-ca-cert, items: [{key: "tls.crt", path: value}]}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -582,6 +619,9 @@ metadata:
   name: consul-server
   namespace: consul
   labels: {app: consul}
+  annotations:
+    consul.hashicorp.com/server.storage: "10Gi"
+    consul.hashicorp.com/server.storageClass: ""
 spec:
   serviceName: consul-server
   replicas: 3
@@ -599,7 +639,6 @@ spec:
       nodeSelector: {}
       tolerations: []
       serviceAccountName: consul-server
-      # Only the companion gets the account's token.
       automountServiceAccountToken: false
       topologySpreadConstraints:
         - maxSkew: 1
@@ -630,6 +669,12 @@ spec:
             - -tls=true
             - -gossip-encryption=true
             - -certificate-lifetime=8760h
+            - -ca-lifetime=87600h
+            - -secret=ca-cert=consul-ca-cert/tls.crt
+            - -secret=ca-key=consul-ca-key/tls.key
+            - -secret=gossip-encryption-key=consul-gossip-encryption-key/key
+            - -secret=bootstrap-acl-token=consul-bootstrap-acl-token/token
+            - -name-prefix=consul
             - -log-level=info
           env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           resources: {requests: {cpu: 10m, memory: 32Mi}}
@@ -690,6 +735,16 @@ webhooks:
         expression: >-
           has(object.metadata.annotations) && 'consul.hashicorp.com/connect-inject' in object.metadata.annotations &&
           object.metadata.annotations['consul.hashicorp.com/connect-inject'] != 'false'
+  - name: gateways.consul.hashicorp.com
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    failurePolicy: Fail
+    clientConfig: {service: {name: consul-controller, namespace: consul, path: /gateway}}
+    rules: [{apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}]
+    objectSelector: {matchLabels: {consul.hashicorp.com/connect-inject-managed-by: proconsul}}
+    matchConditions:
+      - name: gateway
+        expression: has(object.spec.serviceAccountName) && object.spec.serviceAccountName.startsWith('consul-gateway-')
   # Tells of a wrong spec at once. Without the controller, the resource's status tells of it later.
   - name: resources.consul.hashicorp.com
     admissionReviewVersions: [v1]

@@ -84,8 +84,20 @@ package struct KubernetesAPI: Sendable {
   func apply(_ path: String, _ object: Dynamic) async throws {
     var request = APIRequest("PATCH", path, body: Array(object.json.utf8))
     request.add("fieldManager", "consul")
+    request.add("force", "true")
     request.headers.append(("Content-Type", "application/apply-patch+yaml"))
     _ = try await perform(request)
+  }
+
+  func delete(_ path: String) async throws {
+    do { _ = try await perform(APIRequest("DELETE", path)) } catch let error as ClientError where error.isNotFound {}
+  }
+
+  /// Replaces members of the status. If the object has changed or is gone, that is an event, and so there is another round.
+  func publish(_ status: Dynamic, of object: KubernetesObject, at path: String) async throws {
+    do {
+      try await patch(path + "/status", ["status": status], ifVersion: object.version)
+    } catch let error as ClientError where error.isNotFound || error.isConflict {}
   }
 
   /// Passes on all objects of a collection as of one moment, a page at a time.

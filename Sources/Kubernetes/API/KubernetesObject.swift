@@ -23,6 +23,14 @@ struct KubernetesObject: Sendable, Equatable {
 
   /// `namespace/name`
   var key: String { "\(namespace)/\(name)" }
+
+  /// For `ownerReferences`: what has it is deleted with this object.
+  func ownerReference(apiVersion: String, kind: String) -> Dynamic {
+    ["apiVersion": .string(apiVersion), "kind": .string(kind), "name": .string(name), "uid": .string(uid)]
+  }
+
+  /// Conflicts go to the oldest.
+  static func isOlder(_ a: Self, _ b: Self) -> Bool { (a.createdAt, a.key) < (b.createdAt, b.key) }
 }
 
 /// Kubernetes omits what is empty, so a missing member reads as an empty one.

@@ -29,12 +29,22 @@ struct CatalogInstance: Sendable, Equatable {
     ServiceName(isProxy ? service.proxy.value.destinationServiceName : service.service, in: service.scope)
   }
 
+  /// The same without the tagged addresses that have one of these cluster IPs.
+  func without(clusterIPs: Set<String>) -> CatalogInstance {
+    var instance = self
+    instance.service.taggedAddresses = service.taggedAddresses.filter {
+      !$0.key.hasPrefix("virtual") || !clusterIPs.contains($0.value.address)
+    }
+    return instance
+  }
+
   /// The body of `/v1/catalog/register`.
-  func registration(nodeAddress: String) -> RegisterRequest {
+  func registration(nodeAddress: String, cluster: String) -> RegisterRequest {
     var request = RegisterRequest()
     request.node = node
     request.address = nodeAddress
-    request.nodeMeta = StringMap([:], adding: [.syntheticNode: "true", .externalSource: "kubernetes"])
+    request.nodeMeta = StringMap(
+      [:], adding: [.syntheticNode: "true", .externalSource: "kubernetes", .cluster: cluster])
     request.service = service
     request.check = readiness.map { readiness in
       var check = HealthCheck()
@@ -61,7 +71,7 @@ struct CatalogInstance: Sendable, Equatable {
       service.createIndex = 0
       service.modifyIndex = 0
       service.taggedAddresses = service.taggedAddresses.filter { !$0.key.hasPrefix("consul-virtual") }
-      let readiness = checksByService[ServiceName(service.id, in: service.scope)].map {
+      let readiness = checksByService[ServiceName(service.id, in: service.scope.with(partition: ""))].map {
         Readiness(isReady: $0.text("Status") == "passing", reason: $0.text("Output"))
       }
       return CatalogInstance(node: node.text("Node"), service: service, readiness: readiness)

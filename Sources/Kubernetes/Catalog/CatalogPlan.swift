@@ -9,7 +9,7 @@ struct CatalogPlan {
   private static let virtualIPMax = 8
 
   private(set) var instances: Instances = [:]
-  private(set) var nodeAddresses = [ServiceSync.node: "127.0.0.1"]
+  private(set) var nodeAddresses: [String: String] = [:]
   /// The cluster IPs that lead to each service of the mesh, sorted.
   private(set) var virtualIPs: [ServiceName: [String]] = [:]
   /// Why an object is left out or left as it was, by the name of that object.
@@ -18,11 +18,25 @@ struct CatalogPlan {
   private let present: Instances
 
   /// An object with a wrong annotation keeps what it has registered, so that a typing error takes down nothing that runs.
-  init(pods: [MeshPod], services: [KubernetesService], sync: ServiceSync?, present: Instances, cluster: String) {
+  init(
+    pods: [MeshPod], services: [KubernetesService], gateways: [GatewayDefinition] = [], sync: ServiceSync?,
+    present: Instances, cluster: String
+  ) {
     self.present = present
-    addPods(pods, ServiceIndex(services), cluster: cluster)
+    let presentByPod = Dictionary(grouping: present.values) { $0.service.meta[.podUID] }
+    // Where two pods would have the same id, the older one keeps it.
+    let oldestFirst = pods.filter { !$0.address.isEmpty }.sorted { ($0.createdAt, $0.uid) < ($1.createdAt, $1.uid) }
+    for pod in oldestFirst { nodeAddresses[pod.node] = pod.hostAddress.isEmpty ? pod.address : pod.hostAddress }
+    addSidecars(oldestFirst.filter { $0.gatewayAccount == nil }, ServiceIndex(services), presentByPod, cluster: cluster)
+    for pod in oldestFirst where pod.gatewayAccount != nil {
+      // The Gateways may not be listed yet.
+      let gateway = gateways.first { $0.namespace == pod.namespace && $0.account == pod.gatewayAccount }
+      let instances = gateway.map { [$0.instance(of: pod, services: services, cluster: cluster)] }
+      add(instances ?? pod.keeping(presentByPod[pod.uid]), of: "Pod \(pod.namespace)/\(pod.name)")
+    }
     guard let sync else { return }
-    let synced = Dictionary(grouping: present.values.filter { $0.node == ServiceSync.node }) {
+    nodeAddresses[sync.node] = "127.0.0.1"
+    let synced = Dictionary(grouping: present.values.filter { $0.node == sync.node }) {
       [$0.service.meta[.namespace], $0.service.meta[.serviceName]]
     }
     for service in services {
@@ -36,14 +50,13 @@ struct CatalogPlan {
     }
   }
 
-  private mutating func addPods(_ pods: [MeshPod], _ index: ServiceIndex, cluster: String) {
-    let presentByPod = Dictionary(grouping: present.values) { $0.service.meta[.podUID] }
+  private mutating func addSidecars(
+    _ pods: [MeshPod], _ index: ServiceIndex, _ presentByPod: [String?: [CatalogInstance]], cluster: String
+  ) {
     var namesByClusterIP: [String: Set<ServiceName>] = [:]
-    // Where two pods would have the same id, the older one keeps it.
-    let oldestFirst = pods.sorted { ($0.createdAt, $0.uid) < ($1.createdAt, $1.uid) }
-    for pod in oldestFirst where !pod.address.isEmpty {
+    for pod in pods {
       let owner = "Pod \(pod.namespace)/\(pod.name)"
-      var instances: [CatalogInstance]
+      let instances: [CatalogInstance]
       var services = index.selecting(pod)
       switch pod.options {
       case .success(let options):
@@ -51,15 +64,15 @@ struct CatalogPlan {
         instances = pod.instances(options, behind: services, cluster: cluster)
       case .failure(let problem):
         problems[owner] = problem.description
-        instances = presentByPod[pod.uid] ?? []
-        for position in instances.indices { instances[position].readiness = pod.readiness }
+        instances = pod.keeping(presentByPod[pod.uid])
       }
-      nodeAddresses[pod.node] = pod.hostAddress.isEmpty ? pod.address : pod.hostAddress
       add(instances, of: owner)
       guard let name = instances.first?.meshName else { continue }
       for address in services.compactMap(\.clusterIPv4) { namesByClusterIP[address, default: []].insert(name) }
     }
     for (address, names) in namesByClusterIP.sorted(by: { $0.key < $1.key }) { addVirtualIP(address, for: names) }
+    let ambiguous = Set(namesByClusterIP.filter { $0.value.count > 1 }.keys)
+    if !ambiguous.isEmpty { instances = instances.mapValues { $0.without(clusterIPs: ambiguous) } }
   }
 
   /// - Parameter names: the services of the pods that the cluster IP leads to.

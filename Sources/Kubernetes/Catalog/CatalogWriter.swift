@@ -10,42 +10,49 @@ struct CatalogWriter {
 
   private let client: ConsulClient
   private let cluster: String
-  private let mirror: NamespaceMirror?
+  private let placement: Placement
+  /// A service has one list of them, so only the cluster that has the servers sets it.
+  private let assignsVirtualIPs: Bool
   private let logger: Logger
   private var present: CatalogPlan.Instances = [:]
   private var readAt: ContinuousClock.Instant?
   private var virtualIPs = VirtualIPLedger()
-  private var reported: [String: String] = [:]
+  private var problems: ProblemLog
 
-  init(client: ConsulClient, cluster: String, mirror: NamespaceMirror?, logger: Logger) {
-    self.mirror = mirror
+  init(client: ConsulClient, cluster: String, placement: Placement, assignsVirtualIPs: Bool, logger: Logger) {
+    self.assignsVirtualIPs = assignsVirtualIPs
+    self.placement = placement
     self.client = client
     self.cluster = cluster
     self.logger = logger
+    problems = ProblemLog("update the catalog for an object", logger)
   }
 
-  mutating func reconcile(pods: [MeshPod], services: [KubernetesService], sync: ServiceSync?) async throws {
+  mutating func reconcile(
+    pods: [MeshPod], services: [KubernetesService], gateways: [GatewayDefinition], sync: ServiceSync?
+  ) async throws {
     let isFresh = readAt.map { $0.duration(to: .now) < Self.rereadInterval } ?? false
     let emptyNodes = isFresh ? [] : try await read()
-    let wanted = CatalogPlan(pods: pods, services: services, sync: sync, present: present, cluster: cluster)
-    report(wanted.problems)
+    let wanted = CatalogPlan(
+      pods: pods, services: services, gateways: gateways, sync: sync, present: present, cluster: cluster)
+    problems.report(wanted.problems)
     // One instance that the servers refuse holds up no other.
     var failures: [any Error] = []
     let rounds = wanted.registrations
     let added = rounds.joined().filter { present[$0.key] == nil }
-    do { try await mirror?.create(added.map(\.service.scope), client) } catch { failures.append(error) }
+    do { try await placement.create(added.map(\.service.scope), client) } catch { failures.append(error) }
     for round in rounds {
-      failures += await apply(round) { [client, mirror, addresses = wanted.nodeAddresses] instance in
-        let body = instance.registration(nodeAddress: addresses[instance.node] ?? "").json
+      failures += await apply(round) { [client, placement, cluster, addresses = wanted.nodeAddresses] instance in
+        let body = instance.registration(nodeAddress: addresses[instance.node] ?? "", cluster: cluster).json
         let request = APIRequest("PUT", "/v1/catalog/register", body: Array(body.utf8))
-        try await mirror.client(client, in: instance.service.scope).perform(request)
+        try await placement.client(client, in: instance.service.scope).perform(request)
         return instance
       }
     }
     // Before the removals: a service's instances are the only record that it may have virtual IPs.
-    do { try await assign(wanted.virtualIPs) } catch { failures.append(error) }
-    failures += await apply(wanted.removals) { [client, mirror] instance in
-      let client = mirror.client(client, in: instance.service.scope)
+    do { if assignsVirtualIPs { try await assign(wanted.virtualIPs) } } catch { failures.append(error) }
+    failures += await apply(wanted.removals) { [client, placement] instance in
+      let client = placement.client(client, in: instance.service.scope)
       try await client.catalog.deregister(service: instance.service.id, onNode: instance.node)
       return nil
     }
@@ -54,12 +61,12 @@ struct CatalogWriter {
     for node in emptyNodes where !used.contains(node) { try await client.catalog.deregister(node: node) }
   }
 
-  /// - Returns: the nodes for Kubernetes that have no instances.
+  /// - Returns: the nodes of this cluster that have no instances.
   private mutating func read() async throws -> [String] {
     var options = QueryOptions()
     options.requireConsistent = true
     options.filter = "Meta[\"\(MetaKey.syntheticNode.rawValue)\"] == \"true\""
-    let everywhere = mirror.client(client, in: .default.allNamespaces)
+    let everywhere = placement.client(client, in: placement.home.allNamespaces)
     let nodes = try await everywhere.perform(APIRequest("GET", "/v1/internal/ui/nodes", options)).json().array ?? []
     let local = nodes.filter { $0.text("PeerName").isEmpty }
     let instances = try local.flatMap { try CatalogInstance.all(on: $0, cluster: cluster) }
@@ -68,7 +75,11 @@ struct CatalogWriter {
     if found != present { virtualIPs.doubtAll(including: instances.filter(\.isProxy).map(\.meshName)) }
     present = found
     readAt = .now
-    let own = local.filter { $0.texts("Meta")[MetaKey.externalSource.rawValue] == "kubernetes" }
+    let own = local.filter { node in
+      let meta = node.texts("Meta")
+      guard meta[MetaKey.externalSource.rawValue] == "kubernetes" else { return false }
+      return meta[MetaKey.cluster.rawValue].map { $0 == cluster } ?? placement.isUsual
+    }
     return own.filter { $0.items("Services").isEmpty }.map { $0.text("Node") }
   }
 
@@ -111,16 +122,9 @@ struct CatalogWriter {
       let request = APIRequest("PUT", "/v1/internal/service-virtual-ip", body: Array(body.json.utf8))
       // The answer may be lost.
       virtualIPs.doubt(name)
-      let isInMesh = try await mirror.client(client, in: name.scope).perform(request).json()["Found"] == true
+      let isInMesh = try await placement.client(client, in: name.scope).perform(request).json()["Found"] == true
       if isInMesh || addresses.isEmpty { virtualIPs.confirm(addresses, of: name) }
     }
   }
 
-  private mutating func report(_ problems: [String: String]) {
-    for (object, problem) in problems where reported[object] != problem {
-      logger.error(
-        "cannot update the catalog for an object", metadata: ["object": "\(object)", "reason": "\(problem)"])
-    }
-    reported = problems
-  }
 }

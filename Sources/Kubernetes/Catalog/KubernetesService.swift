@@ -7,6 +7,8 @@ struct KubernetesService: Sendable, Equatable {
     let name: String
     let port: Int
     let nodePort: Int
+    /// A number, or the name of a container's port.
+    let target: String
   }
 
   let name: String
@@ -21,6 +23,8 @@ struct KubernetesService: Sendable, Equatable {
   let selector: [String: String]
   /// Whether its cluster IP must not lead into the mesh.
   let isIgnored: Bool
+  /// For a Service that stands for a service of the catalog, its name there.
+  let exportedFrom: String?
   let sync: Result<SyncOptions, ObjectProblem>
 
   init(_ service: KubernetesObject) {
@@ -30,12 +34,15 @@ struct KubernetesService: Sendable, Equatable {
     type = spec.text("type")
     clusterIP = IPAddress(spec.text("clusterIP"))?.description
     let ports = spec.items("ports").map {
-      Port(name: $0.text("name"), port: $0.integer("port") ?? 0, nodePort: $0.integer("nodePort") ?? 0)
+      Port(
+        name: $0.text("name"), port: $0.integer("port") ?? 0, nodePort: $0.integer("nodePort") ?? 0,
+        target: $0["targetPort"]?.string ?? String($0.integer("targetPort") ?? $0.integer("port") ?? 0))
     }
     self.ports = ports
     externalIPs = spec.items("externalIPs").compactMap(\.string)
     ingress = service.status.member("loadBalancer").items("ingress").compactMap { ($0["ip"] ?? $0["hostname"])?.string }
     selector = spec.texts("selector")
+    exportedFrom = service.annotations[CatalogExport.annotation]
     isIgnored = service.labels[Annotations.prefix + "service-ignore"] == "true"
     sync = Result { () throws(ObjectProblem) in try SyncOptions(service, ports: ports) }
   }

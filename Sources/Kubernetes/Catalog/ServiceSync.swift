@@ -69,9 +69,9 @@ struct NodeAddress: Sendable, Equatable {
   }
 }
 
-/// Turns Services into instances on the node `k8s-sync`.
+/// Turns Services into instances on one node.
 struct ServiceSync {
-  static let node = "k8s-sync"
+  var node: String { placement.syncNode }
 
   /// Where a Service is reached.
   private struct Target {
@@ -81,12 +81,12 @@ struct ServiceSync {
   }
 
   private let settings: SyncSettings
-  private let mirror: NamespaceMirror?
+  private let placement: Placement
   private let slices: [String: [ServiceEndpoints]]
   private let nodes: [String: String]
 
-  init(_ settings: SyncSettings, slices: [ServiceEndpoints], nodes: [NodeAddress], mirror: NamespaceMirror?) {
-    self.mirror = mirror
+  init(_ settings: SyncSettings, slices: [ServiceEndpoints], nodes: [NodeAddress], placement: Placement) {
+    self.placement = placement
     self.settings = settings
     self.slices = Dictionary(grouping: slices, by: \.service)
     self.nodes = Dictionary(nodes.map { ($0.name, $0.address) }) { first, _ in first }
@@ -94,7 +94,7 @@ struct ServiceSync {
 
   func instances(of service: KubernetesService, _ options: SyncOptions, cluster: String) -> [CatalogInstance] {
     let isSystem = ["kube-system", "kube-public"].contains(service.namespace)
-    guard options.isWanted ?? (settings.isDefault && !isSystem) else { return [] }
+    guard service.exportedFrom == nil, options.isWanted ?? (settings.isDefault && !isSystem) else { return [] }
     let name = options.name ?? (settings.addsNamespace ? "\(service.name)-\(service.namespace)" : service.name)
     if name == "consul" { return [] }
     let own: [MetaKey: String] = [
@@ -106,7 +106,7 @@ struct ServiceSync {
     return targets.values.map { target in
       var instance = NodeService()
       instance.service = name
-      instance.scope = mirror.scope(of: service.namespace)
+      instance.scope = placement.scope(of: service.namespace)
       instance.id =
         "\(name)-\(Identifier.derived(from: "\(cluster)/\(service.namespace)/\(service.name)/\(target.address)").suffix(12))"
       instance.address = target.address
@@ -118,7 +118,7 @@ struct ServiceSync {
       instance.meta = StringMap(meta, adding: own)
       let reason = "\(target.address) is \(target.isReady ? "ready" : "not ready")"
       return CatalogInstance(
-        node: Self.node, service: instance, readiness: .init(isReady: target.isReady, reason: reason))
+        node: node, service: instance, readiness: .init(isReady: target.isReady, reason: reason))
     }
   }
 

@@ -5,6 +5,7 @@ import ProconsulMeshRules
 enum CustomResourceKind: String, CaseIterable, Sendable {
   case proxyDefaults = "ProxyDefaults"
   case mesh = "Mesh"
+  case samenessGroup = "SamenessGroup"
   case serviceDefaults = "ServiceDefaults"
   case serviceResolver = "ServiceResolver"
   case serviceSplitter = "ServiceSplitter"
@@ -22,6 +23,7 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     switch self {
     case .proxyDefaults: .proxyDefaults
     case .mesh: .mesh
+    case .samenessGroup: .samenessGroup
     case .serviceDefaults: .serviceDefaults
     case .serviceResolver: .serviceResolver
     case .serviceSplitter: .serviceSplitter
@@ -39,13 +41,17 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     return self == .mesh ? "meshes" : name.hasSuffix("s") ? name : name + "s"
   }
 
-  func entryName(of resource: KubernetesObject, _ mirror: NamespaceMirror?) -> ServiceName {
-    let own = entryKind.traits.isNamespaced ? mirror.scope(of: resource.namespace) : .default
+  func entryName(of resource: KubernetesObject, _ placement: Placement) -> ServiceName {
+    let own = entryKind.traits.isNamespaced ? placement.scope(of: resource.namespace) : placement.home
+    let isOfChart =
+      self == .terminatingGateway && resource.namespace == placement.mirror?.installation
+      && placement.terminatingGateways.contains(resource.name)
+    if isOfChart { return ServiceName(resource.name, in: placement.home) }
     guard self == .serviceIntentions else { return ServiceName(resource.name, in: own) }
     let destination = resource.spec.member("destination")
     let named = destination.text("namespace")
-    let isChosen = !named.isEmpty && resource.namespace == mirror?.installation
-    return ServiceName(destination.text("name"), in: isChosen ? Scope.default.with(namespace: named) : own)
+    let isChosen = !named.isEmpty && resource.namespace == placement.mirror?.installation
+    return ServiceName(destination.text("name"), in: isChosen ? placement.home.with(namespace: named) : own)
   }
 
   private static let scopes = ["namespace", "partition"]
@@ -62,11 +68,11 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
   }
 
   /// - Throws: for what the servers would refuse whatever other entries there are.
-  func entry(of resource: KubernetesObject, _ mirror: NamespaceMirror?) throws(ObjectProblem) -> ConfigEntry {
-    let name = entryName(of: resource, mirror)
-    _ = try mirror.validScope(of: resource.namespace)
+  func entry(of resource: KubernetesObject, _ placement: Placement) throws(ObjectProblem) -> ConfigEntry {
+    let name = entryName(of: resource, placement)
+    _ = try placement.validScope(of: resource.namespace)
     var body = Self.withoutEmptyScopes(resource.spec)
-    let identifying = ["kind", "name"] + (mirror == nil ? [] : ["namespace"])
+    let identifying = ["kind", "name"] + (placement.hasTenancy ? Self.scopes : [])
     if let member = body.object?.first(where: { identifying.contains($0.key.lowercased()) }) {
       throw ObjectProblem("spec.\(member.key): the resource's kind and name say that; remove it")
     }
@@ -80,8 +86,8 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     body.set("Kind", .string(entryKind.rawValue))
     if self != .mesh { body.set("Name", .string(name.name)) }
     do throws(ConfigEntryError) {
-      let entry = try ConfigEntry(body: body, acceptsNamespaces: mirror != nil)
-      _ = try entry.prepared(in: mirror == nil ? nil : name.scope)
+      let entry = try ConfigEntry(body: body, acceptsNamespaces: placement.hasTenancy)
+      _ = try entry.prepared(in: placement.hasTenancy ? name.scope : nil)
       return entry
     } catch {
       throw ObjectProblem("spec: \(error)")
@@ -90,9 +96,9 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
 
   private func checkDestination(_ members: [String: String], is name: ServiceName) throws(ObjectProblem) {
     if name.name.isEmpty { throw ObjectProblem("spec.destination.name is missing") }
-    for (key, value) in members where key != "name" && (key, value) != ("partition", "default") {
+    for (key, value) in members where key != "name" && (key, value) != ("partition", name.partition) {
       guard key == "namespace" else { throw ObjectProblem("spec.destination.\(key) is not supported") }
-      guard Scope.default.with(namespace: value) == name.scope else {
+      guard name.scope.with(namespace: value) == name.scope else {
         throw ObjectProblem("spec.destination.namespace: this resource can only write into \(name.namespace.goQuoted)")
       }
     }
@@ -111,32 +117,21 @@ struct CustomResource: Sendable, Equatable {
   /// Whether it may replace an entry that somebody else has written.
   let migrates: Bool
   let status: SyncStatus?
-  /// For one that is being deleted and waits for consul-k8s: its version, and its other finalizers.
-  let release: Release?
-
-  struct Release: Sendable, Equatable {
-    let version: String
-    let finalizers: [Dynamic]
-  }
-
-  private static let foreignFinalizer: Dynamic = "finalizers.consul.hashicorp.com"
+  let release: FinalizerRelease?
 
   var key: String { "\(namespace)/\(name)" }
 
   /// Nil for one that is being deleted without waiting for this controller.
-  init?(_ resource: KubernetesObject, _ kind: CustomResourceKind, _ mirror: NamespaceMirror?) {
-    let finalizers = resource.json.member("metadata").items("finalizers")
-    if resource.isTerminating, !finalizers.contains(Self.foreignFinalizer) { return nil }
-    release =
-      resource.isTerminating
-      ? Release(version: resource.version, finalizers: finalizers.filter { $0 != Self.foreignFinalizer }) : nil
+  init?(_ resource: KubernetesObject, _ kind: CustomResourceKind, _ placement: Placement) {
+    release = FinalizerRelease(resource)
+    if resource.isTerminating, release == nil { return nil }
     name = resource.name
     namespace = resource.namespace
     uid = resource.uid
     generation = resource.generation
     createdAt = resource.createdAt
-    entryName = kind.entryName(of: resource, mirror)
-    entry = Result { () throws(ObjectProblem) in try kind.entry(of: resource, mirror) }
+    entryName = kind.entryName(of: resource, placement)
+    entry = Result { () throws(ObjectProblem) in try kind.entry(of: resource, placement) }
     migrates = resource.annotations[Annotations.prefix + "migrate-entry"] == "true"
     status = resource.status.items("conditions").first { $0.text("type") == "Synced" }.map {
       SyncStatus(reason: $0.text("reason"), message: $0.text("message"), generation: $0["observedGeneration"]?.int ?? 0)

@@ -12,7 +12,7 @@ struct EntryWriter {
 
   let kind: CustomResourceKind
   let cluster: String
-  let mirror: NamespaceMirror?
+  let placement: Placement
   let client: ConsulClient
   let api: KubernetesAPI
   let logger: Logger
@@ -20,12 +20,12 @@ struct EntryWriter {
   private var written: [String: Written] = [:]
 
   init(
-    _ kind: CustomResourceKind, cluster: String, mirror: NamespaceMirror?, client: ConsulClient, api: KubernetesAPI,
+    _ kind: CustomResourceKind, cluster: String, placement: Placement, client: ConsulClient, api: KubernetesAPI,
     logger: Logger
   ) {
     self.kind = kind
     self.cluster = cluster
-    self.mirror = mirror
+    self.placement = placement
     self.client = client
     self.api = api
     self.logger = logger
@@ -33,9 +33,11 @@ struct EntryWriter {
 
   /// - Throws: also if the servers have refused something, which a change of another entry may mend.
   mutating func reconcile(_ all: [CustomResource]) async throws {
-    for resource in all { try await release(resource) }
+    // Its entry needs no finalizer: it is deleted as one without a resource.
+    for resource in all { try await resource.release?.carryOut(at: path(of: resource), api) }
     let resources = all.filter { $0.release == nil }
-    let stored = try await mirror.client(client, in: .default.allNamespaces).configEntries.list(kind.entryKind.rawValue)
+    let stored = try await placement.client(client, in: placement.home.allNamespaces).configEntries.list(
+      kind.entryKind.rawValue)
     let plan = EntryPlan(resources: resources, stored: stored, cluster: cluster)
     let uids = Set(resources.map(\.uid))
     written = written.filter { uids.contains($0.key) }
@@ -54,7 +56,7 @@ struct EntryWriter {
     for (resource, status) in plan.refusals { try await publish(status, of: resource) }
     for entry in plan.orphans {
       do {
-        let client = mirror.client(client, in: entry.scope)
+        let client = placement.client(client, in: entry.scope)
         _ = try await client.configEntries.delete(entry.kind.rawValue, entry.name, ifIndex: entry.modifyIndex)
         logger.info("deleted a config entry", metadata: ["entry": "\(entry.kind.rawValue)/\(entry.name)"])
       } catch ClientError.unexpectedStatus(_, let reason) {
@@ -67,23 +69,14 @@ struct EntryWriter {
   private mutating func write(_ entry: ConfigEntry, of resource: CustomResource, over index: UInt64) async throws {
     if written[resource.uid] == Written(generation: resource.generation, index: index) { return }
     let scope = resource.entryName.scope
-    if index == 0 { try await mirror?.create([scope], client) }
-    let client = mirror.client(client, in: scope)
+    if index == 0 { try await placement.create([scope], client) }
+    let client = placement.client(client, in: scope)
     guard try await client.configEntries.write(entry, ifIndex: index) else {
       throw ObjectProblem("the entry of \(resource.key) was changed meanwhile")
     }
     let stored = try await client.configEntries.read(entry.kind.rawValue, entry.name)
     written[resource.uid] = Written(generation: resource.generation, index: stored.modifyIndex)
     logger.info("wrote a config entry", metadata: ["entry": "\(entry.kind.rawValue)/\(entry.name)"])
-  }
-
-  /// Its entry needs no finalizer: it is deleted as one without a resource.
-  private func release(_ resource: CustomResource) async throws {
-    guard let release = resource.release else { return }
-    do {
-      try await api.patch(
-        path(of: resource), ["metadata": ["finalizers": .array(release.finalizers)]], ifVersion: release.version)
-    } catch let error as ClientError where error.isNotFound || error.isConflict {}
   }
 
   private func path(of resource: CustomResource) -> String {

@@ -7,7 +7,9 @@ import ProconsulHTTPServer
 /// `consul kubernetes controller`: every replica serves the webhook, and the one with the lease writes to the servers.
 package struct KubernetesController: Sendable {
   package struct Settings: Sendable {
-    /// Of the webhook's Service, Secret and configuration, and of the Lease.
+    /// Of the MutatingWebhookConfiguration.
+    package var webhookConfiguration = ""
+    /// Of the webhook's Service and Secret, and of the Lease.
     package var name = ""
     package var podName = ""
     /// Tells this cluster's instances and entries from those of others in the same datacenter.
@@ -17,6 +19,18 @@ package struct KubernetesController: Sendable {
     package var injection = InjectionSettings()
     /// Nil if no Services are synced.
     package var sync: SyncSettings?
+    /// What precedes the names of the Services for the catalog; nil if none are made.
+    package var exportPrefix: String?
+    /// Whether the servers belong to somebody else, so that no companion sets anything up for this cluster.
+    package var hasExternalServers = false
+    /// The API server, as external servers reach it.
+    package var kubernetesURL = ""
+    package var writesEntries = true
+    package var makesPeerings = false
+    /// Those of the chart.
+    package var gateways: [GatewayDefinition] = []
+    /// Nil without the Gateway API.
+    package var gatewayAPI: GatewayWorkloadSettings?
 
     package init() {}
   }
@@ -24,7 +38,7 @@ package struct KubernetesController: Sendable {
   /// How soon a change that somebody else made at the servers is undone.
   private static let resyncInterval = Duration.seconds(30)
 
-  private var mirror: NamespaceMirror? { settings.injection.mirror }
+  private var placement: Placement { settings.injection.placement }
 
   private let settings: Settings
   private let api: KubernetesAPI
@@ -41,7 +55,8 @@ package struct KubernetesController: Sendable {
   /// Runs until the task is cancelled.
   package func run() async throws {
     let certificate = WebhookCertificate(
-      name: settings.name, lifetime: settings.certificateLifetime, api: api, logger: logger)
+      name: settings.name, configuration: settings.webhookConfiguration, lifetime: settings.certificateLifetime,
+      api: api, logger: logger)
     let admission = Admission(settings: settings.injection) { [api] namespace in
       var services: [KubernetesObject] = []
       try await api.list("/api/v1/namespaces/\(namespace)/services") { services.append($0) }
@@ -58,34 +73,100 @@ package struct KubernetesController: Sendable {
 
   /// Each term begins with empty caches, so that nothing is done on an old view.
   @Sendable private func lead() async {
+    if settings.hasExternalServers { await RetryLoop("join the datacenter", logger).untilSuccess(join) }
+    let (catalog, routes, podChanges) = (WakeSignal(), WakeSignal(), WakeSignal())
+    let ownership = settings.injection.ownership
+    let label = "\(placement.podLabel.key)=\(placement.podLabel.value)"
+    let pods = ResourceCache(
+      "/api/v1/pods", labels: label, api, changed: { for signal in [catalog, routes, podChanges] { signal.raise() } },
+      parse: { MeshPod($0, ownership) })
+    let services = ResourceCache(
+      "/api/v1/services", api, changed: { for signal in [catalog, routes] { signal.raise() } },
+      parse: { KubernetesService($0) })
+    let gateways = Latest<[GatewayDefinition]>(changed: catalog.raise)
     await withTaskGroup(of: Void.self) { tasks in
-      tasks.addTask { await maintainCatalog() }
-      for kind in CustomResourceKind.allCases { tasks.addTask { await maintainEntries(kind) } }
+      tasks.addTask { await pods.follow(logger: logger) }
+      tasks.addTask { await services.follow(logger: logger) }
+      tasks.addTask { await maintainCatalog(pods, services, gateways, catalog) }
+      tasks.addTask { await publishAuthorities(to: pods, wake: podChanges) }
+      if ownership.usesACLs { tasks.addTask { await maintainAccess() } }
+      if settings.writesEntries {
+        for kind in CustomResourceKind.allCases { tasks.addTask { await maintainEntries(kind) } }
+      }
+      if settings.makesPeerings { tasks.addTask { await maintainPeerings() } }
+      if let prefix = settings.exportPrefix {
+        tasks.addTask {
+          await CatalogExporter(prefix: prefix, cluster: settings.cluster, client: client, api: api, logger: logger)
+            .run()
+        }
+      }
+      if let workload = settings.gatewayAPI {
+        let controller = GatewayController(
+          workload: workload, settings: settings, pods: pods, services: services, changes: routes,
+          definitions: gateways, client: client, api: api, logger: logger)
+        tasks.addTask { await controller.run() }
+      }
+      // No cluster with external servers can have the default name.
+      if !settings.hasExternalServers, settings.cluster != "default" {
+        await RetryLoop("claim the cluster's name", logger).untilSuccess { try await claim.make(overrides: true) }
+      }
     }
   }
 
-  private func maintainCatalog() async {
-    let changes = WakeSignal()
-    let ownership = settings.injection.ownership
-    let label = "\(SidecarInjection.label.key)=\(SidecarInjection.label.value)"
-    let pods = ResourceCache("/api/v1/pods", labels: label, api, changed: changes.raise) {
-      MeshPod($0, ownership)
+  private var claim: ClusterClaim { ClusterClaim(name: settings.cluster, client: client, api: api) }
+
+  /// Nothing else is written before this has succeeded.
+  private func join() async throws {
+    let partitions = client.inPartition("").partitions
+    if !placement.home.isDefault, try await partitions.read(placement.home.partition) == nil {
+      var partition = Partition(name: placement.home.partition)
+      partition.description = "Made for the Kubernetes cluster \(settings.cluster)"
+      try await partitions.write(partition)
     }
-    let services = ResourceCache("/api/v1/services", api, changed: changes.raise) { KubernetesService($0) }
+    try await claim.make(overrides: false)
+    if let build = try? await client.inPartition("").agent.describe().member("Member").texts("Tags")["build"],
+      !build.contains(":proconsul")
+    {
+      logger.error("Consul's servers cannot configure sidecars and gateways; set externalServers.agents.enabled")
+    }
+  }
+
+  private func maintainAccess() async {
+    let writer = AccessWriter(placement: placement, client: client, logger: logger)
+    let method = AuthMethodSetup(
+      writer: writer, chartPrefix: "consul", namespaces: settings.injection.namespaces, host: settings.kubernetesURL,
+      api: api)
+    var gateways = GatewayAccess(group: "The chart's gateway", writer)
+    // The entry of a terminating gateway decides on its policy.
+    let pause = placement.terminatingGateways.isEmpty ? Self.resyncInterval : .seconds(3)
+    var setUpAt: ContinuousClock.Instant?
+    await RetryLoop("set up access control", logger).run(pause: pause) {
+      if settings.hasExternalServers, setUpAt.map({ $0.duration(to: .now) >= Self.resyncInterval }) ?? true {
+        try await method.apply(controllerPolicy: nil)
+        setUpAt = .now
+      }
+      try await gateways.reconcile(settings.gateways)
+    }
+  }
+
+  private func maintainCatalog(
+    _ pods: ResourceCache<MeshPod>, _ services: ResourceCache<KubernetesService>,
+    _ gateways: Latest<[GatewayDefinition]>, _ changes: WakeSignal
+  ) async {
     let slices = ResourceCache("/apis/discovery.k8s.io/v1/endpointslices", api, changed: changes.raise) {
       ServiceEndpoints($0)
     }
     let nodes = ResourceCache("/api/v1/nodes", api, changed: changes.raise) { NodeAddress($0) }
     let departures = WakeSignal()
     await withTaskGroup(of: Void.self) { tasks in
-      tasks.addTask { await pods.follow(logger: logger) }
-      tasks.addTask { await services.follow(logger: logger) }
       if settings.sync != nil {
         tasks.addTask { await slices.follow(logger: logger) }
         tasks.addTask { await nodes.follow(logger: logger) }
       }
-      if ownership.usesACLs { tasks.addTask { await collectTokens(pods, wake: departures) } }
-      var writer = CatalogWriter(client: client, cluster: settings.cluster, mirror: mirror, logger: logger)
+      if settings.injection.ownership.usesACLs { tasks.addTask { await collectTokens(pods, wake: departures) } }
+      var writer = CatalogWriter(
+        client: client, cluster: settings.cluster, placement: placement,
+        assignsVirtualIPs: !settings.hasExternalServers, logger: logger)
       var known: Set<String>?
       await RetryLoop("update the catalog", logger).run(pause: Self.resyncInterval, wake: changes) {
         // Nothing is written, and above all nothing deleted, before every list is complete.
@@ -93,21 +174,55 @@ package struct KubernetesController: Sendable {
         var sync: ServiceSync?
         if let wanted = settings.sync {
           guard let slices = slices.values, let nodes = nodes.values else { return }
-          sync = ServiceSync(wanted, slices: slices, nodes: nodes, mirror: mirror)
+          sync = ServiceSync(wanted, slices: slices, nodes: nodes, placement: placement)
         }
         let running = Set(pods.map(\.uid))
         // Pods may also have ended before this term.
         let mayHaveDepartures = known.map { !$0.isSubset(of: running) } ?? true
         if mayHaveDepartures { departures.raise() }
         known = running
-        try await writer.reconcile(pods: pods, services: services, sync: sync)
+        try await writer.reconcile(
+          pods: pods, services: services, gateways: settings.gateways + (gateways.value ?? []), sync: sync)
+      }
+    }
+  }
+
+  /// Pods read the servers' CAs from an annotation, so they follow a renewal while they run.
+  private func publishAuthorities(to pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
+    await RetryLoop("give pods the servers' CA", logger).run(pause: Self.resyncInterval, wake: wake) {
+      let authorities = try settings.injection.current().authorities
+      for pod in pods.values ?? [] where !authorities.isEmpty && !["", authorities].contains(pod.authorities) {
+        let annotations = Dynamic(texts: [ProxyContainer.authorityAnnotation: authorities])
+        do {
+          try await api.patch(
+            "/api/v1/namespaces/\(pod.namespace)/pods/\(pod.name)", ["metadata": ["annotations": annotations]])
+        } catch let error as ClientError where error.isNotFound {}
+      }
+    }
+  }
+
+  private func maintainPeerings() async {
+    let changes = WakeSignal()
+    let caches = PeeringWriter.Role.allCases.map { role in
+      (
+        role: role,
+        cache: ResourceCache("\(CustomResourceKind.groupPath)/\(role.plural)", api, changed: changes.raise) { $0 }
+      )
+    }
+    let writer = PeeringWriter(cluster: settings.cluster, client: client, api: api, logger: logger)
+    await withTaskGroup(of: Void.self) { tasks in
+      for (_, cache) in caches { tasks.addTask { await cache.follow(logger: logger) } }
+      // Neither Secrets nor the states of peerings are watched.
+      await RetryLoop("make peerings", logger).run(pause: .seconds(5), wake: changes) {
+        guard caches.allSatisfy({ $0.cache.values != nil }) else { return }
+        try await writer.reconcile(caches.flatMap { role, cache in (cache.values ?? []).map { (role, $0) } })
       }
     }
   }
 
   private func collectTokens(_ pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
     let collector = TokenCollector(
-      authMethod: settings.injection.authMethod, mirror: mirror, client: client, api: api, logger: logger)
+      authMethod: settings.injection.authMethod, placement: placement, client: client, api: api, logger: logger)
     await RetryLoop("delete the tokens of pods", logger).run(pause: Self.resyncInterval, wake: wake) {
       guard let running = pods.values else { return }
       try await collector.collect(running: Set(running.map(\.uid)))
@@ -119,13 +234,13 @@ package struct KubernetesController: Sendable {
   private func maintainEntries(_ kind: CustomResourceKind) async {
     let changes = WakeSignal()
     let resources = ResourceCache("\(CustomResourceKind.groupPath)/\(kind.plural)", api, changed: changes.raise) {
-      [mirror] in
-      CustomResource($0, kind, mirror)
+      [placement] in
+      CustomResource($0, kind, placement)
     }
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await resources.follow(logger: logger) }
       var writer = EntryWriter(
-        kind, cluster: settings.cluster, mirror: mirror, client: client, api: api, logger: logger)
+        kind, cluster: settings.cluster, placement: placement, client: client, api: api, logger: logger)
       await RetryLoop("apply \(kind.rawValue)", logger).run(pause: Self.resyncInterval, wake: changes) {
         if let all = resources.values { try await writer.reconcile(all) }
       }

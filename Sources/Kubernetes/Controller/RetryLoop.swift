@@ -17,6 +17,7 @@ struct RetryLoop {
   /// Repeats the work only until it succeeds.
   ///
   /// - Returns: nil if the task is cancelled first.
+  @discardableResult
   func untilSuccess<Value>(_ work: () async throws -> Value) async -> Value? {
     var value: Value?
     await run(pause: .zero, while: { value == nil }, { value = try await work() })
@@ -66,5 +67,26 @@ func withTimeout<Value: Sendable>(
     }
     guard let value = try await tasks.next() ?? nil else { throw TimeoutExpired(limit: limit) }
     return value
+  }
+}
+
+/// Logs why objects are left out, once for each reason.
+struct ProblemLog {
+  /// Completes "cannot …".
+  private let purpose: String
+  private let logger: Logger
+  private var reported: [String: String] = [:]
+
+  init(_ purpose: String, _ logger: Logger) {
+    self.purpose = purpose
+    self.logger = logger
+  }
+
+  /// - Parameter problems: all that there are now, by the name of the object.
+  mutating func report(_ problems: [String: String]) {
+    for (object, problem) in problems where reported[object] != problem {
+      logger.error("cannot \(purpose)", metadata: ["object": "\(object)", "reason": "\(problem)"])
+    }
+    reported = problems
   }
 }

@@ -32,3 +32,17 @@ final class WakeSignal: Sendable {
     state.withLock { $0 = State() }
   }
 }
+
+/// A value that one task finds out, and others use.
+final class Latest<Value: Sendable & Equatable>: Sendable {
+  private let stored = Mutex<Value?>(nil)
+  private let changed: @Sendable () -> Void
+
+  init(changed: @escaping @Sendable () -> Void) { self.changed = changed }
+
+  /// Nil until it is known.
+  var value: Value? {
+    get { stored.withLock { $0 } }
+    set { if stored.withLock({ exchange(&$0, with: newValue) }) != newValue { changed() } }
+  }
+}

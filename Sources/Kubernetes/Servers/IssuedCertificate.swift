@@ -21,11 +21,11 @@ struct IssuedCertificate {
     self.key = key.pem
   }
 
-  static func authority(_ name: String, lifetime: Duration) throws -> CertificateAuthority {
+  static func authority(_ name: String, lifetime: Duration, key: PrivateKey? = nil) throws -> CertificateAuthority {
     let template = CertificateTemplate(
       .authority(pathLengthMax: nil), subject: SubjectName(commonName: String(name.prefix(64))),
       validity: try validity(lifetime), usages: [.digitalSignature, .certificateSigning, .revocationListSigning])
-    return try CertificateAuthority.root(template, key: .generate(.p256))
+    return try CertificateAuthority.root(template, key: key ?? .generate(.p256))
   }
 
   /// Whether a certificate is missing, unreadable, not valid yet, past half of its lifetime, or from when lifetimes were longer.

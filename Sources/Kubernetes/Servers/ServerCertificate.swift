@@ -5,7 +5,7 @@ import ProconsulCertificates
 
 /// Issues a server's certificate with the CA in the cluster's Secrets.
 struct ServerCertificate: Sendable {
-  private static let authorityLifetime = Duration.seconds(10 * 365 * 86400)
+  private static let authorityName = "Consul Agent CA"
 
   let secrets: ServerSecrets
 
@@ -13,12 +13,13 @@ struct ServerCertificate: Sendable {
   func renewIfDue() async throws {
     let lifetime = secrets.settings.certificateLifetime
     let present = try? FileReader.readTrimmed(secrets.path("server.pem"))
-    guard IssuedCertificate.isDue(present, lifetime: lifetime) else { return }
-    let authority = try await authority()
+    let (authority, bundle) = try await authority()
+    let isKnown = (try? FileReader.readTrimmed(secrets.path("ca.pem"))) == bundle.trimmed
+    guard !isKnown || IssuedCertificate.isDue(present, lifetime: lifetime) else { return }
     let issued = try IssuedCertificate(
       names: Self.dnsNames(secrets.settings, namespace: secrets.api.namespace), addresses: ["127.0.0.1", "::1"],
       lifetime: lifetime, by: authority)
-    try secrets.write(Secret(authority.certificate.pem), secrets.path("ca.pem"))
+    try secrets.write(Secret(bundle + "\n"), secrets.path("ca.pem"))
     try secrets.write(Secret(issued.certificate + issued.key), secrets.path("server.pem"))
     secrets.logger.info("issued the server's certificate")
   }
@@ -32,15 +33,47 @@ struct ServerCertificate: Sendable {
   }
 
   /// Key and certificate are stored in one write. The copy without the key is for everybody else.
-  private func authority() async throws -> CertificateAuthority {
+  ///
+  /// - Returns: the CA, and all certificates that are published with its own.
+  private func authority() async throws -> (CertificateAuthority, bundle: String) {
+    let lifetime = secrets.settings.authorityLifetime
+    let keyName = secrets.key(in: "ca-key", usually: "tls.key")
     let values = try await secrets.secret("ca-key").values { present in
-      guard present["tls.key", default: ""].isEmpty else { return nil }
+      guard present[keyName, default: ""].isEmpty else {
+        return try Self.renewal(of: present["tls.crt"], key: present[keyName, default: ""], lifetime: lifetime).map {
+          ["tls.crt": $0]
+        }
+      }
       try secrets.inUse.requireUnused(secrets.secret("ca-key").name)
-      let new = try IssuedCertificate.authority("Consul Agent CA", lifetime: Self.authorityLifetime)
-      return ["tls.key": new.key.pem, "tls.crt": new.certificate.pem]
+      let new = try IssuedCertificate.authority(Self.authorityName, lifetime: lifetime)
+      return [keyName: new.key.pem, "tls.crt": new.certificate.pem]
     }
-    let published = try await secrets.secret("ca-cert").value("tls.crt") { values["tls.crt", default: ""] }
-    return try CertificateAuthority(
-      SignedCertificate(pem: published), key: PrivateKey(pem: values["tls.key", default: ""]))
+    let name = secrets.key(in: "ca-cert", usually: "tls.crt")
+    let bundle = try await secrets.secret("ca-cert").values { present in
+      Self.publication(of: values["tls.crt", default: ""], over: present[name, default: ""]).map { [name: $0] }
+    }[name, default: ""].trimmed
+    return (
+      try CertificateAuthority(SignedCertificate(pem: bundle), key: PrivateKey(pem: values[keyName, default: ""])),
+      bundle
+    )
+  }
+
+  /// The next certificate of a CA that was made here; nil if none is due. It has the same name and key, so whoever still has the
+  /// former one goes on verifying the servers until that expires.
+  static func renewal(of pem: String?, key: String, lifetime: Duration) throws -> String? {
+    guard let pem, IssuedCertificate.isDue(pem, lifetime: lifetime) else { return nil }
+    let renewed = try IssuedCertificate.authority(authorityName, lifetime: lifetime, key: PrivateKey(pem: key))
+      .certificate
+    return try SignedCertificate(pem: pem).isSigned(by: renewed) ? renewed.pem : nil
+  }
+
+  /// The published CAs with a newer certificate for the first; nil if they stay.
+  static func publication(of pem: String, over published: String) -> String? {
+    if published.isEmpty { return pem }
+    guard let new = try? SignedCertificate(pem: pem), let all = try? SignedCertificate.chain(pem: published),
+      let old = all.first,
+      old.isSigned(by: new), new.notBefore > old.notBefore
+    else { return nil }
+    return ([new] + all.dropFirst()).map(\.pem).joined()
   }
 }

@@ -6,7 +6,7 @@ import NIOPosix
 import ProconsulHTTPServer
 import Synchronization
 
-/// Runs beside each server. It starts `ServerSecrets`, `ServerCertificate`, `AccessControlSetup` and `VoterCheck` in
+/// Runs beside each server. It starts `ServerSecrets`, `ServerCertificate`, `VoterCheck` and what only the leader's does in
 /// their order, and tells the kubelet how far they are.
 ///
 /// The server itself has no access to Kubernetes, nor to the key of the CA.
@@ -14,6 +14,12 @@ package final class ServerCompanion: Sendable {
   package struct Settings: Sendable {
     /// The start of the names of all Secrets and Services.
     package var prefix = "consul"
+    /// Secrets that have other names or keys than usual: `NAME/KEY`, by the usual name without the prefix.
+    package var secrets: [String: String] = [:]
+    package var placement = Placement()
+    /// Whether it runs beside a client agent, which needs only a certificate for its HTTP API.
+    package var isOfClient = false
+    package var authorityLifetime = Duration.seconds(10 * 365 * 86400)
     package var datacenter = "dc1"
     package var domain = "consul"
     package var nodeName = ""
@@ -23,8 +29,7 @@ package final class ServerCompanion: Sendable {
     package var dataFolder = ""
     /// Those whose pods may join the mesh; empty for all.
     package var namespaces: [String] = []
-    /// What precedes the names of mirrored namespaces; nil if none are mirrored.
-    package var mirrorPrefix: String?
+
     package var usesTLS = true
     package var usesACLs = true
     package var encryptsGossip = true
@@ -64,30 +69,62 @@ package final class ServerCompanion: Sendable {
   /// Runs the tasks that need a running server.
   private func maintain(with tokens: ServerTokens) async throws {
     let client = try localClient(token: tokens.management)
-    let setup = AccessControlSetup(
-      prefix: settings.prefix, namespaces: settings.namespaces, mirrorPrefix: settings.mirrorPrefix, tokens: tokens,
-      api: api, client: client, logger: logger
-    )
+    let method = AuthMethodSetup(
+      writer: AccessWriter(placement: settings.placement, client: client, logger: logger), chartPrefix: settings.prefix,
+      namespaces: settings.namespaces, host: api.url, api: api)
+    let setup = AccessControlSetup(method: method, tokens: tokens, nodePrefix: nodePrefix)
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { [self] in
         _ = await RetryLoop("see this server among the voters", logger).untilSuccess {
-          try await VoterCheck.require(node: settings.nodeName, client)
+          if !settings.isOfClient { try await VoterCheck.require(node: settings.nodeName, client) }
         }
         probes.hasJoined.store(true, ordering: .relaxed)
       }
       if settings.usesTLS {
         tasks.addTask { [self] in
-          let pause = min(.seconds(3600), settings.certificateLifetime / 12)
+          let pause = min(.seconds(600), settings.certificateLifetime / 12, settings.authorityLifetime / 12)
           await RetryLoop("renew the server's certificate", logger).run(pause: pause) {
             try await ServerCertificate(secrets: secrets).renewIfDue()
           }
         }
       }
-      if settings.usesACLs { tasks.addTask { await setup.maintain() } }
+      if settings.usesACLs {
+        tasks.addTask { [self] in await whileInCharge(client, "set up access control", every: .seconds(60), setup.apply)
+        }
+      }
+      if settings.encryptsGossip {
+        let rotation = GossipKeyRotation(secrets: secrets, client: client)
+        tasks.addTask { [self] in
+          await whileInCharge(client, "follow the gossip key's Secret", every: .seconds(5), rotation.advance)
+        }
+      }
       // The probes are needed even if nothing else is left to do.
       while (try? await Task.sleep(for: .seconds(3600))) != nil {}
     }
   }
+
+  /// Only one companion acts, so that nothing is done twice.
+  private func whileInCharge(
+    _ client: ConsulClient, _ purpose: String, every interval: Duration, _ work: () async throws -> Void
+  ) async {
+    await RetryLoop(purpose, logger).run(pause: .seconds(1)) {
+      guard try await isInCharge(client) else { return }
+      try await work()
+      try await Task.sleep(for: interval)
+    }
+  }
+
+  /// The leader's companion is. While a server of another installation leads, that of the first pod is.
+  private func isInCharge(_ client: ConsulClient) async throws -> Bool {
+    if try await client.agent.describe().member("Stats").member("consul").text("leader") == "true" { return true }
+    guard settings.nodeName == nodePrefix + "0" else { return false }
+    let request = APIRequest("GET", "/v1/operator/raft/configuration", QueryOptions(), ["stale": "true"])
+    let leader = try await client.perform(request).json().items("Servers").first { $0["Leader"] == true }
+    return leader?.text("Node").hasPrefix(nodePrefix) == false
+  }
+
+  /// The ordinal of its pod ends the name of each server.
+  private var nodePrefix: String { String(settings.nodeName.reversed().drop(while: \.isNumber).reversed()) }
 
   private func localClient(token: String) throws -> ConsulClient {
     let address = AgentAddress(
@@ -96,6 +133,8 @@ package final class ServerCompanion: Sendable {
     configuration.token = token
     configuration.tls.authorityFile = settings.usesTLS ? secrets.path("ca.pem") : nil
     configuration.responseTimeout = .seconds(15)
-    return try ConsulClient(configuration)
+    // A pool reads the CA again after a failure, and so outlives its renewal.
+    return try AgentlessClient(configuration, servers: { [configuration] in [configuration] }, credentials: nil) { _ in
+    }.client
   }
 }

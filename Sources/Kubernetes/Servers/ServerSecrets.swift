@@ -10,7 +10,14 @@ struct ServerSecrets: Sendable {
   let logger: Logger
 
   func secret(_ name: String) -> KubernetesSecret {
-    KubernetesSecret(name: "\(settings.prefix)-\(name)", api: api)
+    KubernetesSecret(
+      name: settings.secrets[name]?.split(separator: "/").first.map(String.init) ?? "\(settings.prefix)-\(name)",
+      api: api)
+  }
+
+  /// The key in a Secret that has the value.
+  func key(in name: String, usually key: String) -> String {
+    settings.secrets[name]?.split(separator: "/").dropFirst().first.map(String.init) ?? key
   }
 
   var inUse: SecretsInUse { SecretsInUse(dataFolder: settings.dataFolder) }
@@ -18,7 +25,7 @@ struct ServerSecrets: Sendable {
   /// A value that is never made again once the server's data depends on it.
   private func lastingValue(_ name: String, _ key: String, orElse make: () -> String) async throws -> String {
     let secret = secret(name)
-    return try await secret.value(key) {
+    return try await secret.value(self.key(in: name, usually: key)) {
       try inUse.requireUnused(secret.name)
       return make()
     }
@@ -45,7 +52,9 @@ struct ServerSecrets: Sendable {
     if settings.usesTLS {
       try await ServerCertificate(secrets: self).renewIfDue()
       let files = ["ca_file": "ca.pem", "cert_file": "server.pem", "key_file": "server.pem"]
-      configuration.set("tls", ["defaults": Dynamic(texts: files.mapValues(path))])
+      configuration.set(
+        "tls",
+        .object(DynamicObject([(settings.isOfClient ? "https" : "defaults", Dynamic(texts: files.mapValues(path)))])))
     }
     try inUse.record(settings.lastingSecrets.map { secret($0).name }, with: write)
     try write(Secret(configuration.json), path("secrets.json"))

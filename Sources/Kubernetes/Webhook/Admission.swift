@@ -6,18 +6,24 @@ struct Admission: Sendable {
   /// The Services of a namespace.
   let services: @Sendable (String) async throws -> [KubernetesObject]
 
-  func answer(_ review: Dynamic) async -> Dynamic {
+  /// - Parameter isGateway: whether the webhook for the pods of gateways asks.
+  func answer(_ review: Dynamic, isGateway: Bool) async -> Dynamic {
     let request = review.member("request")
     var response: Dynamic = ["uid": .string(request.text("uid")), "allowed": true]
+    func propose(_ patch: [Dynamic]) {
+      response.set("patchType", "JSONPatch")
+      response.set("patch", .string(Base64.encode(Array(Dynamic.array(patch).json.utf8))))
+    }
     do {
       let object = KubernetesObject(request.member("object"))
       if let kind = CustomResourceKind(rawValue: request.member("kind").text("kind")) {
-        _ = try kind.entry(of: object, settings.mirror)
+        _ = try kind.entry(of: object, settings.placement)
+      } else if isGateway {
+        propose(try GatewayInjection.patch(object, settings.current()))
       } else if try SidecarInjection.isWanted(by: object) {
         let name = try await fallbackName(of: object)
-        let injection = try SidecarInjection(object, fallbackName: name, settings)
-        response.set("patchType", "JSONPatch")
-        response.set("patch", .string(Base64.encode(Array(Dynamic.array(injection.patch).json.utf8))))
+        let injection = try SidecarInjection(object, fallbackName: name, settings.current())
+        propose(injection.patch)
         response.set("warnings", Dynamic(texts: injection.warnings))
       }
     } catch {
@@ -29,7 +35,7 @@ struct Admission: Sendable {
 
   /// The service account's name; without ACLs, that of the Service in front of the pod if there is one.
   private func fallbackName(of pod: KubernetesObject) async throws -> String {
-    let options = try PodOptions(pod, hasNamespaces: settings.mirror != nil)
+    let options = try PodOptions(pod, hasNamespaces: settings.placement.hasTenancy)
     guard settings.authMethod.isEmpty, options.service == nil, pod.namespace.isPlainName else {
       return pod.serviceAccount
     }

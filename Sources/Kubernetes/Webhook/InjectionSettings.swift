@@ -1,3 +1,4 @@
+import ConsulClient
 package import Model
 
 /// What the webhook gives every pod.
@@ -10,20 +11,32 @@ package struct InjectionSettings: Sendable {
   /// The URL of the HTTP API.
   package var apiAddress = ""
   /// PEM; empty without TLS.
-  package var authorities = ""
+  var authorities = ""
+  /// Where `authorities` comes from.
+  package var authorityFile: String?
   package var serverName = ""
   /// Empty without ACLs.
   package var authMethod = ""
   /// Those whose pods may join the mesh; empty for all.
   package var namespaces: [String] = []
-  package var mirror: NamespaceMirror?
+  package var placement = Placement()
   package var isTransparentByDefault = true
   /// The sidecar's `resources`.
   package var resources: Dynamic = [:]
 
   package init() {}
 
+  /// With a cloud query, `apiAddress` has only a scheme and a port.
+  var hasAPIHost: Bool { !apiAddress.contains("//:") }
+
+  /// With the CAs as they are now: the kubelet replaces the file when they are renewed.
+  func current() throws -> InjectionSettings {
+    var settings = self
+    if let authorityFile { settings.authorities = try FileReader.readTrimmed(authorityFile) + "\n" }
+    return settings
+  }
+
   var ownership: ServiceOwnership {
-    ServiceOwnership(usesACLs: !authMethod.isEmpty, namespaces: namespaces, mirror: mirror)
+    ServiceOwnership(usesACLs: !authMethod.isEmpty, namespaces: namespaces, placement: placement)
   }
 }

@@ -15,7 +15,10 @@ struct ProbeRewriting {
   init(_ options: PodOptions, containers: [Dynamic]) {
     self.options = options
     let declared = containers.flatMap { $0.items("ports") }.compactMap { $0.integer("containerPort") }
-    taken = Set(declared + options.upstreams.map(\.localBindPort) + [options.adminPort, options.port])
+    taken = Set(
+      declared + options.upstreams.map(\.localBindPort) + options.namedPorts.map(\.port) + [
+        options.adminPort, options.port,
+      ])
   }
 
   mutating func rewrite(_ container: Dynamic) throws(ObjectProblem) -> Dynamic {

@@ -2,8 +2,7 @@ import Model
 
 /// The changes that put a pod into the mesh. Pure: the same pod gives the same patch.
 struct SidecarInjection {
-  /// The label of the pods that the controller registers.
-  static let label = (key: Annotations.prefix + "connect-inject-managed-by", value: "proconsul")
+
   /// In seconds: ample for the controller and the callers' proxies to learn that a pod is going.
   private static let shutdownDelay = 5
 
@@ -13,6 +12,7 @@ struct SidecarInjection {
 
   private let pod: KubernetesObject
   private let options: PodOptions
+  private let label: (key: String, value: String)
 
   static func isWanted(by pod: KubernetesObject) throws(ObjectProblem) -> Bool {
     var annotations = Annotations(of: pod)
@@ -22,13 +22,14 @@ struct SidecarInjection {
   /// - Parameter fallbackName: the name of the service unless an annotation gives one.
   init(_ pod: KubernetesObject, fallbackName: String, _ settings: InjectionSettings) throws(ObjectProblem) {
     self.pod = pod
-    options = try PodOptions(pod, hasNamespaces: settings.mirror != nil)
+    label = settings.placement.podLabel
+    options = try PodOptions(pod, hasNamespaces: settings.placement.hasTenancy)
     warnings = options.warnings
     let service = options.service ?? fallbackName
     try settings.ownership.check(service, of: pod)
     // A copy of an injected pod, as from a backup.
     if pod.spec.items("initContainers").contains(where: { $0.text("name") == SidecarContainers.sidecarName }) {
-      if pod.labels[Self.label.key] == Self.label.value { return }
+      if pod.labels[label.key] == label.value { return }
       throw ObjectProblem(
         "the container name \(SidecarContainers.sidecarName) is needed for the sidecar; choose another")
     }
@@ -36,7 +37,7 @@ struct SidecarInjection {
     try checkPod(isTransparent: isTransparent)
 
     let added = SidecarContainers(
-      settings: settings, options: options, service: service, scope: settings.mirror.scope(of: pod.namespace),
+      settings: settings, options: options, service: service, scope: settings.placement.scope(of: pod.namespace),
       podResources: pod.spec.member("resources"))
     var probes = ProbeRewriting(options, containers: allContainers)
     func adapted(_ list: String) throws(ObjectProblem) -> [Dynamic] {
@@ -49,7 +50,7 @@ struct SidecarInjection {
     let redirection = isTransparent ? [added.redirection(exposed: probes.exposed)] : []
     set("/spec/initContainers", .array(redirection + [added.sidecar(probedPorts: probes.probedPorts)] + initial))
     set("/spec/containers", .array(containers))
-    set("/spec/volumes", .array(pod.spec.items("volumes") + added.volumes))
+    set("/spec/volumes", .array(pod.spec.items("volumes") + added.proxy.volumes))
 
     var exposed = ExposeConfig()
     exposed.paths = probes.exposed
@@ -108,7 +109,7 @@ struct SidecarInjection {
     }
     set("/metadata/annotations", Dynamic(texts: annotations))
     var labels = pod.labels
-    labels[Self.label.key] = Self.label.value
+    labels[label.key] = label.value
     labels[Annotations.prefix + "connect-inject-status"] = "injected"
     set("/metadata/labels", Dynamic(texts: labels))
   }

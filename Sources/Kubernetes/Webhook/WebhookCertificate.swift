@@ -15,15 +15,18 @@ final class WebhookCertificate: Sendable {
     var seen = ""
   }
 
-  /// Of the Service, the Secret and the MutatingWebhookConfiguration.
+  /// Of the MutatingWebhookConfiguration.
+  private let configurationName: String
+  /// Of the Service and the Secret.
   private let name: String
   private let lifetime: Duration
   private let api: KubernetesAPI
   private let logger: Logger
   private let state = Mutex(State())
 
-  init(name: String, lifetime: Duration, api: KubernetesAPI, logger: Logger) {
+  init(name: String, configuration: String, lifetime: Duration, api: KubernetesAPI, logger: Logger) {
     self.name = name
+    configurationName = configuration
     self.lifetime = lifetime
     self.api = api
     self.logger = logger
@@ -52,9 +55,9 @@ final class WebhookCertificate: Sendable {
   }
 
   private func publish(_ authorities: String) async throws {
-    let path = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/\(name)"
+    let path = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/\(configurationName)"
     guard let configuration = try await api.get(path) else {
-      throw ObjectProblem("the MutatingWebhookConfiguration \(name) does not exist")
+      throw ObjectProblem("the MutatingWebhookConfiguration \(configurationName) does not exist")
     }
     let present = configuration.json.items("webhooks")
     let wanted = present.map { webhook in

@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import ProconsulHTTPServer
 
-/// `POST /mutate`, and `GET /ready` for the kubelet.
+/// `POST /mutate` and `/gateway`, and `GET /ready` for the kubelet.
 struct WebhookHandler: RequestHandler {
   /// The API server accepts objects of 3 MiB, and a review can hold two.
   private static let bodyMax = 7 << 20
@@ -10,16 +10,17 @@ struct WebhookHandler: RequestHandler {
   let admission: Admission
 
   func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep {
-    guard request.method == .post, request.path == "/mutate" else {
+    guard request.method == .post, ["/mutate", "/gateway"].contains(request.path) else {
       response.send(request.path == "/ready" ? .ok : .notFound, text: "")
       return .respond
     }
+    let isGateway = request.path == "/gateway"
     return .readBody(limit: Self.bodyMax) { body in
       guard case .success(let bytes) = body else { return response.send(.contentTooLarge, text: "") }
       let loop = response.loop
       Task {
         let review = try? Dynamic(json: Array(bytes.readableBytesView))
-        let answer = review == nil ? nil : await admission.answer(review ?? .null).json
+        let answer = review == nil ? nil : await admission.answer(review ?? .null, isGateway: isGateway).json
         loop.execute {
           guard response.isOpen else { return }
           guard let answer else { return response.send(.badRequest, text: "the body is not JSON\n") }

@@ -39,7 +39,7 @@ package final class ControlPlane: Sendable {
     package var domain = "consul"
     /// Whether connections are allowed when no intention matches.
     package var allowsByDefault = false
-    /// Whether to serve proxies that are registered only in the catalog. True on servers.
+    /// Whether to serve Envoys that are registered only in the catalog. True on servers.
     package var servesCatalog = false
     /// The limit on configurations built per second, across all proxies.
     package var updatesPerSecond = 250.0
@@ -186,7 +186,7 @@ package final class ControlPlane: Sendable {
   func registration(of id: String, in scope: Scope, on node: String, from inputs: inout WatchedInputs)
     -> ProxyRegistration?
   {
-    guard settings.servesCatalog else { return nil }
+
     var query = CatalogNodeServices(node: node)
     query.mergesConfiguration = true
     guard let found = inputs.answer(query, of: scope) ?? nil,

@@ -80,7 +80,7 @@ struct CatalogPlanTests {
     let node = try #require(
       NodeAddress(KubernetesObject(["metadata": ["name": "n1"], "status": ["addresses": addresses]])))
     let sync = ServiceSync(
-      SyncSettings(), slices: [ServiceEndpoints(KubernetesObject(slice))], nodes: [node], mirror: nil)
+      SyncSettings(), slices: [ServiceEndpoints(KubernetesObject(slice))], nodes: [node], placement: Placement())
     let synced = wanted([], [sampleService("web", spec)], sync: sync)
     let found = synced.instances.values.map {
       "\($0.service.address):\($0.service.port) \($0.readiness?.isReady ?? false)"

@@ -16,7 +16,8 @@ struct EntryPlanTests {
 
   private func plan(_ objects: [KubernetesObject], _ stored: [ConfigEntry] = [], cluster: String = "c") -> EntryPlan {
     EntryPlan(
-      resources: objects.compactMap { CustomResource($0, .serviceDefaults, nil) }, stored: stored, cluster: cluster)
+      resources: objects.compactMap { CustomResource($0, .serviceDefaults, Placement()) }, stored: stored,
+      cluster: cluster)
   }
 
   @Test(arguments: [
@@ -38,7 +39,7 @@ struct EntryPlanTests {
     (.exportedServices, "default", #"{"services": [{"name": "web", "consumers": [{"peer": "east"}]}]}"#),
   ])
   func specsOfEveryKindAreRead(kind: CustomResourceKind, name: String, spec: String) throws {
-    #expect(try kind.entry(of: object(spec, name: name), nil).name == (kind == .serviceIntentions ? "*" : name))
+    #expect(try kind.entry(of: object(spec, name: name), Placement()).name == (kind == .serviceIntentions ? "*" : name))
   }
 
   @Test(arguments: [
@@ -49,7 +50,8 @@ struct EntryPlanTests {
   ])
   func aWrongSpecIsRefusedWithItsReason(kind: CustomResourceKind, spec: String, reason: String) {
     #expect(
-      #expect(throws: ObjectProblem.self) { try kind.entry(of: object(spec), nil) }?.description.contains(reason)
+      #expect(throws: ObjectProblem.self) { try kind.entry(of: object(spec), Placement()) }?.description.contains(
+        reason)
         == true)
   }
 
@@ -82,7 +84,11 @@ struct EntryPlanTests {
 }
 
 extension EntryPlanTests {
-  private static let mirror = NamespaceMirror(prefix: "k8s-", installation: "consul", authMethod: "")
+  private static var mirror: Placement {
+    var placement = Placement()
+    placement.mirror = NamespaceMirror(prefix: "k8s-", installation: "consul", authMethod: "")
+    return placement
+  }
 
   @Test func mirroredResourcesOfOneNameAreSeparateEntries() {
     let resources = ["a", "b"].compactMap { CustomResource(object("{}", in: $0), .serviceDefaults, Self.mirror) }

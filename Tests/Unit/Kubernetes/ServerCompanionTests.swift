@@ -1,4 +1,5 @@
 import Model
+import ProconsulCertificates
 import Testing
 
 @testable import ProconsulKubernetes
@@ -39,6 +40,24 @@ struct ServerCompanionTests {
     let authority = try IssuedCertificate.authority("test", lifetime: .seconds(86400))
     let issued = try IssuedCertificate(names: ["a"], lifetime: .seconds(issuedFor), by: authority)
     #expect(IssuedCertificate.isDue(issued.certificate, lifetime: .seconds(configured)) == isDue)
+  }
+
+  @Test func aRenewedCAVerifiesWhatTheFormerOneIssued() throws {
+    let former = try IssuedCertificate.authority("Consul Agent CA", lifetime: .seconds(86400))
+    let issued = try IssuedCertificate(names: ["a"], lifetime: .seconds(60), by: former)
+    #expect(
+      try ServerCertificate.renewal(of: former.certificate.pem, key: former.key.pem, lifetime: .seconds(86400)) == nil)
+    let renewed = try #require(
+      try ServerCertificate.renewal(of: former.certificate.pem, key: former.key.pem, lifetime: .seconds(100)))
+    #expect(try SignedCertificate(pem: issued.certificate).isSigned(by: SignedCertificate(pem: renewed)))
+  }
+
+  @Test func somebodyElsesCAIsNeitherRenewedNorReplaced() throws {
+    let theirs = try IssuedCertificate.authority("Example CA", lifetime: .seconds(86400))
+    let ours = try IssuedCertificate.authority("Consul Agent CA", lifetime: .seconds(86400))
+    #expect(
+      try ServerCertificate.renewal(of: theirs.certificate.pem, key: theirs.key.pem, lifetime: .seconds(100)) == nil)
+    #expect(ServerCertificate.publication(of: ours.certificate.pem, over: theirs.certificate.pem) == nil)
   }
 
   @Test(arguments: [nil, "", "not PEM"]) func aMissingCertificateIsDue(pem: String?) {

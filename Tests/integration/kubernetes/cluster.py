@@ -59,15 +59,15 @@ class Kubernetes:
         self.await_rollout("statefulset/consul-server", "consul")
         self.await_rollout("deployment/consul-controller", "consul")
 
-    def execute(self, app: str, script: str) -> subprocess.CompletedProcess[str]:
+    def execute(self, app: str, script: str, namespace: str = "default") -> subprocess.CompletedProcess[str]:
         """In the container of a Deployment that has its name."""
-        return self.attempt(f"kubectl exec --stdin deployment/{app} --container={app} -- sh", script)
+        return self.attempt(f"kubectl --namespace={namespace} exec --stdin deployment/{app} --container={app} -- sh", script)
 
-    def secret(self, name: str, key: str) -> str:
-        return base64.b64decode(self.get(f"--namespace=consul secret/{name}")["data"][key]).decode()
+    def secret(self, name: str, key: str, namespace: str = "consul") -> str:
+        return base64.b64decode(self.get(f"--namespace={namespace} secret/{name}")["data"][key]).decode()
 
-    def controller_log(self) -> str:
-        return self.run("kubectl --namespace=consul logs --selector=component=controller --tail=-1")
+    def controller_log(self, namespace: str = "consul") -> str:
+        return self.run(f"kubectl --namespace={namespace} logs --selector=component=controller --tail=-1")
 
     @contextlib.contextmanager
     def without_api_server(self) -> Iterator[None]:
@@ -84,17 +84,19 @@ class Kubernetes:
             set +e
             kubectl get pods --all-namespaces --output=wide
             kubectl get events --all-namespaces --field-selector=type=Warning | tail -n 20
-            kubectl --namespace=consul logs --selector=app=consul --all-containers --prefix --tail=25 --max-log-requests=20 --ignore-errors
-            kubectl logs --selector=app --all-containers --prefix --tail=10 --ignore-errors | tail -n 80""").stdout
+            for namespace in $(kubectl get namespaces --output=name); do
+              kubectl --namespace=${namespace#*/} logs --selector=app=consul --all-containers --prefix --tail=25 --ignore-errors
+              kubectl --namespace=${namespace#*/} logs --selector=app!=consul --all-containers --prefix --tail=10 --ignore-errors | tail -n 80
+            done""").stdout
 
 
 class Servers:
     """The HTTP API of the installation, with the management token."""
 
-    def __init__(self, kubernetes: Kubernetes) -> None:
-        self.url = f"https://{kubernetes.get('--namespace=consul service/consul-api')['spec']['clusterIP']}:8501"
-        self.token = kubernetes.secret("consul-bootstrap-acl-token", "token")
-        self.authority = kubernetes.secret("consul-ca-cert", "tls.crt")
+    def __init__(self, kubernetes: Kubernetes, namespace: str = "consul") -> None:
+        self.url = f"https://{kubernetes.get(f'--namespace={namespace} service/consul-api')['spec']['clusterIP']}:8501"
+        self.token = kubernetes.secret("consul-bootstrap-acl-token", "token", namespace)
+        self.authority = kubernetes.secret("consul-ca-cert", "tls.crt", namespace)
         self._tls = ssl.create_default_context(cadata=self.authority)
         self._tls.check_hostname = False
 

@@ -1,4 +1,5 @@
 """One installation, made by the guide, through what happens to it in production. The tests build on each other."""
+import base64
 import contextlib
 import json
 import re
@@ -11,6 +12,7 @@ from harness import PROJECT, SHARED, wait_until, wait_until_passes
 from operations.pages import Shell
 
 from .cluster import CHART, IMAGE, PATIENCE, Servers
+from .traffic import call, traffic_without_failure
 from .workloads import PREFIX, account, allow, alone, pod, resource, service
 
 PROBES = {
@@ -45,11 +47,6 @@ def mesh(kubernetes, servers):
     wait_until("a call", lambda: call(kubernetes, "shop", "api"))
 
 
-def call(kubernetes, source, address):
-    """The answer, or "" if there is none."""
-    return kubernetes.execute(source, f"timeout 5 wget -qO- http://{address}").stdout.strip()
-
-
 def uids(kubernetes, app):
     return {item["metadata"]["uid"] for item in kubernetes.pods(app)}
 
@@ -62,22 +59,6 @@ def await_only_present_pods(kubernetes, servers, app):
         assert {json.loads(token["Description"].partition(": ")[2])["pod-uid"] for token in servers.tokens(app)} == present
 
     wait_until_passes("instances and tokens of the present pods only", check, PATIENCE)
-
-
-@contextlib.contextmanager
-def traffic_without_failure(kubernetes, shop):
-    """Calls `api` all the time, without needing the API server for that. Yields a set that gets the pods that answered."""
-    answers = set()
-    kubernetes.execute(shop, """
-        rm -f /tmp/stop /tmp/done
-        (until [ -e /tmp/stop ]; do timeout 10 wget -qO- http://$API_SERVICE_HOST || echo FAILED; sleep 0.05; done; touch /tmp/done) \
-          > /tmp/answers 2>&1 < /dev/null &""".replace("$API_SERVICE_HOST", kubernetes.get("service/api")["spec"]["clusterIP"]))
-    yield answers
-    lines = kubernetes.execute(shop, "touch /tmp/stop; until [ -e /tmp/done ]; do sleep 0.1; done; cat /tmp/answers").stdout.splitlines()
-    assert len(lines) > 20
-    assert [line for line in lines if not line.startswith("api-")] == []
-    print(f"{len(lines)} requests")
-    answers.update(lines)
 
 
 @contextlib.contextmanager
@@ -245,7 +226,8 @@ class TestMesh:
         ready = []
         with traffic_without_failure(kubernetes, "shop"):
             kubernetes.run(f"""helm upgrade consul {CHART} --namespace=consul --force-conflicts --set server.config.log_json=true \
-                                 --set server.certificateLifetime=60s,controller.certificateLifetime=60s \
+                                 --set server.certificateLifetime=60s,controller.certificateLifetime=60s,server.caLifetime=1000h \
+                                 --set backups.enabled=true,backups.volumeClaim=backups,backups.schedule='0 0 31 2 *' \
                                  --set syncCatalog.enabled=true,syncCatalog.default=false --set 'sidecar.namespaces={{default,shop}}'""")
             wait_until("the new servers", has_rolled, PATIENCE)
             kubernetes.await_installation()
@@ -254,10 +236,36 @@ class TestMesh:
         health = wait_until_passes("healthy servers", lambda: servers.get("/v1/operator/autopilot/health"))
         assert health["FailureTolerance"] == 1
 
+    def test_the_gossip_key_is_rotated_through_its_secret(self, kubernetes, servers):
+        key = base64.b64encode(b"k" * 32).decode()
+        kubernetes.run(f"""kubectl -n consul patch secret consul-gossip-encryption-key --patch='{{"stringData": {{"next": "{key}"}}}}'""")
+        wait_until("only the new key", lambda: [list(ring["Keys"]) for ring in servers.get("/v1/operator/keyring")] == [[key], [key]], PATIENCE)
+        assert kubernetes.secret("consul-gossip-encryption-key", "key") == key
+
+    def test_the_job_for_backups_saves_a_snapshot(self, kubernetes, binary):
+        kubernetes.sandbox.run("install -d -m 0777 /var/lib/backups")
+        access = {"accessModes": ["ReadWriteOnce"], "storageClassName": "backups"}
+        kubernetes.apply(
+            {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "backups"},
+             "spec": {**access, "capacity": {"storage": "1Gi"}, "hostPath": {"path": "/var/lib/backups"}}},
+            {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups", "namespace": "consul"},
+             "spec": {**access, "resources": {"requests": {"storage": "1Gi"}}}})
+        kubernetes.run("""kubectl -n consul create job now --from=cronjob/consul-backups
+                          kubectl -n consul wait --for=condition=Complete job/now --timeout=100s
+                          kubectl -n consul delete job/now --cascade=foreground""")
+        [archive] = kubernetes.sandbox.path("/var/lib/backups").iterdir()
+        assert "Register" in kubernetes.run(f"{binary} snapshot inspect {archive}")
+
+    @pytest.mark.parametrize(("setting", "reason"), [("server.storage=20Gi", "Enlarge each claim"), ("datacenter=dc2", "every certificate")])
+    def test_a_value_that_cannot_change_is_refused_with_its_reason(self, kubernetes, setting, reason):
+        refusal = kubernetes.attempt(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --set {setting}").stderr
+        assert f"{setting.partition('=')[0]} cannot change" in refusal and reason in refusal
+
     def test_replacing_the_release_keeps_the_secrets_and_a_server_without_them_waits(self, kubernetes, servers):
+        authority = kubernetes.secret("consul-ca-cert", "tls.crt")
         kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --server-side=false --force-replace")
         assert kubernetes.secret("consul-bootstrap-acl-token", "token") == servers.token
-        assert kubernetes.secret("consul-ca-cert", "tls.crt") == servers.authority
+        assert kubernetes.secret("consul-ca-cert", "tls.crt") == authority
 
         key = kubernetes.secret("consul-gossip-encryption-key", "key")
         kubernetes.run("kubectl -n consul delete secret/consul-gossip-encryption-key pod/consul-server-2")
@@ -325,3 +333,10 @@ class TestMesh:
 
         first = served()
         wait_until("new certificates", is_renewed, PATIENCE)
+
+    def test_a_renewed_ca_reaches_running_pods_and_the_former_one_still_verifies(self, kubernetes, servers):
+        renewed = kubernetes.secret("consul-ca-cert", "tls.crt")
+        assert renewed != servers.authority
+        assert servers.get("/v1/status/leader")
+        wait_until("the pod's annotation", lambda: kubernetes.pods("shop")[0]["metadata"]["annotations"][f"{PREFIX}ca-certificate"].strip()
+                   == renewed.strip(), PATIENCE)

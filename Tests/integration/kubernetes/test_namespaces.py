@@ -2,11 +2,7 @@
 from harness import wait_until
 
 from .cluster import CHART, PATIENCE, Servers
-from .workloads import pod, resource, service
-
-
-def within(namespace, *objects):
-    return [{**it, "metadata": {**it["metadata"], "namespace": namespace}} for it in objects]
+from .workloads import pod, resource, service, within
 
 
 def test_services_of_one_name_in_two_namespaces_stay_apart(kubernetes):

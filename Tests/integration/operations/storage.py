@@ -11,8 +11,8 @@ from xml.etree import ElementTree
 ACCOUNT = "acme"
 ACCOUNT_KEY = base64.b64encode(b"k" * 64).decode()
 TOKEN = "granted"
-SIGNED_HEADERS = ("Content-Encoding Content-Language Content-Length Content-MD5 Content-Type Date If-Modified-Since If-Match "
-                  "If-None-Match If-Unmodified-Since Range").split()
+SIGNED_HEADERS = ["Content-Encoding", "Content-Language", "Content-Length", "Content-MD5", "Content-Type", "Date", "If-Modified-Since",
+                  "If-Match", "If-None-Match", "If-Unmodified-Since", "Range"]
 
 
 class Cloud(http.server.ThreadingHTTPServer):

@@ -43,7 +43,7 @@ enum ProxySnapshots {
 
     /// Finds the registration in the catalog, and answers. That needs no leader.
     func lookUp(on node: String, _ api: API, _ exchange: Exchange) throws(HTTPError) {
-      guard api.control.isServer else { throw .badRequest("only servers serve proxies by node-name; ask a server") }
+
       if node.isEmpty { throw .badRequest("node-name is empty") }
       var reading = QueryOptions(in: wanted.scope)
       reading.token = exchange.token

@@ -18,7 +18,8 @@ enum DraftChecks {
     }
     try requireSmallBody(request)
     let text = String(buffer: request.body)
-    answer(exchange) { ParsedDraft(text, syntax) }
+    let hasTenancy = api.settings.hasTenancy
+    answer(exchange) { ParsedDraft(text, syntax, hasTenancy: hasTenancy) }
   }
 
   static func matchPermissions(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -61,14 +62,16 @@ struct ParsedDraft: Record {
 
   init() {}
 
-  init(_ text: String, _ syntax: Syntax) {
+  init(_ text: String, _ syntax: Syntax, hasTenancy: Bool = false) {
     do {
       switch syntax {
       case .hcl: _ = try HCL.parse(text)
       case .rules:
-        let parsed = try PolicyRules(text)
+        let parsed = try PolicyRules(text, readsBlocks: hasTenancy)
         warnings = parsed.warnings
-        if parsed.rules.isEmpty { warnings.append("There is no rule, so this policy grants nothing") }
+        if parsed.rules.isEmpty, parsed.blocks.isEmpty {
+          warnings.append("There is no rule, so this policy grants nothing")
+        }
       case .configEntry:
         let entry = try ConfigEntry(body: HCL.parse(text).plain, blocks: true, acceptsNamespaces: true)
         json = entry.record.json

@@ -65,7 +65,7 @@ enum ACLPolicyCommands {
       let client = try invocation.client()
       let made = try await explaining("Failed to create new policy") { [policy] in try await client.acl.create(policy) }
       try show(made, invocation)
-      for warning in ACLWarnings.of(made.rules) { invocation.console.err("Warning: \(warning)") }
+      for warning in await ACLWarnings.of(made.rules, client) { invocation.console.err("Warning: \(warning)") }
       return 0
     }
   }

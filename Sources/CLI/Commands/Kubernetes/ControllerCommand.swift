@@ -6,7 +6,9 @@ import ProconsulKubernetes
 enum ControllerCommand {
   private static let name = Flag.string(
     "name", default: "consul-controller",
-    "Name of the webhook's Service, Secret and MutatingWebhookConfiguration, and of the Lease.")
+    "Name of the webhook's Service and Secret, and of the Lease.")
+  private static let webhook = Flag.string(
+    "webhook-configuration", "Name of the MutatingWebhookConfiguration; by default -name.")
   private static let podName = Flag.string("pod-name", "Name of this pod, as the holder of the Lease.")
   private static let cluster = Flag.string(
     "cluster-name", default: "default", "Tells this cluster's instances and config entries from those of others.")
@@ -23,30 +25,51 @@ enum ControllerCommand {
   private static let addsNamespace = Flag.bool(
     "sync-namespace-suffix", default: true, "With -sync-services: append a Service's namespace to its name.")
 
+  private static let exports = Flag.bool("export-services", "Make Services for the services of the catalog.")
+  private static let exportPrefix = Flag.string("export-prefix", "With -export-services: the start of their names.")
+  private static let external = Flag.bool(
+    "external-servers", "No companion sets up the servers: claim -cluster-name there, and create the partition.")
+  private static let kubernetesURL = Flag.string(
+    "kubernetes-url", placeholder: "url",
+    "With -external-servers and ACLs: where they reach the API server. The auth method is then kept with this command's token."
+  )
+  private static let entries = Flag.bool(
+    "custom-resources", default: true, "Write config entries from custom resources.")
+  private static let peerings = Flag.bool("peerings", "Make peerings from custom resources.")
+  private static let meshGateway = Flag.string(
+    "mesh-gateway", placeholder: "name", "Register the pods of this mesh gateway.")
+  private static let wanAddress = Flag.string(
+    "mesh-gateway-wan-address", placeholder: "host:port", "Where other networks reach it; by default at its Service.")
+  private static let terminating = Flag.strings(
+    "terminating-gateway", placeholder: "name", "Register the pods of this terminating gateway. May be repeated.")
+  private static let gatewayAPI = Flag.bool("gateway-api", "Run the Gateways of the Gateway API.")
+  private static let gatewayService = Flag.string(
+    "gateway-service-type", default: "LoadBalancer", "Type of their Services.")
+  private static let gatewayReplicas = Flag<Int>.int("gateway-replicas", default: 1, "Number of pods of each.")
+  private static let gatewayResources = Flag.string(
+    "gateway-resources", default: "{}", "resources of those pods, as JSON.")
+
   static var command: Command {
     Command(
       usage: "Usage: consul kubernetes controller [options]",
       about: """
         Serves the webhook that gives annotated pods a sidecar. The replica that holds the Lease also registers those
-        pods, deletes their tokens when they end, and writes config entries from custom resources.
+        pods, deletes their tokens when they end, and writes config entries from custom resources. It also runs gateways.
 
-        Sidecars get this command's -server, -http-addr, -ca-file, -tls-server-name and -login-method.
+        Sidecars get this command's -server, -http-addr, -ca-file, -tls-server-name, -partition and -login-method.
         """,
       clientFlags: ClientFlags.connection,
       flags: AgentlessFlags.all + [
         name.any, podName.any, cluster.any, lifetime.any, image.any, pullPolicy.any, resources.any, transparent.any,
-        syncs.any, syncsAll.any, addsNamespace.any, KubernetesCommands.namespaces.any, KubernetesCommands.mirrors.any,
-        KubernetesCommands.mirrorPrefix.any, KubernetesCommands.level.any,
-        KubernetesCommands.json.any,
-      ]
+        syncs.any, syncsAll.any, addsNamespace.any, exports.any, exportPrefix.any, external.any, kubernetesURL.any,
+        webhook.any, entries.any, peerings.any, meshGateway.any, wanAddress.any, terminating.any, gatewayAPI.any,
+        gatewayService.any, gatewayReplicas.any, gatewayResources.any, ClientFlags.partition.any,
+      ] + KubernetesCommands.common
     ) { invocation in
       let logger = try KubernetesCommands.logger(invocation)
       let connection = try AgentlessFlags.client(invocation)
       let api = try KubernetesAPI(environment: invocation.environment.all)
-      var settings = try settings(invocation, connection.client.configuration)
-      settings.injection.mirror = try KubernetesCommands.prefixOfMirror(invocation).map {
-        NamespaceMirror(prefix: $0, installation: api.namespace, authMethod: invocation[AgentlessFlags.method])
-      }
+      let settings = try settings(invocation, connection.client.configuration, installation: api.namespace)
       let controller = KubernetesController(settings, api: api, client: connection.client, logger: logger)
       try await connection.loggingOutAfter { try await Interrupts.cancelling { try await controller.run() } }
       return 0
@@ -54,14 +77,35 @@ enum ControllerCommand {
   }
 
   private static func settings(
-    _ invocation: Invocation, _ connection: ClientConfiguration
+    _ invocation: Invocation, _ connection: ClientConfiguration, installation: String
   ) throws -> KubernetesController.Settings {
     var settings = KubernetesController.Settings()
     settings.name = try KubernetesCommands.required(name, invocation)
     settings.podName = try KubernetesCommands.required(podName, invocation)
     settings.cluster = try KubernetesCommands.required(cluster, invocation)
     settings.certificateLifetime = try KubernetesCommands.lifetime(lifetime, invocation)
-    settings.injection = try injection(invocation, connection)
+    settings.injection = try injection(invocation, connection, installation: installation)
+    settings.webhookConfiguration = invocation[webhook].isEmpty ? settings.name : invocation[webhook]
+    settings.hasExternalServers = invocation[external]
+    settings.kubernetesURL = invocation[kubernetesURL]
+    settings.exportPrefix = invocation[exports] ? invocation[exportPrefix] : nil
+    settings.writesEntries = invocation[entries]
+    settings.makesPeerings = invocation[peerings]
+    settings.gateways = invocation[terminating].map {
+      GatewayDefinition(kind: ServiceKind.terminatingGateway, name: $0, namespace: installation)
+    }
+    if !invocation[meshGateway].isEmpty {
+      settings.gateways.append(
+        GatewayDefinition(
+          kind: ServiceKind.meshGateway, name: invocation[meshGateway], namespace: installation,
+          wanAddress: invocation[wanAddress]))
+    }
+    if invocation[gatewayAPI] {
+      settings.gatewayAPI = GatewayWorkloadSettings()
+      settings.gatewayAPI?.serviceType = invocation[gatewayService]
+      settings.gatewayAPI?.replicas = invocation[gatewayReplicas]
+      settings.gatewayAPI?.resources = try object(gatewayResources, invocation)
+    }
     if invocation[syncs] {
       settings.sync = SyncSettings()
       settings.sync?.isDefault = invocation[syncsAll]
@@ -70,22 +114,32 @@ enum ControllerCommand {
     return settings
   }
 
-  private static func injection(_ invocation: Invocation, _ connection: ClientConfiguration) throws -> InjectionSettings
+  private static func object(_ flag: Flag<String>, _ invocation: Invocation) throws(CommandFailure) -> Dynamic {
+    guard let value = try? Dynamic(json: Array(invocation[flag].utf8)), value.object != nil else {
+      throw CommandFailure("-\(flag.name) is not a JSON object")
+    }
+    return value
+  }
+
+  private static func injection(_ invocation: Invocation, _ connection: ClientConfiguration, installation: String)
+    throws -> InjectionSettings
   {
     var settings = InjectionSettings()
     settings.image = try KubernetesCommands.required(image, invocation)
     settings.namespaces = invocation[KubernetesCommands.namespaces]
     settings.pullPolicy = invocation[pullPolicy]
     settings.isTransparentByDefault = invocation[transparent]
-    guard let amounts = try? Dynamic(json: Array(invocation[resources].utf8)), amounts.object != nil else {
-      throw CommandFailure("-sidecar-resources is not a JSON object")
-    }
-    settings.resources = amounts
+    settings.resources = try object(resources, invocation)
     settings.servers = invocation[AgentlessFlags.servers]
     if settings.servers.isEmpty { throw CommandFailure("-server is required") }
     settings.apiAddress = connection.address.origin
-    settings.authMethod = invocation[AgentlessFlags.method]
-    if let file = connection.tls.authorityFile { settings.authorities = try FileReader.readTrimmed(file) + "\n" }
+    let keepsMethod = !invocation[kubernetesURL].isEmpty
+    settings.placement = try KubernetesCommands.placement(
+      invocation, installation: installation, usesACLs: keepsMethod || !invocation[AgentlessFlags.method].isEmpty)
+    settings.placement.partition = connection.partition
+    settings.placement.terminatingGateways = invocation[terminating]
+    settings.authMethod = keepsMethod ? settings.placement.authMethod : invocation[AgentlessFlags.method]
+    settings.authorityFile = connection.tls.authorityFile
     settings.serverName = connection.tls.serverName ?? ""
     return settings
   }

@@ -40,14 +40,27 @@ enum KubernetesCommands {
     return logger
   }
 
-  /// Nil without `-mirror-namespaces`.
-  static func prefixOfMirror(_ invocation: Invocation) throws(CommandFailure) -> String? {
-    guard invocation[mirrors] else { return nil }
+  static let namePrefix = Flag.string(
+    "name-prefix", default: Placement.usualPrefix,
+    "Start of the names of the auth method and policies. Another than the default is also part of the names of nodes.")
+
+  /// - Parameter installation: the namespace of this pod.
+  static func placement(_ invocation: Invocation, installation: String, usesACLs: Bool) throws(CommandFailure)
+    -> Placement
+  {
+    var placement = Placement()
+    placement.prefix = try required(namePrefix, invocation)
+    guard invocation[mirrors] else { return placement }
     if let problem = Scope.default.with(namespace: invocation[mirrorPrefix] + "a").nameProblem {
       throw CommandFailure("Invalid -mirror-prefix: \(problem)")
     }
-    return invocation[mirrorPrefix]
+    placement.mirror = NamespaceMirror(
+      prefix: invocation[mirrorPrefix], installation: installation, authMethod: usesACLs ? placement.authMethod : "")
+    return placement
   }
+
+  /// The flags of both commands.
+  static var common: [AnyFlag] { [namespaces.any, mirrors.any, mirrorPrefix.any, namePrefix.any, level.any, json.any] }
 
   static func required(_ flag: Flag<String>, _ invocation: Invocation) throws(CommandFailure) -> String {
     if invocation[flag].isEmpty { throw CommandFailure("-\(flag.name) is required") }

@@ -17,20 +17,27 @@ enum ServerCompanionCommand {
   private static let lifetime = Flag.duration(
     "certificate-lifetime", default: .hours(8760), "Lifetime of the server's certificate, which is renewed after half.")
 
+  private static let authorityLifetime = Flag.duration(
+    "ca-lifetime", default: .hours(87600), "Lifetime of the CA's certificate, which is renewed after half.")
+  private static let secrets = Flag.map(
+    "secret", placeholder: "<usual>=<name>/<key>",
+    "Another Secret for ca-cert, ca-key, gossip-encryption-key or bootstrap-acl-token. May be repeated.")
+  private static let client = Flag.bool(
+    "client-agent", "Run beside a client agent, whose certificate is only for its HTTP API.")
+
   static var command: Command {
     Command(
       usage: "Usage: consul kubernetes server-companion [options]",
       about: """
         Runs in the pod of a server. Creates the Secrets that are still missing, writes them into the server's configuration,
-        renews its certificate, and sets up access control. On port 8080, /started succeeds once the server may start,
-        and /ready once it is a healthy voter.
+        renews its certificate and the CA, rotates the gossip key, and sets up access control. On port 8080, /started
+        succeeds once the server may start, and /ready once it is a healthy voter.
         """,
       flags: [
         prefix.any, datacenter.any, domain.any, node.any, folder.any, data.any, tls.any, acls.any, gossip.any,
         lifetime.any,
-        KubernetesCommands.namespaces.any, KubernetesCommands.mirrors.any, KubernetesCommands.mirrorPrefix.any,
-        KubernetesCommands.level.any, KubernetesCommands.json.any,
-      ]
+        authorityLifetime.any, secrets.any, client.any,
+      ] + KubernetesCommands.common
     ) { invocation in
       let logger = try KubernetesCommands.logger(invocation)
       var settings = ServerCompanion.Settings()
@@ -41,14 +48,18 @@ enum ServerCompanionCommand {
       settings.folder = try KubernetesCommands.required(folder, invocation)
       settings.dataFolder = invocation[data]
       settings.namespaces = invocation[KubernetesCommands.namespaces]
-      settings.mirrorPrefix = try KubernetesCommands.prefixOfMirror(invocation)
+      let api = try KubernetesAPI(environment: invocation.environment.all)
+      settings.placement = try KubernetesCommands.placement(
+        invocation, installation: api.namespace, usesACLs: invocation[acls])
+      settings.secrets = invocation[secrets]
+      settings.isOfClient = invocation[client]
+      settings.authorityLifetime = try KubernetesCommands.lifetime(authorityLifetime, invocation)
       settings.usesTLS = invocation[tls]
       settings.usesACLs = invocation[acls]
       settings.encryptsGossip = invocation[gossip]
       settings.certificateLifetime = try KubernetesCommands.lifetime(lifetime, invocation)
       let companion = ServerCompanion(
-        settings, api: try KubernetesAPI(environment: invocation.environment.all),
-        write: { try SecretFile.write($0, to: $1) }, logger: logger)
+        settings, api: api, write: { try SecretFile.write($0, to: $1) }, logger: logger)
       try await Interrupts.cancelling { try await companion.run() }
       return 0
     }

@@ -143,7 +143,8 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       guard let self else { return .unknown }
       let (registration, allowed, refusals) = shared.withLock { ($0.registration, $0.allowed, $0.refusals) }
       return .make(
-        isLocal ? registration : plane.registration(of: node.id, in: scope, on: node.nodeName, from: &inputs),
+        isLocal || !plane.settings.servesCatalog
+          ? registration : plane.registration(of: node.id, in: scope, on: node.nodeName, from: &inputs),
         allowed: allowed,
         without: refusals, abilities: abilities, from: &inputs)
     } made: { [weak self] result in

@@ -11,7 +11,30 @@ package struct InstanceOutline: Sendable, Equatable {
   /// Whether the registration of any proxy lets callers dial its own address.
   let hasDirectlyDialed: Bool
 
+  /// Where callers outside of the mesh would reach the instances, such as the cluster IP of a Kubernetes Service.
+  let clusterAddresses: Set<ClusterAddress>
+
+  /// A tagged address `virtual`, which leads to the default port on any port, or `virtual-port-NAME`.
+  struct ClusterAddress: Sendable, Hashable {
+    /// In lower case; "" for the default port.
+    let portName: String
+    let address: String
+    /// 0 for all.
+    let port: Int
+
+    init?(tag: String, _ tagged: ServiceAddress) {
+      let start = "virtual-port-"
+      guard tag == "virtual" || (tag.hasPrefix(start) && tagged.port > 0), IPAddress(tagged.address)?.isIPv4 == true
+      else { return nil }
+      portName = String(tag.dropFirst(start.count)).folded
+      address = tagged.address
+      port = portName.isEmpty ? 0 : tagged.port
+    }
+  }
+
   package init(_ instances: [ServiceInstance]) {
+    clusterAddresses = Set(
+      instances.lazy.flatMap(\.service.value.taggedAddresses).compactMap { ClusterAddress(tag: $0.key, $0.value) })
     isEmpty = instances.isEmpty
     hasHostNames = instances.contains { IPAddress($0.address.address) == nil }
     portNames = Set(instances.flatMap(\.service.value.meshPorts).map(\.name.folded)).sorted()

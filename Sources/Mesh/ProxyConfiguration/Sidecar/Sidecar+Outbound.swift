@@ -102,9 +102,10 @@ extension ProxySnapshot {
     _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar, _ outbound: inout OutboundListener,
     from inputs: inout some ProxyInputs
   ) {
+    let isRedirected = sidecar.isTransparent && sidecar.isInLocalDatacenter(plan.upstream)
+    let tagged = isRedirected ? clusterAddresses(of: parts, from: &inputs) : []
     let addresses =
-      sidecar.isTransparent && sidecar.isInLocalDatacenter(plan.upstream)
-      ? sidecar.virtualAddresses(of: parts.chain) : []
+      isRedirected ? sidecar.virtualAddresses(of: parts.chain) + tagged.filter(\.portName.isEmpty).map(\.address) : []
     // Without a listener or a virtual IP, it is unreachable.
     guard plan.hasOwnListener || !addresses.isEmpty else { return }
     var filterChain = add(parts, id: plan.id, tracing: sidecar.options.envoyListenerTracingJSON)
@@ -119,18 +120,36 @@ extension ProxySnapshot {
     }
     outbound.add(filterChain, to: addresses)
     if sidecar.isTransparent { addInstances(parts, label: filterChain.label, &outbound, from: &inputs) }
-    if !addresses.isEmpty { addVirtualPorts(parts, plan, of: sidecar, &outbound) }
+    if !addresses.isEmpty { addVirtualPorts(parts, plan, tagged: tagged, of: sidecar, &outbound) }
   }
 
-  /// Leads the virtual IP of each named port of an upstream to that port.
+  /// Those of the upstream's own instances in this partition. Others are in other networks.
+  private func clusterAddresses(of parts: ChainParts, from inputs: inout some ProxyInputs) -> Set<
+    InstanceOutline.ClusterAddress
+  > {
+    let service = parts.chain.service
+    let isTarget = parts.chain.targets.values.contains {
+      $0.serviceName == service && $0.peer.isEmpty && $0.datacenter == datacenter
+    }
+    guard isTarget, service.partition == scope.partition else { return [] }
+    return inputs.outline(of: HealthServiceNodes(service: service.name, connect: true), in: service.scope)?
+      .clusterAddresses ?? []
+  }
+
+  /// Leads the virtual IP and the cluster addresses of each named port of an upstream to that port.
   private mutating func addVirtualPorts(
-    _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar, _ outbound: inout OutboundListener
+    _ parts: ChainParts, _ plan: UpstreamPlan, tagged: Set<InstanceOutline.ClusterAddress>, of sidecar: Sidecar,
+    _ outbound: inout OutboundListener
   ) {
     // A custom cluster stands for the default port.
     var plan = plan
     plan.config.envoyClusterJSON = ""
     for (port, assigned) in parts.chain.portVirtualIPs.sorted(by: { $0.key < $1.key }) {
-      outbound.add(add(port: port, parts, plan, of: sidecar), to: sidecar.virtualAddresses(assigned))
+      let filterChain = add(port: port, parts, plan, of: sidecar)
+      outbound.add(filterChain, to: sidecar.virtualAddresses(assigned))
+      for (number, places) in Dictionary(grouping: tagged.filter { $0.portName == port.folded }, by: \.port) {
+        outbound.add(filterChain, to: places.map(\.address), port: number)
+      }
     }
   }
 

@@ -54,7 +54,8 @@ import Testing
   }
 
   @Test(arguments: [true, false]) func everyEnvoyAsksForTheCurrentIntentions(hasUpstreamRBAC: Bool) throws {
-    let messages = Translation(try listening(), abilities: EnvoyAbilities { _ in hasUpstreamRBAC }).messages
+    let abilities = hasUpstreamRBAC ? EnvoyAbilities() : EnvoyAbilities(extensions: ["envoy.filters.http.router"])
+    let messages = Translation(try listening(), abilities: abilities).messages
     let chain = messages.first { $0.name.hasPrefix("public_listener") }?.message["filterChains"]?.array?.first
     let filters = try #require(chain?["filters"]?.array?.first?["typedConfig"]?["httpFilters"]?.array)
     let upstream = filters.last?["typedConfig"]?["upstreamHttpFilters"]?.array ?? []

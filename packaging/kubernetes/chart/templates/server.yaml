@@ -1,37 +1,42 @@
 {{- define "proconsul.serverConfig" -}}
+{{- $v := . -}}
 server: true
-datacenter: {{ quote .Values.datacenter }}
-domain: {{ quote .Values.domain }}
-log_level: {{ quote .Values.logLevel }}
+datacenter: {{ quote $v.datacenter }}
+domain: {{ quote $v.domain }}
+log_level: {{ quote $v.logLevel }}
 data_dir: /consul/data
-bootstrap_expect: {{ .Values.server.replicas }}
-retry_join: [consul-server.{{ .Release.Namespace }}.svc]
+{{- if not $v.server.join }}
+bootstrap_expect: {{ $v.server.replicas }}
+{{- end }}
+retry_join: {{ concat $v.api.servers $v.server.join | toJson }}
 retry_interval: 2s
 # A pod that restarts stays a voter, and autopilot never shrinks the cluster below its size.
 leave_on_terminate: false
-autopilot: {min_quorum: {{ .Values.server.replicas }}}
+autopilot: {min_quorum: {{ $v.server.replicas }}}
 auto_reload_config: true
 connect: {enabled: true}
 ui_config: {enabled: true}
-{{- if .Values.mirrorNamespaces.enabled }}
+{{- if or $v.mirrorNamespaces.enabled $v.partition }}
 tenancy: {enabled: true}
 {{- end }}
-{{- if .Values.tls }}
+{{- if $v.tls }}
 ports: {http: -1, https: 8501, grpc: -1, grpc_tls: 8502}
 tls:
   internal_rpc: {verify_incoming: true, verify_outgoing: true, verify_server_hostname: true}
 {{- else }}
 ports: {grpc: 8502, grpc_tls: -1}
 {{- end }}
-{{- if .Values.acls }}
+{{- if $v.acls }}
 acl: {enabled: true, default_policy: deny, down_policy: extend-cache}
 {{- end }}
 {{- end -}}
-{{- $config := mergeOverwrite (include "proconsul.serverConfig" . | fromYaml) .Values.server.config | toPrettyJson -}}
+{{- $v := include "proconsul.values" . | fromJson }}
+{{- if not $v.externalServers.enabled }}
+{{- $config := mergeOverwrite (include "proconsul.serverConfig" $v | fromYaml) $v.server.config | toPrettyJson }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "proconsul.metadata" (list . "server") | nindent 2 }}
+  {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
 data:
   server.json: |
     {{- $config | nindent 4 }}
@@ -39,68 +44,38 @@ data:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "proconsul.metadata" (list . "server") | nindent 2 }}
+  {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "proconsul.metadata" (list . "server") | nindent 2 }}
+  {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [consul-ca-cert, consul-ca-key, consul-gossip-encryption-key, consul-bootstrap-acl-token, consul-server-acl-tokens]
-    verbs: [get, patch{{ if .Values.createSecrets }}, create{{ end }}]
+    resourceNames: [{{ range $v.secrets }}{{ .name }}, {{ end }}consul-server-acl-tokens]
+    verbs: [get, patch{{ if $v.createSecrets }}, create{{ end }}]
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-auth-method], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "proconsul.metadata" (list . "server") | nindent 2 }}
+  {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: consul-server}
-subjects: [{kind: ServiceAccount, name: consul-server, namespace: {{ .Release.Namespace }}}]
+subjects: [{kind: ServiceAccount, name: consul-server, namespace: {{ $v.namespace }}}]
 ---
-# The addresses of all servers, by which they join each other and sidecars find them.
-apiVersion: v1
-kind: Service
-metadata:
-  {{- include "proconsul.metadata" (list . "server") | nindent 2 }}
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector: {app: consul, component: server}
-  ports: [{name: server, port: 8300}]
----
-apiVersion: v1
-kind: Service
-metadata:
-  {{- include "proconsul.metadata" (list . "api") | nindent 2 }}
-spec:
-  selector: {app: consul, component: server}
-  ports: [{name: {{ include "proconsul.scheme" . }}, port: {{ include "proconsul.port" . }}}, {name: grpc, port: 8502}]
----
-apiVersion: v1
-kind: Service
-metadata:
-  {{- include "proconsul.metadata" (list . "dns") | nindent 2 }}
-spec:
-  selector: {app: consul, component: server}
-  ports: [{name: dns-tcp, port: 53, targetPort: 8600}, {name: dns-udp, port: 53, targetPort: 8600, protocol: UDP}]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  {{- include "proconsul.metadata" (list . "server") | nindent 2 }}
-spec:
-  maxUnavailable: 1
-  selector: {matchLabels: {app: consul, component: server}}
----
+{{- $node := printf "%s$(POD_NAME)" (ternary "" (printf "%s-" $v.prefix) (eq $v.prefix "consul")) }}
+{{- $storage := list "server.storage" $v.server.storage "Kubernetes does not resize the volumes of a StatefulSet. Enlarge each claim, run `kubectl delete statefulset consul-server --cascade=orphan`, and upgrade again" }}
+{{- $class := list "server.storageClass" $v.server.storageClass "the servers' data is on volumes of the former class. Restore a snapshot into a new installation instead" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "proconsul.metadata" (list . "server") | nindent 2 }}
+  {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
+  annotations:
+    {{- include "proconsul.lasting" (list $v "StatefulSet" "consul-server" $storage $class) | trim | nindent 4 }}
 spec:
   serviceName: consul-server
-  replicas: {{ .Values.server.replicas }}
+  replicas: {{ $v.server.replicas }}
   # No server is ready before there is a quorum. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: consul, component: server}}
@@ -109,9 +84,8 @@ spec:
       labels: {app: consul, component: server}
       annotations: {kubectl.kubernetes.io/default-container: consul, checksum/config: {{ sha256sum $config }}}
     spec:
-      {{- include "proconsul.pod" (list . .Values.server) | nindent 6 }}
+      {{- include "proconsul.pod" (list $v $v.server) | nindent 6 }}
       serviceAccountName: consul-server
-      # Only the companion gets the account's token.
       automountServiceAccountToken: false
       topologySpreadConstraints:
         - maxSkew: 1
@@ -121,7 +95,7 @@ spec:
       affinity:
         podAntiAffinity:
           {{- $term := "{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: consul, component: server}}}" }}
-          {{- if .Values.server.separateNodes }}
+          {{- if $v.server.separateNodes }}
           requiredDuringSchedulingIgnoredDuringExecution: [{{ $term }}]
           {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -129,29 +103,26 @@ spec:
           {{- end }}
       initContainers:
         - name: companion
-          {{- include "proconsul.container" . | nindent 10 }}
+          {{- include "proconsul.container" $v | nindent 10 }}
           restartPolicy: Always
           command:
             - consul
             - kubernetes
             - server-companion
-            - -node=$(POD_NAME)
+            - -node={{ $node }}
             - -config-dir=/consul/secrets
             - -data-dir=/consul/data
-            - -datacenter={{ .Values.datacenter }}
-            - -domain={{ .Values.domain }}
-            - -acls={{ .Values.acls }}
-            - -tls={{ .Values.tls }}
-            - -gossip-encryption={{ .Values.gossipEncryption }}
-            - -certificate-lifetime={{ .Values.server.certificateLifetime }}
-            - -log-level={{ .Values.logLevel }}
-            {{- if .Values.mirrorNamespaces.enabled }}
-            - -mirror-namespaces
-            - -mirror-prefix={{ .Values.mirrorNamespaces.prefix }}
+            - -datacenter={{ $v.datacenter }}
+            - -domain={{ $v.domain }}
+            - -acls={{ $v.acls }}
+            - -tls={{ $v.tls }}
+            - -gossip-encryption={{ $v.gossipEncryption }}
+            - -certificate-lifetime={{ $v.server.certificateLifetime }}
+            - -ca-lifetime={{ $v.server.caLifetime }}
+            {{- range $v.secrets }}
+            - -secret={{ .usual }}={{ .name }}/{{ .key }}
             {{- end }}
-            {{- range .Values.sidecar.namespaces }}
-            - -mesh-namespace={{ . }}
-            {{- end }}
+            {{- include "proconsul.commonFlags" $v | nindent 12 }}
           env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           resources: {requests: {cpu: 10m, memory: 32Mi}}
           startupProbe: {httpGet: {path: /started, port: 8080}, periodSeconds: 1, failureThreshold: 3600}
@@ -162,17 +133,17 @@ spec:
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:
         - name: consul
-          {{- include "proconsul.container" . | nindent 10 }}
-          args: [agent, -node=$(POD_NAME), -bind=$(POD_IP), "-client=127.0.0.1 $(POD_IP)", -config-file=/consul/secrets/secrets.json]
+          {{- include "proconsul.container" $v | nindent 10 }}
+          args: [agent, -node={{ $node }}, -bind=$(POD_IP), "-client=127.0.0.1 $(POD_IP)", -config-file=/consul/secrets/secrets.json]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            - {name: CONSUL_HTTP_ADDR, value: "{{ include "proconsul.scheme" . }}://127.0.0.1:{{ include "proconsul.port" . }}"}
-            {{- if .Values.tls }}
+            - {name: CONSUL_HTTP_ADDR, value: "{{ $v.scheme }}://127.0.0.1:{{ $v.port }}"}
+            {{- if $v.tls }}
             - {name: CONSUL_CACERT, value: /consul/secrets/ca.pem}
             {{- end }}
-          resources: {{ toJson .Values.server.resources }}
-          readinessProbe: {httpGet: {path: /v1/status/leader, port: {{ include "proconsul.port" . }}, scheme: {{ include "proconsul.scheme" . | upper }}}, periodSeconds: 2, timeoutSeconds: 5}
+          resources: {{ toJson $v.server.resources }}
+          readinessProbe: {httpGet: {path: /v1/status/leader, port: {{ $v.port }}, scheme: {{ $v.scheme | upper }}}, periodSeconds: 2, timeoutSeconds: 5}
           # Until the Services no longer lead here.
           lifecycle: {preStop: {sleep: {seconds: 2}}}
           volumeMounts:
@@ -182,17 +153,13 @@ spec:
       volumes:
         - {name: config, configMap: {name: consul-server}}
         - {name: secrets, emptyDir: {medium: Memory}}
-        - name: account
-          projected:
-            sources:
-              - serviceAccountToken: {path: token}
-              - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
-              - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
+        - {{ include "proconsul.accountVolume" . | nindent 10 | trim }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: {{ .Values.server.storage }}}}
-        {{- with .Values.server.storageClass }}
+        resources: {requests: {storage: {{ $v.server.storage }}}}
+        {{- with $v.server.storageClass }}
         storageClassName: {{ . }}
         {{- end }}
+{{- end }}

@@ -1,0 +1,154 @@
+import Basics
+import Model
+
+/// The Services and EndpointSlices that stand for the services of the catalog. Pure.
+struct CatalogExport {
+  /// An instance of the catalog.
+  struct Instance: Sendable, Equatable {
+    let service: String
+    let address: String
+    /// By name; "default" is the port for callers that name none.
+    let ports: [String: Int]
+    let isHealthy: Bool
+
+    /// Those on a node as `/v1/internal/ui/nodes` lists it, except for proxies and for what this cluster has registered.
+    static func all(on node: Dynamic, cluster: String) -> [Instance] {
+      guard node.text("PeerName").isEmpty else { return [] }
+      let failing = Set(node.items("Checks").filter { $0.text("Status") == "critical" }.map { $0.text("ServiceID") })
+      let foreign = node.items("Services").filter {
+        $0.text("Kind").isEmpty && $0.texts("Meta")[MetaKey.cluster.rawValue] != cluster
+      }
+      return foreign.map { service in
+        var ports = ["default": service.integer("Port") ?? 0]
+        for named in service.items("Ports") {
+          ports[named["Default"] == true ? "default" : CatalogExport.label(named.text("Name"))] = named.integer("Port")
+        }
+        return Instance(
+          service: service.text("Service"),
+          address: service.text("Address").isEmpty ? node.text("Address") : service.text("Address"),
+          ports: ports.filter { $0.value > 0 }, isHealthy: failing.isDisjoint(with: ["", service.text("ID")]))
+      }
+    }
+  }
+
+  /// Has the name in the catalog.
+  static let annotation = Annotations.prefix + "catalog-service"
+  /// The API server refuses more in one slice.
+  private static let endpointsMax = 1000
+
+  private(set) var services: [KubernetesObject] = []
+  /// By the key of their Service.
+  private(set) var slices: [String: [KubernetesObject]] = [:]
+  /// Why services are left out, by name.
+  private(set) var problems: [String: String] = [:]
+  private let namespace: String
+
+  /// - Parameter present: the Services that were made before.
+  init(_ instances: [Instance], prefix: String, namespace: String, present: [KubernetesObject]) {
+    self.namespace = namespace
+    let former = Dictionary(present.map { ($0.name, $0) }) { first, _ in first }
+    let byName = Dictionary(grouping: instances) { $0.service.lowercased() }
+    // The chart's own Services have such names.
+    let exported = byName.keys.filter { !(Self.label(prefix + $0) + "-").hasPrefix("consul-") }
+    for (name, claimants) in Dictionary(grouping: exported, by: { Self.label(prefix + $0) }) {
+      // A Service keeps its meaning when a service with a similar name appears.
+      let owner = claimants.first { $0 == former[name]?.annotations[Self.annotation] } ?? claimants.min() ?? name
+      for other in claimants where other != owner { problems[other] = "the Service \(name) stands for \(owner)" }
+      guard name.isServiceName else {
+        problems[owner] = "a Service's name has at most 63 letters, digits and dashes, and begins with a letter"
+        continue
+      }
+      add(name, for: owner, byName[owner] ?? [], replacing: former[name])
+    }
+  }
+
+  private static func label(_ name: String) -> String {
+    String(name.lowercased().map { $0 == "_" || $0 == "." ? "-" : $0 })
+  }
+
+  private mutating func add(
+    _ name: String, for service: String, _ instances: [Instance], replacing former: KubernetesObject?
+  ) {
+    let metadata: Dynamic = [
+      "name": .string(name), "namespace": .string(namespace), "annotations": Dynamic(texts: [Self.annotation: service]),
+    ]
+    let reachable = instances.filter {
+      $0.ports["default"] != nil && IPAddress($0.address)?.isReachableFromPods == true
+    }
+    if reachable.isEmpty {
+      let hosts = instances.filter { IPAddress($0.address) == nil }.sorted {
+        ($0.isHealthy ? 0 : 1, $0.address) < ($1.isHealthy ? 0 : 1, $1.address)
+      }
+      guard let host = hosts.first else {
+        problems[service] = "no instance has a port, and an address other than loopback"
+        return
+      }
+      services.append(
+        KubernetesObject([
+          "metadata": metadata, "spec": ["type": "ExternalName", "externalName": .string(host.address.lowercased())],
+        ]))
+      return
+    }
+    let ports = Self.ports(of: reachable, keeping: former?.spec.items("ports") ?? [])
+    let spec: Dynamic = ["type": "ClusterIP", "ports": Self.json(ports)]
+    services.append(KubernetesObject(["metadata": metadata, "spec": spec]))
+    slices["\(namespace)/\(name)"] = slices(of: name, reachable, ports: Set(ports.keys))
+  }
+
+  /// The lowest number that an instance has for each name. A port keeps its number once callers may know it.
+  private static func ports(of instances: [Instance], keeping former: [Dynamic]) -> [String: Int] {
+    var ports = instances.reduce(into: [String: Int]()) { $0.merge($1.ports, uniquingKeysWith: min) }
+    for port in former where ports[port.text("name")] != nil { ports[port.text("name")] = port.integer("port") }
+    var taken: Set<Int> = []
+    let names = ports.keys.filter(\.isServiceName).sorted { ($0 == "default" ? "" : $0) < ($1 == "default" ? "" : $1) }
+    let distinct = names.filter { taken.insert(ports[$0] ?? 0).inserted }
+    return ports.filter { distinct.contains($0.key) }
+  }
+
+  private static func json(_ ports: [String: Int]) -> Dynamic {
+    .array(
+      ports.sorted { $0.key < $1.key }.map {
+        ["name": .string($0.key), "port": Dynamic(integer: $0.value), "protocol": "TCP"]
+      })
+  }
+
+  /// The endpoints of a slice share their ports and their kind of address.
+  private func slices(of service: String, _ instances: [Instance], ports: Set<String>) -> [KubernetesObject] {
+    struct Shape: Hashable {
+      let family: String
+      let ports: [String: Int]
+    }
+    let groups = Dictionary(grouping: instances) { instance in
+      Shape(
+        family: IPAddress(instance.address)?.isIPv4 == true ? "IPv4" : "IPv6",
+        ports: instance.ports.filter { ports.contains($0.key) })
+    }
+    let labels = ["kubernetes.io/service-name": service, "endpointslice.kubernetes.io/managed-by": "proconsul"]
+    return groups.flatMap { shape, members in
+      let health = Dictionary(members.map { (IPAddress($0.address)?.description ?? "", $0.isHealthy) }) { $0 || $1 }
+      let endpoints: [Dynamic] = health.sorted { $0.key < $1.key }.map {
+        ["addresses": [.string($0.key)], "conditions": ["ready": .bool($0.value)]]
+      }
+      return stride(from: 0, to: endpoints.count, by: Self.endpointsMax).map { start in
+        let suffix = Identifier.derived(from: "\(shape.family) \(Self.json(shape.ports).json) \(start)").suffix(12)
+        return KubernetesObject([
+          "metadata": [
+            "name": .string("\(service)-\(suffix)"), "namespace": .string(namespace), "labels": Dynamic(texts: labels),
+          ],
+          "addressType": .string(shape.family), "ports": Self.json(shape.ports),
+          "endpoints": .array(Array(endpoints[start...].prefix(Self.endpointsMax))),
+        ])
+      }
+    }
+  }
+}
+
+extension IPAddress {
+  /// The API server refuses a slice with any other.
+  fileprivate var isReachableFromPods: Bool { !isLoopback && !isLinkLocal && !isUnspecified }
+}
+
+extension String {
+  /// Whether a Service may have this name (RFC 1035, in lower case).
+  var isServiceName: Bool { wholeMatch(of: #/[a-z]([a-z0-9-]{0,61}[a-z0-9])?/#) != nil }
+}

@@ -1,0 +1,52 @@
+import ConsulClient
+import Logging
+import Model
+
+/// Follows the catalog, and keeps its `CatalogExport` in the installation's namespace.
+struct CatalogExporter: Sendable {
+  /// Precedes the names of the Services.
+  let prefix: String
+  let cluster: String
+  let client: ConsulClient
+  let api: KubernetesAPI
+  let logger: Logger
+
+  /// Runs until the task is cancelled.
+  func run() async {
+    let changes = WakeSignal()
+    let services = ManagedObjects(.service, for: "catalog", in: api.namespace, api, changed: changes.raise)
+    let slices = ManagedObjects(.endpointSlice, for: "catalog", in: api.namespace, api, changed: changes.raise)
+    let catalog = Latest<[CatalogExport.Instance]>(changed: changes.raise)
+    await withTaskGroup(of: Void.self) { tasks in
+      tasks.addTask { await services.cache.follow(logger: logger) }
+      tasks.addTask { await slices.cache.follow(logger: logger) }
+      tasks.addTask { await follow(catalog) }
+      var problems = ProblemLog("make a Service for a service of the catalog", logger)
+      await RetryLoop("make Services for the catalog", logger).run(pause: .seconds(30), wake: changes) {
+        // While the servers are away, everything stays.
+        guard let instances = catalog.value, let present = services.cache.values else { return }
+        let export = CatalogExport(instances, prefix: prefix, namespace: api.namespace, present: present)
+        let refused = try await services.reconcile(export.services)
+        // A slice would add its endpoints to somebody else's Service of that name.
+        let refusedSlices = try await slices.reconcile(export.slices.filter { refused[$0.key] == nil }.flatMap(\.value))
+        problems.report(export.problems.merging(refused) { $1 }.merging(refusedSlices) { $1 })
+      }
+    }
+  }
+
+  /// One query that Consul's servers have, too. It returns everything after each change, so it rests for longer than it works.
+  private func follow(_ catalog: Latest<[CatalogExport.Instance]>) async {
+    var options = QueryOptions()
+    options.waitTime = .seconds(60)
+    await RetryLoop("read the catalog", logger).run(pause: .milliseconds(250)) {
+      let response = try await client.perform(APIRequest("GET", "/v1/internal/ui/nodes", options))
+      let start = ContinuousClock.now
+      guard let nodes = try response.json().array else {
+        throw ClientError.malformedResponse("the nodes are not a list")
+      }
+      catalog.value = nodes.flatMap { CatalogExport.Instance.all(on: $0, cluster: cluster) }
+      options.waitIndex = response.metadata.index
+      try await Task.sleep(for: start.duration(to: .now) * 10)
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import Basics
+import Model
+
+/// A gateway whose pods the controller registers. Only the chart and the Gateway API define any, so no pod can make itself one.
+package struct GatewayDefinition: Sendable, Equatable {
+  static let accountPrefix = "consul-gateway-"
+  static let adminPort = 20200
+  /// Of mesh and terminating gateways.
+  private static let port = 8443
+
+  /// One of `ServiceKind`.
+  let kind: String
+  /// In the catalog, where all gateways are in the default namespace.
+  let name: String
+  /// Of its pods and their service account.
+  let namespace: String
+  let account: String
+  /// `host:port` at which other networks reach a mesh gateway; "" for that of its Service.
+  private var wanAddress = ""
+
+  /// - Parameter object: the name after `accountPrefix`, if it is not `name`.
+  package init(kind: String, name: String, object: String? = nil, namespace: String, wanAddress: String = "") {
+    self.kind = kind
+    self.name = name
+    self.namespace = namespace
+    self.wanAddress = wanAddress
+    account = Self.accountPrefix + (object ?? name)
+  }
+
+  func instance(of pod: MeshPod, services: [KubernetesService], cluster: String) -> CatalogInstance {
+    var service = NodeService()
+    service.kind = kind
+    service.service = name
+    service.id = pod.name
+    service.scope = pod.scope
+    service.address = pod.address
+    service.port = kind == ServiceKind.apiGateway ? Self.adminPort : Self.port
+    service.weights = Weights(passing: 1, warning: 1)
+    service.meta = StringMap([:], adding: pod.meta(cluster: cluster))
+    if kind == ServiceKind.meshGateway {
+      service.taggedAddresses["lan"] = ServiceAddress(address: pod.address, port: Self.port)
+      service.taggedAddresses["wan"] = wan(
+        of: pod, services.first { $0.namespace == namespace && $0.name == "consul-mesh-gateway" })
+    }
+    return CatalogInstance(node: pod.node, service: service, readiness: pod.readiness)
+  }
+
+  /// Nil while a load balancer has no address.
+  private func wan(of pod: MeshPod, _ service: KubernetesService?) -> ServiceAddress? {
+    if !wanAddress.isEmpty, let given = HostAndPort(wanAddress) {
+      return ServiceAddress(address: given.host, port: given.portNumber(or: 443) ?? 443)
+    }
+    guard let service, let port = service.ports.first else { return nil }
+    if service.type == "NodePort" { return ServiceAddress(address: pod.hostAddress, port: port.nodePort) }
+    return service.addresses.first.map { ServiceAddress(address: $0, port: port.port) }
+  }
+}
+
+extension KubernetesService {
+  /// Those of its load balancer if it wants one, and else its cluster IP.
+  var addresses: [String] { type == "LoadBalancer" ? ingress : [clusterIP].compactMap(\.self) }
+}

@@ -1,0 +1,149 @@
+import Basics
+import ConsulClient
+import Logging
+import Model
+
+/// Makes peerings from the resources PeeringAcceptor and PeeringDialer. Their token passes through a Secret.
+struct PeeringWriter: Sendable {
+  enum Role: String, CaseIterable, Sendable {
+    case acceptor = "PeeringAcceptor"
+    case dialer = "PeeringDialer"
+
+    var plural: String { rawValue.lowercased() + "s" }
+  }
+
+  /// The Secret that a resource names.
+  struct TokenPlace {
+    let secret: String
+    let key: String
+
+    init(_ resource: KubernetesObject) throws(ObjectProblem) {
+      let named = resource.spec.member("peer").member("secret")
+      secret = named.text("name")
+      key = named.text("key")
+      guard secret.isPlainName, key.isPlainName else { throw ObjectProblem("spec.peer.secret needs a name and a key") }
+      guard ["", "kubernetes"].contains(named.text("backend")) else {
+        throw ObjectProblem("spec.peer.secret.backend must be kubernetes")
+      }
+    }
+  }
+
+  /// In the metadata of a peering: the version of the acceptor's token, or a digest of the dialer's.
+  private static let tokenKey = "k8s-token"
+
+  let cluster: String
+  let client: ConsulClient
+  let api: KubernetesAPI
+  let logger: Logger
+
+  func reconcile(_ resources: [(role: Role, object: KubernetesObject)]) async throws {
+    let listed = try await client.perform(APIRequest("GET", "/v1/peerings")).json().array ?? []
+    let peerings = Dictionary(listed.map { ($0.text("Name"), $0) }) { first, _ in first }
+    var claimed: Set<String> = []
+    for (role, resource) in resources.sorted(by: { KubernetesObject.isOlder($0.object, $1.object) }) {
+      let path = "\(CustomResourceKind.groupPath)/namespaces/\(resource.namespace)/\(role.plural)/\(resource.name)"
+      if resource.isTerminating {
+        try await FinalizerRelease(resource)?.carryOut(at: path, api)
+        continue
+      }
+      let condition: Condition
+      if resource.namespace != api.namespace {
+        condition = .failed(
+          "Synced", "InvalidSpec",
+          "the controller uses only Secrets of its own namespace; move this to \(api.namespace)")
+      } else if !claimed.insert(resource.name).inserted {
+        condition = .failed("Synced", "DuplicateResource", "another resource defines this peering")
+      } else {
+        condition = try await maintain(resource, as: role, peerings[resource.name])
+      }
+      let status: Dynamic = [
+        "conditions": [condition].json(
+          replacing: resource.status, generation: resource.generation, now: WallClock.now())
+      ]
+      if !resource.status.includes(status) { try await api.publish(status, of: resource, at: path) }
+    }
+    for (name, peering) in peerings
+    where isOwn(peering) && !claimed.contains(name) && peering.text("State") != "DELETING" {
+      try await client.perform(APIRequest("DELETE", "/v1/peering/\(name)"))
+      logger.info("deleted a peering", metadata: ["name": "\(name)"])
+    }
+  }
+
+  private func isOwn(_ peering: Dynamic) -> Bool { peering.texts("Meta")[MetaKey.cluster.rawValue] == cluster }
+
+  private func maintain(_ resource: KubernetesObject, as role: Role, _ peering: Dynamic?) async throws -> Condition {
+    if let peering, !isOwn(peering) {
+      return .failed(
+        "Synced", "ExternallyManagedConfigError", "the peering was not made from this cluster, and stays as it is")
+    }
+    do {
+      let place = try TokenPlace(resource)
+      let path = "/api/v1/namespaces/\(api.namespace)/secrets/\(place.secret)"
+      let secret = try await api.get(path)
+      let used = peering?.texts("Meta")[Self.tokenKey]
+      switch role {
+      case .acceptor: try await accept(resource, into: place, at: path, replacing: secret, version: used)
+      // A token works once, so the same one is tried again only while it has not worked.
+      case .dialer:
+        try await dial(
+          resource, with: secret?.json.texts("data")[place.key],
+          unless: peering?.text("State") == "PENDING" ? nil : used)
+      }
+      return .met("Synced", peering?.text("State") ?? "PENDING")
+    } catch let problem as ObjectProblem {
+      return .failed("Synced", "InvalidSpec", problem.description)
+    } catch ClientError.unexpectedStatus(_, let reason) {
+      return .failed("Synced", "ConsulAgentError", reason)
+    }
+  }
+
+  private func accept(
+    _ resource: KubernetesObject, into place: TokenPlace, at path: String, replacing secret: KubernetesObject?,
+    version used: String?
+  ) async throws {
+    if let secret,
+      !secret.json.member("metadata").items("ownerReferences").contains(where: { $0.text("uid") == resource.uid })
+    {
+      throw ObjectProblem("the Secret \(place.secret) belongs to something else; choose another name")
+    }
+    let annotation = Annotations.prefix + "peering-version"
+    let version = resource.annotations[annotation] ?? "0"
+    if used == version, secret?.annotations[annotation] == version, secret?.json.texts("data")[place.key] != nil {
+      return
+    }
+    let token = try await post("token", resource, marked: version).text("PeeringToken")
+    let owner = resource.ownerReference(
+      apiVersion: String(CustomResourceKind.groupPath.dropFirst("/apis/".count)), kind: Role.acceptor.rawValue)
+    try await api.apply(
+      path,
+      [
+        "apiVersion": "v1", "kind": "Secret", "data": Dynamic(texts: [place.key: Base64.encode(Array(token.utf8))]),
+        "metadata": [
+          "name": .string(place.secret), "annotations": Dynamic(texts: [annotation: version]),
+          "ownerReferences": [owner],
+        ],
+      ])
+    logger.info("generated a peering token", metadata: ["name": "\(resource.name)"])
+  }
+
+  /// - Parameter used: the digest of the token that has established the peering.
+  private func dial(_ resource: KubernetesObject, with data: String?, unless used: String?) async throws {
+    guard let bytes = data.flatMap({ try? Base64.decode($0).get() }) else {
+      if used != nil { return }
+      throw ObjectProblem("the Secret of spec.peer.secret does not exist, or lacks that key")
+    }
+    let token = String(decoding: bytes, as: UTF8.self).trimmed
+    if used == Identifier.derived(from: token) { return }
+    _ = try await post("establish", resource, marked: Identifier.derived(from: token), token: token)
+    logger.info("established a peering", metadata: ["name": "\(resource.name)"])
+  }
+
+  private func post(_ action: String, _ resource: KubernetesObject, marked mark: String, token: String? = nil)
+    async throws -> Dynamic
+  {
+    let meta = [MetaKey.cluster.rawValue: cluster, MetaKey.externalSource.rawValue: "kubernetes", Self.tokenKey: mark]
+    var body: Dynamic = ["PeerName": .string(resource.name), "Meta": Dynamic(texts: meta)]
+    body.set("PeeringToken", token.map(Dynamic.string))
+    return try await client.perform(APIRequest("POST", "/v1/peering/\(action)", body: Array(body.json.utf8))).json()
+  }
+}

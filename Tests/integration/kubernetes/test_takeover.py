@@ -1,0 +1,53 @@
+"""The page that takes over from consul-k8s, with an installation of this chart in that one's place."""
+from harness import PROJECT, wait_until
+from operations.pages import Shell
+
+from .cluster import CHART, PATIENCE, Servers
+from .workloads import allow, pod, service
+
+VALUES = """
+global:
+  name: consul
+  tls: {enabled: true}
+  acls: {manageSystemACLs: true}
+  gossipEncryption: {autoGenerate: true}
+server: {replicas: 2}
+connectInject: {enabled: true, replicas: 1}
+"""
+ANSWERS = "/var/lib/answers"
+
+
+def caller():
+    """Calls `api` from its start to its end, and leaves the answers on the node."""
+    loop = 'trap exit TERM; while :; do echo $HOSTNAME $(timeout 10 wget -qO- http://api || echo FAILED) >> /answers/all; sleep 0.1; done'
+    template = pod("shop", command=["sh", "-c", loop], volumeMounts=[{"name": "answers", "mountPath": "/answers"}])
+    template["spec"]["volumes"] = [{"name": "answers", "hostPath": {"path": ANSWERS, "type": "DirectoryOrCreate"}}]
+    return service("shop", template)
+
+
+def test_the_page_replaces_an_installation_without_a_failed_request(kubernetes):
+    def answers():
+        return [tuple(line.split()) for line in kubernetes.sandbox.attempt(f"cat {ANSWERS}/all").stdout.splitlines()]
+
+    (kubernetes.folder / "values.yaml").write_text(VALUES)
+    kubernetes.run(f"helm install consul {CHART} --namespace=consul --create-namespace --values=values.yaml --set server.replicas=1")
+    kubernetes.await_installation()
+    kubernetes.apply(*service("api", pod("api", readinessProbe={"httpGet": {"port": 8080}, "periodSeconds": 1, "timeoutSeconds": 5})),
+                     *caller(), allow("api", "shop"))
+    wait_until("a call", lambda: answers()[-1][-1].startswith("api-"), PATIENCE)
+    start = len(answers())
+
+    variables = {**kubernetes.environment, "SOURCE": str(PROJECT), "VALUES": "values.yaml", "OLD_INJECTOR": "consul-controller"}
+    with Shell(kubernetes.folder, variables) as shell:
+        shell.follow("docs/guides/kubernetes-takeover.md")
+    servers = Servers(kubernetes, "proconsul")
+    assert len(servers.get("/v1/status/peers")) == 2
+    assert [entry["Meta"]["k8s-cluster"] for entry in servers.get("/v1/config/service-intentions")] == ["main"]
+    assert [instance["Meta"]["k8s-cluster"] for instance in servers.instances("api")] == ["main"]
+
+    end = len(answers())
+    wait_until("further calls", lambda: len(answers()) > end + 10)
+    during = answers()[start:]
+    print(f"{len(during)} requests")
+    assert [answer for answer in during if not answer[-1].startswith("api-")] == []
+    assert [len(set(names)) for names in zip(*during, strict=True)] == [2, 2]
