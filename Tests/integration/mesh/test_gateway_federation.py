@@ -5,7 +5,7 @@ import socket
 import ssl
 
 import pytest
-from harness import wait_until
+from harness import DEADLINE, wait_until
 
 from .calls import Traffic, who
 from .marks import builtin_only
@@ -51,6 +51,12 @@ def statuses(site):
     return [member["Status"] for member in site.cluster.wait_for_leader().get("/v1/agent/members?wan=1")]
 
 
+def wait_for_members(first, second):
+    """A server that was declared failed before its gateway ran may come back only with the WAN's exchange of states, once a minute."""
+    alive = [1] * len(first.cluster.servers + second.cluster.servers)
+    wait_until("all servers are alive", lambda: statuses(first) == statuses(second) == alive, 3 * DEADLINE)
+
+
 def use_every_protocol(first, second):
     for site, other in (first, second), (second, first):
         site.agent.cli("snapshot", "save", f"-datacenter={other.name}", "other.snap")
@@ -67,7 +73,7 @@ def use_every_protocol(first, second):
 @pytest.mark.duration(45)
 def test_calls_and_traffic_outlive_a_leader_and_a_gateway(federate):
     first, second = federate(servers=3)
-    wait_until("all servers are alive", lambda: statuses(first) == statuses(second) == [1] * 6)
+    wait_for_members(first, second)
     use_every_protocol(first, second)
     assert [state["Datacenter"] for state in second.agent.get("/v1/internal/federation-states")] == ["dc1", "dc2"]
     assert first.agent.get("/v1/internal/federation-state/dc2")["State"]["MeshGateways"][0]["Service"]["ID"] == "gateway-0"
@@ -100,7 +106,7 @@ def test_calls_and_traffic_outlive_a_leader_and_a_gateway(federate):
 @pytest.mark.parametrize("place", [0, 1], ids=["as_primary", "as_secondary"])
 def test_consul_federates_with_us(federate, consul, place):
     first, second = federate(binaries=[consul if number == place else None for number in range(2)])
-    wait_until("all servers are alive", lambda: statuses(first) == statuses(second) == [1, 1])
+    wait_for_members(first, second)
     use_every_protocol(first, second)
 
 
