@@ -83,7 +83,7 @@ package struct KubernetesController: Sendable {
     let services = ResourceCache(
       "/api/v1/services", api, changed: { for signal in [catalog, routes] { signal.raise() } },
       parse: { KubernetesService($0) })
-    let gateways = Latest<[GatewayDefinition]>(changed: catalog.raise)
+    let gateways = LatestValue<[GatewayDefinition]>(changed: catalog.raise)
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await pods.follow(logger: logger) }
       tasks.addTask { await services.follow(logger: logger) }
@@ -151,7 +151,7 @@ package struct KubernetesController: Sendable {
 
   private func maintainCatalog(
     _ pods: ResourceCache<MeshPod>, _ services: ResourceCache<KubernetesService>,
-    _ gateways: Latest<[GatewayDefinition]>, _ changes: WakeSignal
+    _ gateways: LatestValue<[GatewayDefinition]>, _ changes: WakeSignal
   ) async {
     let slices = ResourceCache("/apis/discovery.k8s.io/v1/endpointslices", api, changed: changes.raise) {
       ServiceEndpoints($0)

@@ -34,7 +34,7 @@ final class WakeSignal: Sendable {
 }
 
 /// A value that one task finds out, and others use.
-final class Latest<Value: Sendable & Equatable>: Sendable {
+final class LatestValue<Value: Sendable & Equatable>: Sendable {
   private let stored = Mutex<Value?>(nil)
   private let changed: @Sendable () -> Void
 

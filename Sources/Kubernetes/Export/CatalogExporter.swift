@@ -16,7 +16,7 @@ struct CatalogExporter: Sendable {
     let changes = WakeSignal()
     let services = ManagedObjects(.service, for: "catalog", in: api.namespace, api, changed: changes.raise)
     let slices = ManagedObjects(.endpointSlice, for: "catalog", in: api.namespace, api, changed: changes.raise)
-    let catalog = Latest<[CatalogExport.Instance]>(changed: changes.raise)
+    let catalog = LatestValue<[CatalogExport.Instance]>(changed: changes.raise)
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await services.cache.follow(logger: logger) }
       tasks.addTask { await slices.cache.follow(logger: logger) }
@@ -35,7 +35,7 @@ struct CatalogExporter: Sendable {
   }
 
   /// One query that Consul's servers have, too. It returns everything after each change, so it rests for longer than it works.
-  private func follow(_ catalog: Latest<[CatalogExport.Instance]>) async {
+  private func follow(_ catalog: LatestValue<[CatalogExport.Instance]>) async {
     var options = QueryOptions()
     options.waitTime = .seconds(60)
     await RetryLoop("read the catalog", logger).run(pause: .milliseconds(250)) {

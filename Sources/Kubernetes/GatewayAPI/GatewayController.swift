@@ -19,7 +19,7 @@ struct GatewayController: Sendable {
   /// Is raised when pods or Services change, too.
   let changes: WakeSignal
   /// For the catalog.
-  let definitions: Latest<[GatewayDefinition]>
+  let definitions: LatestValue<[GatewayDefinition]>
   let client: ConsulClient
   let api: KubernetesAPI
   let logger: Logger
@@ -73,7 +73,8 @@ struct GatewayController: Sendable {
         }
         func objects(_ plural: String) -> [KubernetesObject] { caches[plural]?.values ?? [] }
         var inputs = GatewayPlan.Inputs(
-          backends: Backends(services: services, pods: pods, grants: objects("referencegrants"), ownership.placement))
+          backends: BackendResolver(
+            services: services, pods: pods, grants: objects("referencegrants"), ownership.placement))
         inputs.classes = objects("gatewayclasses")
         inputs.gateways = objects("gateways")
         for kind in RouteKind.allCases { inputs.routes[kind] = objects(kind.plural) }

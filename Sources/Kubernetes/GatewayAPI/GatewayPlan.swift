@@ -13,7 +13,7 @@ struct GatewayPlan {
     var routes: [RouteKind: [KubernetesObject]] = [:]
     /// The labels of each namespace.
     var namespaces: [String: [String: String]] = [:]
-    let backends: Backends
+    let backends: BackendResolver
   }
 
   struct Route {

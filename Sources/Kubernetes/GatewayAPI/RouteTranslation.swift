@@ -7,11 +7,11 @@ struct RouteTranslation {
 
   let route: KubernetesObject
   let kind: RouteKind
-  let backends: Backends
+  let backends: BackendResolver
   /// The first backend that leads nowhere.
   private(set) var unresolved: Condition?
 
-  init(_ route: KubernetesObject, _ kind: RouteKind, _ backends: Backends) {
+  init(_ route: KubernetesObject, _ kind: RouteKind, _ backends: BackendResolver) {
     self.route = route
     self.kind = kind
     self.backends = backends
@@ -125,12 +125,16 @@ struct RouteTranslation {
     match.method = json.text("method")
     match.headers = json.items("headers").map { condition in
       var header = HTTPHeaderMatch()
-      (header.match, header.name, header.value) = (kind(condition), condition.text("name"), condition.text("value"))
+      header.match = kind(condition)
+      header.name = condition.text("name")
+      header.value = condition.text("value")
       return header
     }
     match.query = json.items("queryParams").map { condition in
       var query = HTTPQueryMatch()
-      (query.match, query.name, query.value) = (kind(condition), condition.text("name"), condition.text("value"))
+      query.match = kind(condition)
+      query.name = condition.text("name")
+      query.value = condition.text("value")
       return query
     }
     func variant(_ kind: String, _ path: String, becoming replacement: String?) -> HTTPRouteRule {

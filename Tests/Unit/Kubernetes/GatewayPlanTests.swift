@@ -17,7 +17,7 @@ struct GatewayPlanTests {
     grants: [KubernetesObject] = []
   ) -> GatewayPlan {
     var inputs = GatewayPlan.Inputs(
-      backends: Backends(services: [sampleService()], pods: [], grants: grants, Placement()))
+      backends: BackendResolver(services: [sampleService()], pods: [], grants: grants, Placement()))
     inputs.classes = [object("consul", in: "", #"{"controllerName": "\#(GatewayPlan.controllerName)"}"#)]
     inputs.gateways = [
       object("front", #"{"gatewayClassName": "consul", "listeners": [\#(listeners)]\#(more)}"#),

@@ -1,7 +1,7 @@
 import Model
 
 /// Finds the service of the mesh behind a `backendRef`.
-struct Backends {
+struct BackendResolver {
   private let services: [String: KubernetesService]
   /// By namespace.
   private let pods: [String: [MeshPod]]
