@@ -91,7 +91,8 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """In a parallel run the longest tests begin first."""
     workers = getattr(config, "workerinput", {}).get("workercount", 0)
-    if not workers:
+    # The tests of one Kubernetes build on each other.
+    if not workers or any(item.get_closest_marker("kubernetes") for item in items):
         return
     items.sort(key=lambda item: -item.get_closest_marker("duration", pytest.mark.duration(0).mark).args[0])
     # Each worker is handed two tests at first. The second waits for the first, so it is a short one.

@@ -199,7 +199,8 @@ def test_a_gateway_ends_tls_passes_tcp_and_tells_what_it_cannot_serve(kubernetes
     secure = f"--cacert {kubernetes.folder}/shop.crt --resolve shop.example:443:{address} https://shop.example"
     wait_until("a call with TLS", lambda: outside.fetch(f"{secure}/greeting") == "Hello", PATIENCE)
     wait_until("a call over TCP", lambda: outside.fetch(f"http://{address}:7000").startswith("api-"), PATIENCE)
-    assert outside.fetch(f"{secure}/greeting/lost --output /dev/null --write-out '%{{http_code}}'") == "503"
+    # The former pod lacks the Secret, and gets connections until it has been replaced.
+    wait_until("a dead end", lambda: outside.fetch(f"{secure}/greeting/lost --output /dev/null --write-out '%{{http_code}}'") == "503")
     assert conditions(kubernetes.get("httproute/lost")["status"]["parents"][0]) == {"Accepted": "Accepted", "ResolvedRefs": "BackendNotFound"}
     assert [(listener["attachedRoutes"], conditions(listener)["Accepted"]) for listener in kubernetes.get("gateway/front")["status"]["listeners"]] \
         == [(2, "Accepted"), (1, "Accepted"), (0, "UnsupportedProtocol")]
