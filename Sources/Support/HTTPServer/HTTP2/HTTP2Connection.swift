@@ -24,7 +24,9 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
   private var responseWindow = HTTP2Limits.initialWindow
   /// Runs while there is no stream.
   private var deadline: Scheduled<Void>?
+  private let output = HTTP2Output()
   private var isReading = false
+  private var isFlushScheduled = false
   /// Whether the connection takes no more streams.
   private var isDraining = false
   /// Whether the client was told of an error that concerns the whole connection.
@@ -42,7 +44,7 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
     let codec = NIOHTTP2Handler(
       mode: .server, frameDelegate: self, connectionConfiguration: HTTP2Limits.connection(headSize: headLimit),
       streamConfiguration: HTTP2Limits.stream)
-    return [EarlyAcknowledgementHandler(), codec, self]
+    return [output, EarlyAcknowledgementHandler(), codec, self]
   }
 
   // MARK: channel events
@@ -102,7 +104,12 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
   }
 
   func wroteFrame(_ frame: HTTP2Frame) {
-    if case .goAway(_, let code, _) = frame.payload, code != .noError { hasFailed = true }
+    switch frame.payload {
+    case .headers(let head) where head.headers.first?.value != "100":
+      output.nextFields = streams[frame.streamID]?.unsentFields.take()
+    case .goAway(_, let code, _) where code != .noError: hasFailed = true
+    default: break
+    }
   }
 
   /// The codec reports errors of single streams here, too. Those must not end the other streams.
@@ -178,9 +185,14 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
     flush()
   }
 
-  /// The responses to the requests of one read leave together.
+  /// The responses of one turn of the event loop leave together, such as those that one read from a server has brought.
   func flush() {
-    if !isReading { context?.flush() }
+    guard !isReading, !isFlushScheduled, let context else { return }
+    isFlushScheduled = true
+    context.eventLoop.assumeIsolated().execute { [self] in
+      isFlushScheduled = false
+      self.context?.flush()
+    }
   }
 
   // MARK: closing
@@ -206,6 +218,7 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
 
   func abort() {
     isDraining = true
+    if isFlushScheduled { context?.flush() }
     context?.close(promise: nil)
   }
 }

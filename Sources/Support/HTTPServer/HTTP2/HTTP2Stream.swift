@@ -13,6 +13,8 @@ final class HTTP2Stream {
     case closed
   }
 
+  private static let success: HPACKHeaders = [":status": "200"]
+
   private let id: HTTP2StreamID
   private let connection: HTTP2Connection
   private var state = State.answering
@@ -28,6 +30,8 @@ final class HTTP2Stream {
   /// Whether the response is sent in parts.
   private(set) var isStreamed = false
   private var unsentBytes = 0
+  /// From the beginning of the response until the codec writes its HEADERS frame.
+  var unsentFields: ResponseFields?
 
   // What the stream costs of its client's `StreamQuota`:
 
@@ -165,7 +169,7 @@ final class HTTP2Stream {
     if method == .head || body.readableBytes == 0 {
       return finish(with: .headers(.init(headers: fields, endStream: true)))
     }
-    _ = connection.write(.headers(.init(headers: fields)), on: id)
+    connection.send(.headers(.init(headers: fields)), on: id)
     finish(with: .data(.init(data: .byteBuffer(body), endStream: true)))
   }
 
@@ -188,25 +192,21 @@ final class HTTP2Stream {
 
   func end() { finish(with: .data(.init(data: .byteBuffer(ByteBuffer()), endStream: true))) }
 
-  /// The fields that begin the response; nil if it cannot be sent, in which case the stream is reset.
+  /// The status with which the codec begins the response; nil if it cannot be sent, in which case the stream is reset.
   private func fields(_ status: HTTPStatus, length: Int?, _ headers: (inout HeadWriter) -> Void) -> HPACKHeaders? {
     let date = shared.dateText
     shared.head.clear()
     headers(&shared.head)
-    let fields = HPACKHeaders(status, lines: shared.head.bytes, length: length, date: date)
-    guard fields.fitsIntoFrame else {
-      // Clients repeat a request that requires HTTP/1.1, which a write must not be.
-      reset(method.isSafe ? .http11Required : .internalError)
-      return nil
-    }
+    let fields = ResponseFields(lines: shared.head.bytes, length: length, date: date)
     guard holdResponse(length ?? 0) else { return nil }
+    unsentFields = fields
     deadline.take()?.cancel()
     if let seconds = shared.timeouts.response {
       deadline = shared.schedule(inSeconds: seconds) { [self] in
         if owner?.isLongLived != true { reset(.cancel) }
       }
     }
-    return fields
+    return status == .ok ? Self.success : [":status": String(status.code)]
   }
 
   /// Resets the stream if the client has too many responses that it does not read.

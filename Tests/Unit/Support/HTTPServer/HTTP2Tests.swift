@@ -73,11 +73,17 @@ import Testing
     #expect(connection[connection.open("GET", "/a", Array(repeating: ("cookie", "a=b"), count: 201))].status == "200")
   }
 
-  @Test func aHeadThatFitsIntoNoFrameAsksForHTTP1() throws {
+  @Test(arguments: [0, 126, 127, 128, 255, 16_200, 16_384]) func aHeadOfAnyLengthArrivesWhole(length: Int) throws {
     let connection = try TestHTTP2Connection()
     let id = connection.open("GET", "/later")
-    connection.handler.later?.send(.ok, text: "") { $0.write("Location", String(repeating: "é", count: 4000)) }
-    #expect(connection[id].reset == .http11Required)
+    let value = String(repeating: "x", count: length)
+    connection.handler.later?.send(.notFound, text: "none") { head in
+      head.write("Location", value)
+      head.write("X-Second", value)
+    }
+    #expect(connection[id].status == "404")
+    #expect(connection[id].fields.first(name: "location") == value)
+    #expect(connection[id].fields.first(name: "x-second") == value)
     #expect(connection[connection.open("GET", "/a")].status == "200")
   }
 

@@ -64,7 +64,9 @@ final class TestHTTP2Connection {
       connections, quota: StreamQuota(address: "a", counts: counts) { limits },
       surplus: isSurplus ? SurplusConnection("a", limit: 1, among: ClientConnections()) : nil)
     server = EmbeddedChannel(handlers: connection.handlers, loop: loop)
-    let codec = NIOHTTP2Handler(mode: .client, headerBlockValidation: .disabled)
+    let codec = NIOHTTP2Handler(
+      mode: .client, initialSettings: [HTTP2Setting(parameter: .maxHeaderListSize, value: 1 << 16)],
+      headerBlockValidation: .disabled)
     near = EmbeddedChannel(handlers: [codec, client], loop: loop)
     for channel in [server, near] { try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 443)).wait() }
   }
@@ -111,6 +113,7 @@ final class TestHTTP2Connection {
     var hasMoved = true
     while hasMoved {
       hasMoved = false
+      loop.run()
       for (from, to) in [(near, server), (server, near)] {
         while case .byteBuffer(let bytes)? = try? from.readOutbound(as: IOData.self) {
           hasMoved = true

@@ -1,0 +1,59 @@
+import NIOCore
+
+/// Joins the small writes of `NIOHTTP2Handler`. TLS would make a record of each, and a response has three.
+final class HTTP2Output: ChannelOutboundHandler {
+  typealias OutboundIn = IOData
+  typealias OutboundOut = ByteBuffer
+
+  /// The most that a TLS record holds (RFC 8446 section 5.1).
+  private static let recordSize = 16 << 10
+
+  /// The next write is a HEADERS frame, to which these belong.
+  var nextFields: ResponseFields?
+
+  private var joined = ByteBuffer()
+  private var promises: [EventLoopPromise<Void>] = []
+
+  func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+    guard case .byteBuffer(let bytes) = unwrapOutboundIn(data) else {
+      promise?.fail(ChannelError.operationUnsupported)
+      return
+    }
+    if bytes.readableBytes >= Self.recordSize / 2 {
+      pass(context)
+      return context.write(wrapOutboundOut(bytes), promise: promise)
+    }
+    if joined.capacity == 0 { joined = context.channel.allocator.buffer(capacity: 2048) }
+    if let fields = nextFields.take() {
+      fields.write(extending: bytes, to: &joined)
+    } else {
+      joined.writeImmutableBuffer(bytes)
+    }
+    if let promise { promises.append(promise) }
+    if joined.readableBytes >= Self.recordSize / 2 { pass(context) }
+  }
+
+  func flush(context: ChannelHandlerContext) {
+    pass(context)
+    context.flush()
+  }
+
+  func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+    pass(context)
+    context.close(mode: mode, promise: promise)
+  }
+
+  func handlerRemoved(context: ChannelHandlerContext) {
+    for promise in exchange(&promises, with: []) { promise.fail(ChannelError.ioOnClosedChannel) }
+  }
+
+  private func pass(_ context: ChannelHandlerContext) {
+    guard joined.readableBytes > 0 || !promises.isEmpty else { return }
+    let bytes = exchange(&joined, with: ByteBuffer())
+    let waiting = exchange(&promises, with: [])
+    guard waiting.count > 1 else { return context.write(wrapOutboundOut(bytes), promise: waiting.first) }
+    context.write(wrapOutboundOut(bytes)).whenComplete { result in
+      for promise in waiting { promise.completeWith(result) }
+    }
+  }
+}
