@@ -23,6 +23,8 @@ final class Instance {
   var ejectedUntil = NIODeadline.distantPast
   /// Created for the first request.
   var pool: ConnectionPool?
+  /// Created for the first TCP connection.
+  var carriers: CarrierPool?
   /// Peak EWMA in seconds: it jumps up to a slow response, and decays only with time.
   private var latency = 0.0
   private var observedAt: NIODeadline?
@@ -30,6 +32,11 @@ final class Instance {
   init(_ endpoint: ProxyEndpoint) {
     self.endpoint = endpoint
     name = endpoint.name
+  }
+
+  func drainPools() {
+    pool.take()?.drain()
+    carriers.take()?.drain()
   }
 
   var weight: Int { max(endpoint.weight, 1) }

@@ -16,6 +16,8 @@ struct Configuration: Sendable {
   private(set) var routeTables: [String: RouteTable] = [:]
   private(set) var adminAddresses: Set<ListenAddress> = []
   private(set) var clusterTLS: [String: NIOSSLContext] = [:]
+  /// The same with the offer of a `Carrier`, for the clusters that may use one.
+  private(set) var carrierTLS: [String: NIOSSLContext] = [:]
   /// In the order of each listener's filter chains.
   private(set) var listenerTLS: [ListenAddress: [NIOSSLContext?]] = [:]
   private(set) var breakers: [String: CircuitBreakers] = [:]
@@ -115,6 +117,12 @@ struct Configuration: Sendable {
     for cluster in clusters {
       clusterTLS[cluster.name] = context(for: cluster.name) {
         try cluster.tls.map { try TLSParameters($0, of: cluster, in: snapshot) }
+      }
+      guard cluster.mayUseCarriers, clusterTLS[cluster.name] != nil else { continue }
+      carrierTLS[cluster.name] = context(for: cluster.name) {
+        var parameters = try cluster.tls.map { try TLSParameters($0, of: cluster, in: snapshot) }
+        parameters?.protocols = [Carrier.applicationProtocol]
+        return parameters
       }
     }
     for listener in snapshot.listeners {

@@ -47,6 +47,10 @@ final class DownstreamConnection {
   private(set) var tunnel: StreamInfo?
   private let worker: Worker
   private var state = State.accepted
+  /// Set if the caller may use the connection for one tunnel after the other.
+  private var carrier: Carrier?
+  /// The context of the handshake, which stands for this proxy's certificate and the roots that have verified the caller.
+  private var handshakeContext: NIOSSLContext?
   /// Nil if the listener does not enforce intentions.
   private(set) var policy: RBACPolicy?
   /// The requests in flight that `policy` has allowed, by their `StreamInfo`.
@@ -122,6 +126,7 @@ final class DownstreamConnection {
 
   private func startHandshake(_ chain: FilterChain) {
     state = .handshaking(chain)
+    handshakeContext = chain.tls
     connection.onHandshake = { self.handshakeCompleted(negotiated: $0) }
     guard let handler = chain.makeTLSHandler(), (try? connection.startTLS(handler)) != nil else {
       reject(.handshake, "the listener has no usable certificate")
@@ -186,7 +191,8 @@ final class DownstreamConnection {
     authorize(by: chain)
     guard connection.isOpen else { return }
     if chain.isTCP {
-      startTCPProxy(chain)
+      startTCPProxy(
+        chain, from: connection.applicationProtocol == Carrier.applicationProtocol ? startCarrier() : connection)
       return
     }
     let detector = ProtocolDetector.http(connection, maxHeadSize: chain.maxHeadSize) { [self] stream in
@@ -196,23 +202,47 @@ final class DownstreamConnection {
     if worker.isDraining { connection.drain() }
   }
 
-  private func startTCPProxy(_ chain: FilterChain) {
+  private func startCarrier() -> CarriedTunnel {
+    let role = Carrier.Role.callee { [self] in
+      admitsAnotherTunnel
+    } begin: { [self] tunnel in
+      guard let chain = state.filterChain else { return tunnel.abort() }
+      stats = worker.downstreamStats.chains[DownstreamStats.Chain(chain)]
+      stats?.connections += 1
+      startTCPProxy(chain, from: tunnel)
+    }
+    let carrier = Carrier(connection, as: role)
+    self.carrier = carrier
+    return carrier.start()
+  }
+
+  /// Only if a new connection would be accepted, too. Intentions are enforced on this one whenever they change.
+  private var admitsAnotherTunnel: Bool {
+    guard case .proxying(let chain) = state, let certificate = connectionInfo.peerCertificate else { return false }
+    // Idle carriers would use up the limit of connections.
+    return chain.tls === handshakeContext && chain.settings.connectionsMax <= 0 && !worker.isDraining
+      && worker.environment.unixSeconds < Int64(certificate.notValidAfter)
+  }
+
+  private func startTCPProxy(_ chain: FilterChain, from caller: any TunnelEnd) {
     let info = StreamInfo(connection: connectionInfo, start: worker.loop.now)
     tunnel = info
-    connection.onClose.append { [self] in
+    caller.onClose.append { [self] in
       info.end = worker.loop.now
       streamEnded(info)
+      tunnel = nil
+      stats = nil
     }
     let cluster =
       chain.settings.goesByServerName
       ? worker.clustersByServerName[connectionInfo.serverName] : worker.clusters[chain.settings.cluster ?? ""]
     chain.authorizers[...].authorizeConnection(info) { [self] failure in
-      guard connection.isOpen else { return }
+      guard caller.isOpen else { return }
       if let failure {
         info.failure = failure
         reject(.denied, failure.rawValue)
       } else {
-        TCPProxy(downstream: connection, cluster: cluster, info: info).connect()
+        TCPProxy(downstream: caller, cluster: cluster, info: info).connect()
       }
     }
   }
@@ -259,6 +289,7 @@ final class DownstreamConnection {
   func configurationChanged() {
     worker.assertInEventLoop()
     guard let current = state.filterChain, connection.isOpen else { return }
+    if let carrier, carrier.isIdle { return carrier.end() }
     guard !worker.configuration.closedAddresses.contains(address) else {
       connection.abort()
       return
@@ -297,7 +328,7 @@ final class DownstreamConnection {
 
   private func closed() {
     worker.downstreams[ObjectIdentifier(self)] = nil
-    if connection.hasTimedOut, !worker.isDraining { worker.countRejection(.slowCaller) }
+    if carrier.take() == nil, connection.hasTimedOut, !worker.isDraining { worker.countRejection(.slowCaller) }
     guard case .handshakeFailed(let cause)? = connection.error as? NIOSSLError else { return }
     // TCP health checks connect and disconnect without a handshake.
     if cause != .sslError([.eofDuringHandshake]) { reject(.handshake, connection.failureText) }

@@ -3,7 +3,7 @@ import ProconsulProxySpec
 
 /// Connects a downstream connection to an instance of a cluster, and joins the two in a tunnel.
 struct TCPProxy {
-  let downstream: Connection
+  let downstream: any TunnelEnd
   /// Nil if no cluster has the configured name, or the SNI.
   let cluster: Cluster?
   let info: StreamInfo
@@ -27,7 +27,7 @@ struct TCPProxy {
       return
     }
     instance.activeCount += 1
-    ConnectAttempt.start(to: instance.endpoint, in: chosen) { upstream in
+    chosen.connect(to: instance) { upstream in
       chosen.record(upstream == nil ? .gatewayFailure : .success, of: instance, since: start)
       if let upstream {
         upstream.onClose.append { instance.activeCount -= 1 }

@@ -8,6 +8,12 @@ import ProconsulProxySpec
 final class ConnectAttempt {
   typealias Completion = (Connection?) -> Void
 
+  /// A TLS context that offers another protocol, and what to do instead of completing if the server refuses it for that.
+  struct Offer {
+    let context: NIOSSLContext
+    let refused: () -> Void
+  }
+
   private enum State {
     case dialing(Completion)
     case handshaking(Connection, Completion)
@@ -16,19 +22,23 @@ final class ConnectAttempt {
 
   private let cluster: Cluster
   private let endpoint: ProxyEndpoint
+  private let offer: Offer?
   private var state: State
   private var timer: Scheduled<Void>?
   private var worker: Worker { cluster.worker }
 
-  private init(cluster: Cluster, endpoint: ProxyEndpoint, completion: @escaping Completion) {
+  private init(cluster: Cluster, endpoint: ProxyEndpoint, offer: Offer?, completion: @escaping Completion) {
+    self.offer = offer
     self.cluster = cluster
     self.endpoint = endpoint
     state = .dialing(completion)
   }
 
   /// - Parameter completion: receives the connection, or nil. It is called once, and never before this returns.
-  static func start(to endpoint: ProxyEndpoint, in cluster: Cluster, completion: @escaping Completion) {
-    ConnectAttempt(cluster: cluster, endpoint: endpoint, completion: completion).dial()
+  static func start(
+    to endpoint: ProxyEndpoint, in cluster: Cluster, offering offer: Offer? = nil, completion: @escaping Completion
+  ) {
+    ConnectAttempt(cluster: cluster, endpoint: endpoint, offer: offer, completion: completion).dial()
   }
 
   private func dial() {
@@ -68,7 +78,7 @@ final class ConnectAttempt {
   }
 
   private func startHandshake(on connection: Connection, _ tls: ClusterTLS) {
-    guard let context = cluster.tlsContext else {
+    guard let context = offer?.context ?? cluster.tlsContext else {
       fail("the cluster's TLS settings are unusable")
       return
     }
@@ -92,6 +102,11 @@ final class ConnectAttempt {
   private func closed(_ connection: Connection) {
     cluster.breakers.connections.release()
     guard case .handshaking = state else { return }
+    // The alert of RFC 7301 section 3.2, for which the TLS library has only a text.
+    if let offer, let error = connection.error, "\(error)".contains("NO_APPLICATION_PROTOCOL") {
+      _ = finish()
+      return offer.refused()
+    }
     if case .handshakeFailed? = connection.error as? NIOSSLError { worker.countRejection(.handshake) }
     fail(connection.failureText)
   }

@@ -54,6 +54,8 @@ final class Connection: ChannelDuplexHandler {
   /// The first error on the channel.
   private(set) var error: (any Error)?
   private(set) var hasTimedOut = false
+  /// What ALPN has negotiated.
+  private(set) var applicationProtocol: String?
 
   private var state = State.closed
   private var delegate: (any ConnectionDelegate)?
@@ -143,6 +145,7 @@ final class Connection: ChannelDuplexHandler {
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if case .handshakeCompleted(let negotiated)? = event as? TLSUserEvent {
+      applicationProtocol = negotiated
       if isOpen { onHandshake.take()?(negotiated) }
     } else if event as? ChannelEvent == .inputClosed, input == .open {
       input = .ended
@@ -170,13 +173,18 @@ final class Connection: ChannelDuplexHandler {
   }
 
   /// Writes at once unless other output is waiting. That saves a copy, but the delegate may be called back.
-  func sendImmediately(_ bytes: ByteBuffer) {
+  func sendImmediately(_ bytes: ByteBuffer) { sendImmediately(bytes, followedBy: nil) }
+
+  func sendImmediately(_ bytes: ByteBuffer, followedBy more: ByteBuffer?) {
     guard flush == .idle, output == .open, let context else {
       send(bytes)
+      if let more { send(more) }
       return
     }
     lastActivity = worker.coarseNow
-    context.writeAndFlush(Self.wrapOutboundOut(bytes), promise: nil)
+    context.write(Self.wrapOutboundOut(bytes), promise: nil)
+    if let more { context.write(Self.wrapOutboundOut(more), promise: nil) }
+    context.flush()
   }
 
   /// Lets the caller serialize straight into the output buffer.

@@ -13,6 +13,8 @@ final class Cluster {
   private(set) var settings = ProxyCluster()
   /// Nil for plaintext, and also if TLS is required but its settings are unusable.
   private(set) var tlsContext: NIOSSLContext?
+  /// The same with the offer of a `Carrier`; nil if the cluster may not use one.
+  private(set) var carrierTLS: NIOSSLContext?
   /// In order of priority.
   var failoverTargets: [Cluster] = []
   var retryBudget = RetryBudget()
@@ -28,17 +30,21 @@ final class Cluster {
   func update(_ new: ProxyCluster, in configuration: Configuration) {
     worker.assertInEventLoop()
     tlsContext = configuration.clusterTLS[new.name]
+    // With another certificate or other roots, a new tunnel needs a new handshake.
+    if exchange(&carrierTLS, with: configuration.carrierTLS[new.name]) !== carrierTLS {
+      for instance in balancer.instances { instance.carriers.take()?.drain() }
+    }
     // Connections that were verified against another identity must not be reused.
     if new.tls != settings.tls { drainPools() }
     if new == settings { return }
     settings = new
     speaksHTTP2 = new.speaksHTTP2
     let removed = balancer.update(new)
-    for instance in removed { instance.pool.take()?.drain() }
+    for instance in removed { instance.drainPools() }
   }
 
   func drainPools() {
-    for instance in balancer.instances { instance.pool.take()?.drain() }
+    for instance in balancer.instances { instance.drainPools() }
   }
 
   /// The instances that pass their checks and are not ejected.
@@ -79,6 +85,14 @@ final class Cluster {
       instance.pool = pool
     }
     return pool
+  }
+
+  /// Connects a TCP tunnel to an instance.
+  func connect(to instance: Instance, _ completion: @escaping CarrierPool.Completion) {
+    guard carrierTLS != nil else { return ConnectAttempt.start(to: instance.endpoint, in: self) { completion($0) } }
+    let carriers = instance.carriers ?? CarrierPool(cluster: self, endpoint: instance.endpoint)
+    instance.carriers = carriers
+    carriers.connect(completion)
   }
 
   /// Feeds the latency estimate and outlier detection.

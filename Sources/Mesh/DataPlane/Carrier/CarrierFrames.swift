@@ -1,0 +1,55 @@
+import NIOCore
+
+/// What two built-in proxies send on a `Carrier`: one byte for the kind of a frame, three for its length, and that much data.
+enum CarrierFrame: Equatable {
+  case data(ByteBuffer)
+  case signal(Signal)
+
+  /// The raw values are those on the wire, where data is 0.
+  enum Signal: UInt8 {
+    /// The caller asks for another tunnel.
+    case open = 1
+    /// The callee has begun it.
+    case accept = 2
+    /// No more data follows in this tunnel.
+    case end = 3
+    /// The callee has read all of the last tunnel, and would take another.
+    case ready = 4
+  }
+
+  static let lengthMax = (1 << 24) - 1
+
+  static func header(of signal: Signal) -> UInt32 { UInt32(signal.rawValue) << 24 }
+  static func header(dataLength: Int) -> UInt32 { UInt32(dataLength) }
+}
+
+/// Splits the input of a carrier into frames. Data is passed on as it arrives, so a frame may come in several parts.
+struct CarrierDecoder {
+  struct Malformed: Error {}
+
+  private var header: UInt32 = 0
+  private var headerBytes = 0
+  /// Bytes of data until the next header.
+  private var remaining = 0
+
+  /// - Returns: nil once `input` is used up.
+  mutating func next(from input: inout ByteBuffer) throws(Malformed) -> CarrierFrame? {
+    while remaining == 0 {
+      guard let byte = input.readInteger(as: UInt8.self) else { return nil }
+      header = header << 8 | UInt32(byte)
+      headerBytes += 1
+      guard headerBytes == 4 else { continue }
+      headerBytes = 0
+      let kind = UInt8(header >> 24)
+      remaining = Int(header) & CarrierFrame.lengthMax
+      if kind == 0 { continue }
+      guard remaining == 0, let signal = CarrierFrame.Signal(rawValue: kind) else { throw Malformed() }
+      return .signal(signal)
+    }
+    guard input.readableBytes > 0, let part = input.readSlice(length: min(remaining, input.readableBytes)) else {
+      return nil
+    }
+    remaining -= part.readableBytes
+    return .data(part)
+  }
+}

@@ -1,0 +1,19 @@
+import NIOCore
+
+/// One side of a tunnel: a connection, or the use of a `Carrier` for one.
+protocol TunnelEnd: AnyObject {
+  var worker: Worker { get }
+  var isOpen: Bool { get }
+  /// Precise to a tick.
+  var lastActivity: NIODeadline { get }
+  var onClose: [() -> Void] { get set }
+
+  func setDelegate(_ next: (any ConnectionDelegate)?, unconsumed: ByteBuffer?)
+  func setPaused(_ shouldPause: Bool)
+  func sendImmediately(_ bytes: ByteBuffer)
+  func endOutput()
+  func finish()
+  func abort()
+}
+
+extension Connection: TunnelEnd {}
