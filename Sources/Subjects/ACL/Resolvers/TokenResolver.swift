@@ -9,31 +9,51 @@ import Synchronization
 
 /// Resolves tokens from this server's state.
 ///
-/// Two caches make this fast: the authorizers of tokens, valid until any token, policy or role changes, and the compiled rules
-/// of sets of policies, which most changes leave valid.
+/// Two caches make this fast: the authorizers of tokens, and the compiled rules of sets of policies. After a change to any token,
+/// policy or role, a cached token is compared with the state on its next use, which costs less than resolving it.
 package final class TokenResolver: AuthorizerResolver {
-  private struct CachedToken {
+  /// A class, so that a lookup retains one object.
+  private final class CachedToken: Sendable {
+    /// Nil for the anonymous token of a new cluster.
+    let row: Row<ACLToken>?
     let authorizer: any Authorizer
     let expiration: Timestamp?
+    let rulesKey: [String]
+
+    init(_ row: Row<ACLToken>?, _ authorizer: any Authorizer, rulesKey: [String]) {
+      self.row = row
+      self.authorizer = authorizer
+      self.rulesKey = rulesKey
+      expiration = row?.value.expirationTime
+    }
+  }
+
+  private struct Entry {
+    let token: CachedToken
+    /// The state in which it was last known to be right.
+    let version: AccessVersion
+    let accessIndex: UInt64
   }
 
   private struct Cache {
     var version: AccessVersion?
-    var tokens: [Secret: CachedToken] = [:]
+    var recovery: (secret: Secret, authorizer: any Authorizer)?
+    var tokens = ExpiringTable<Secret, Entry>(TokenResolver.retention)
     /// By the versions of the policies, in order.
     var rules = ExpiringTable<[String], CompiledRules>(TokenResolver.retention)
 
-    /// Drops the tokens of an earlier version. Rules are swept only here, when those of every cached token count as used: streams
-    /// and blocking queries would take rules that are compiled again for a change of their permissions.
+    /// Sweeps only when the version changes. Each token then uses its rules again before they can become idle: streams and blocking
+    /// queries would take rules that are compiled again for a change of their permissions.
     mutating func advance(to new: AccessVersion, now: NIODeadline) {
-      if rules.isSweepDue(now: now) { rules.sweep(now: now) { _ in .ordinary } }
       version = new
-      tokens = [:]
+      guard rules.isSweepDue(now: now) else { return }
+      rules.sweep(now: now) { _ in .ordinary }
+      tokens.sweep(now: now) { _ in .ordinary }
     }
   }
 
-  /// Of compiled rules. The cache of tokens has the same maximum, and is cleared when full.
-  static let retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 256)
+  /// Of tokens, and of compiled rules. Only tokens that exist are cached, and a datacenter may have one for each pod.
+  static let retention = Retention(countMax: 262_144, idleTime: .minutes(5), idleMax: 256)
 
   package let settings: AccessControlSettings
   private let datacenter: String
@@ -41,7 +61,6 @@ package final class TokenResolver: AuthorizerResolver {
   private let now: @Sendable () -> Timestamp
   private let clock: @Sendable () -> NIODeadline
   private let cache = Mutex(Cache())
-  private let recovery = Mutex<(secret: Secret, authorizer: any Authorizer)?>(nil)
 
   /// - Parameter clock: determines the age of compiled rules.
   package init(
@@ -59,42 +78,40 @@ package final class TokenResolver: AuthorizerResolver {
   /// Sets the agent recovery token, which allows access to this agent while no server is reachable; empty for none.
   package func setRecoveryToken(_ secret: Secret) {
     let authorizer = AgentRecovery.authorizer(node: settings.nodeName, fallback: settings.fallback)
-    recovery.withLock { $0 = secret.isEmpty ? nil : (secret, authorizer) }
+    cache.withLock { $0.recovery = secret.isEmpty ? nil : (secret, authorizer) }
   }
 
   /// Whether this is a token of the state or the recovery token.
   package func contains(_ token: String) -> Bool {
     let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
-    if let local = recovery.withLock({ $0 }), local.secret == secret { return true }
     let snapshot = state()
     let version = snapshot.accessVersion
-    // The cache spares the digest of the secret. Only the anonymous token can be in it without being in the state.
-    let isCached = cache.withLock { $0.version == version && $0.tokens[secret] != nil }
-    return (isCached && secret != ACLToken.anonymousSecret) || snapshot.aclTokenRow(secret: secret) != nil
+    // The cache spares the digest of the secret.
+    let isKnown = cache.withLock { cache in
+      cache.recovery?.secret == secret
+        || cache.tokens[secret].map { $0.version == version && $0.token.row != nil } == true
+    }
+    return isKnown || snapshot.aclTokenRow(secret: secret) != nil
   }
 
   package func authorizer(for token: String) throws(AccessControlError) -> any Authorizer {
     let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
-    if let local = recovery.withLock({ $0 }), local.secret == secret { return local.authorizer }
     let snapshot = state()
     let version = snapshot.accessVersion
-    let known = cache.withLock { cache in
+    let (recovery, known) = cache.withLock { cache -> ((any Authorizer)?, Entry?) in
+      if cache.recovery?.secret == secret { return (cache.recovery?.authorizer, nil) }
       if cache.version != version { cache.advance(to: version, now: clock()) }
-      return cache.tokens[secret]
+      return (nil, cache.tokens.use(secret))
     }
-    (known == nil ? TokenMetrics.cacheMiss : TokenMetrics.cacheHit).increment()
-    if let known {
-      if let expiration = known.expiration, expiration <= now() { throw .notFound }
-      return known.authorizer
+    if let recovery { return recovery }
+    let found: CachedToken
+    if let known, known.version == version {
+      TokenMetrics.cacheHit.increment()
+      found = known.token
+    } else {
+      found = try refresh(known, secret, isAnonymous: token.isEmpty, in: snapshot)
     }
-    let start = MetricClock.now
-    defer { TokenMetrics.resolution.record(since: start) }
-    let found = try resolve(secret, isAnonymous: token.isEmpty, in: snapshot)
-    cache.withLock { cache in
-      guard cache.version == version else { return }
-      if cache.tokens.count >= Self.retention.countMax { cache.tokens.removeAll() }
-      cache.tokens[secret] = found
-    }
+    if let expiration = found.expiration, expiration <= now() { throw .notFound }
     return found.authorizer
   }
 
@@ -107,30 +124,57 @@ package final class TokenResolver: AuthorizerResolver {
 
   // MARK: Resolving
 
-  private func resolve(
-    _ secret: Secret, isAnonymous: Bool, in snapshot: StateSnapshot
-  ) throws(AccessControlError) -> CachedToken {
-    guard let token = snapshot.aclTokenRow(secret: secret)?.value else {
+  /// Brings the entry of a token to the version of `snapshot`.
+  private func refresh(_ known: Entry?, _ secret: Secret, isAnonymous: Bool, in snapshot: StateSnapshot)
+    throws(AccessControlError) -> CachedToken
+  {
+    let start = MetricClock.now
+    let row = snapshot.aclTokenRow(secret: secret)
+    let found: CachedToken
+    if let known, let row, Self.isUnchanged(known, row, in: snapshot) {
+      TokenMetrics.cacheHit.increment()
+      found = known.token
+    } else {
+      TokenMetrics.cacheMiss.increment()
+      defer { TokenMetrics.resolution.record(since: start) }
       // A new cluster has no anonymous token yet.
-      guard isAnonymous else {
+      guard row != nil || isAnonymous else {
+        if known != nil { cache.withLock { $0.tokens.remove(secret) } }
         throw settings.primary == nil && snapshot.awaitsBootstrap ? .notBootstrapped : .notFound
       }
-      return CachedToken(
-        authorizer: PolicyAuthorizer(
-          accessorID: ACLToken.anonymousAccessor, rules: rules(of: [], defaults: [], in: .default)), expiration: nil)
+      found = resolve(row, in: snapshot)
     }
-    if token.isExpired(at: now()) { throw .notFound }
-    let all = TokenPolicies(token, in: snapshot, datacenter: datacenter)
-    let rules = rules(of: all.policies, defaults: all.defaults, in: token.scope)
-    return CachedToken(
-      authorizer: PolicyAuthorizer(accessorID: token.accessorID, of: token.scope, rules: rules),
-      expiration: token.expirationTime)
+    let entry = Entry(token: found, version: snapshot.accessVersion, accessIndex: snapshot.accessIndex)
+    cache.withLock { cache in
+      cache.tokens.insert(entry, for: secret) { _ in .ordinary }
+      _ = cache.rules.use(found.rulesKey)
+    }
+    return found
   }
 
-  private func rules(of policies: [ACLPolicy], defaults: [ACLPolicy], in scope: Scope) -> CompiledRules {
+  /// Indexes say nothing across a restore, or about an earlier state.
+  private static func isUnchanged(_ entry: Entry, _ row: Row<ACLToken>, in snapshot: StateSnapshot) -> Bool {
+    entry.token.row === row && entry.version.generation == snapshot.generation && entry.accessIndex > 0
+      && entry.accessIndex < snapshot.accessIndex
+      && !snapshot.permissions(of: row.value, mayDifferSince: entry.accessIndex)
+  }
+
+  private func resolve(_ row: Row<ACLToken>?, in snapshot: StateSnapshot) -> CachedToken {
+    let all = row.map { TokenPolicies($0.value, in: snapshot, datacenter: datacenter) }
+    let scope = row?.value.scope ?? .default
+    let policies = all?.policies ?? []
+    let defaults = all?.defaults ?? []
     let key = CompiledRules.version(of: policies, defaults: defaults, in: scope)
+    let rules = rules(for: key) {
+      CompiledRules.compile(policies, defaults: defaults, of: scope, fallback: settings.fallback)
+    }
+    let accessor = row?.value.accessorID ?? ACLToken.anonymousAccessor
+    return CachedToken(row, PolicyAuthorizer(accessorID: accessor, of: scope, rules: rules), rulesKey: key)
+  }
+
+  private func rules(for key: [String], compile: () -> CompiledRules) -> CompiledRules {
     if let known = cache.withLock({ $0.rules.use(key) }) { return known }
-    let compiled = CompiledRules.compile(policies, defaults: defaults, of: scope, fallback: settings.fallback)
+    let compiled = compile()
     return cache.withLock { cache in
       if let known = cache.rules[key] { return known }
       cache.rules.insert(compiled, for: key) { _ in .ordinary }

@@ -42,10 +42,16 @@ extension StateSnapshot {
   /// Whether a token may have other permissions than it had at an earlier `accessIndex`. False if that is 0, for unknown.
   package func permissions(of token: String, mayDifferSince earlier: UInt64) -> Bool {
     guard earlier > 0, earlier < accessIndex else { return false }
-    let lastShared = max(tables.index(of: IndexName.aclRoles), tables.index(of: IndexName.aclPolicies))
-    guard let token = aclTokenRow(secret: Self.secret(in: token))?.value else {
-      return max(lastShared, tables.index(of: IndexName.aclInNamespaces)) > earlier
+    if let row = aclTokenRow(secret: Self.secret(in: token)) {
+      return permissions(of: row.value, mayDifferSince: earlier)
     }
+    return [IndexName.aclRoles, IndexName.aclPolicies, IndexName.aclInNamespaces].contains {
+      tables.index(of: $0) > earlier
+    }
+  }
+
+  /// The same for a token of this state.
+  func permissions(of token: ACLToken, mayDifferSince earlier: UInt64) -> Bool {
     let ofPartition = tables.in(token.scope.defaultNamespace)
     let lastOfDefaults = max(ofPartition.index(of: IndexName.aclRoles), ofPartition.index(of: IndexName.aclPolicies))
     if tables.record(of: token.scope)?.modifyIndex ?? 0 > earlier

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import ProconsulAuthorization
@@ -95,6 +96,54 @@ import Testing
     #expect(resolver.contains("t"))
     apply(.deleteTokens(ACLTokenBatchDeleteRequest(["accessor-t"])))
     #expect(!resolver.contains("t"))
+  }
+
+  @Test(arguments: 0..<20 as Range<UInt64>) func aCachedTokenAlwaysHasTheRightsOfOneThatIsResolvedAnew(seed: UInt64) {
+    var random = SeededRandom(seed: seed)
+    let names = ["a", "b", "c"]
+    func someLinks() -> [ACLLink] { names.filter { _ in Bool.random(using: &random) }.map { ACLLink(id: $0) } }
+    for step in 0..<200 {
+      let name = names[.random(in: 0..<3, using: &random)]
+      switch Int.random(in: 0..<8, using: &random) {
+      case 0, 1: policy(name, "key \"\(name)\" { policy = \"\(Bool.random(using: &random) ? "read" : "write")\" }")
+      case 2: apply(.deletePolicies(ACLPolicyBatchDeleteRequest([name])))
+      case 3:
+        var role = ACLRole()
+        role.id = name
+        role.name = name
+        role.policies = someLinks()
+        apply(.setRoles(ACLRoleBatchSetRequest([role])))
+      case 4: apply(.deleteRoles(ACLRoleBatchDeleteRequest([name])))
+      case 5: apply(.deleteTokens(ACLTokenBatchDeleteRequest(["accessor-\(name)"])))
+      default:
+        token(name) { token in
+          token.policies = Array(someLinks().prefix(1))
+          token.roles = Array(someLinks().suffix(1))
+        }
+      }
+      let fresh = TokenResolver(resolver.settings, datacenter: "dc1") { [store] in store.current }
+      // A token that is not used at each step has to notice several changes at once.
+      for secret in names where Bool.random(using: &random) {
+        for permission in names.flatMap({ [Permission.keyRead($0), .keyWrite($0)] }) {
+          #expect(
+            allows(secret, permission) == (try? fresh.authorizer(for: secret))?.allows(permission), "step \(step)")
+        }
+      }
+    }
+  }
+
+  @Test func seventeenThousandTokensInUseKeepTheirRules() throws {
+    func identity(_ number: Int) throws -> RulesIdentity? { try resolver.authorizer(for: "t\(number)").identity }
+    func add(_ number: Int) {
+      var node = ACLNodeIdentity()
+      node.nodeName = "n\(number)"
+      node.datacenter = "dc1"
+      token("t\(number)") { $0.nodeIdentities = [node] }
+    }
+    for number in 0..<17_000 { add(number) }
+    let before = try (0..<17_000).map(identity)
+    add(17_000)
+    #expect(try (0..<100).map(identity) == Array(before.prefix(100)))
   }
 
   @Test func rightsComeFromPoliciesRolesAndIdentities() {
