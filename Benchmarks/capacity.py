@@ -2,20 +2,22 @@
 
 The scenarios follow each other on the same servers. Benchmarks/README.md describes them and their figures.
 """
+import concurrent.futures
 import contextlib
 import tempfile
+import threading
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
-from harness import Cluster, wait_until
+from harness import Cluster, NoAnswer, wait_until
 from harness.secured import secured_cluster
 
 from .agents import COMMON, FAST_RAFT, PREFIX
 from .fleet import Fleet
-from .measure import Figures, Run
+from .measure import Figures, Run, milliseconds_since, percentile
 from .tenancy import ENABLED
 
 INSTANCES_PER_AGENT = 10
@@ -23,6 +25,9 @@ AGENTS_PER_PARTITION = 100
 # For comparing processor time. Each partition has a common service of its own, so many would get more writes than one. And
 # without the pause a start takes all processors, whatever it costs.
 EQUAL_LOAD = {"ChangesCommonService": False, "StartPause": "55ms"}
+# How many agents are starting at a time, as in a rollout.
+STARTING = 250
+WRITES_PER_SECOND = 20
 # The fleet's layout needs so many.
 FEWEST_AGENTS = 20
 # Seconds. Gossip takes up to 90 s to give up on a member if few others confirm the suspicion.
@@ -44,12 +49,12 @@ class Datacenter:
 
     # Scenarios
 
-    def start(self, name: str, version: int) -> None:
-        """All agents start at once, and register a version of their instances that the catalog does not have."""
-        with self._measuring(name) as figures:
+    def start(self, name: str, version: int, at_a_time: int = STARTING) -> None:
+        """All agents start, and register a version of their instances that the catalog does not have."""
+        with self._measuring(name) as figures, self._writing(figures):
             began = time.monotonic()
             self.fleet.do(f"kill {self.agents}")
-            self.fleet.do("start")
+            self.fleet.do(f"start {at_a_time}")
             self.failed = 0
             self.fleet.do("await-sync")
             self._await_critical(0)
@@ -123,6 +128,37 @@ class Datacenter:
         assert not found["lost"], f"{found['lost']:g} changes had not reached all their watchers after a minute"
         figures |= {name: value for name, value in found.items() if name.endswith("_ms")}
 
+    @contextlib.contextmanager
+    def _writing(self, figures: Figures) -> Iterator[None]:
+        """A program writes a key through the real client agent during the block. Sets its latency, and the number of elections."""
+        is_over = threading.Event()
+        times: list[float] = []
+
+        def write() -> int:
+            failures = 0
+            with self.cluster.clients[0].client(timeout=PATIENCE) as connection:
+                while not is_over.wait(1 / WRITES_PER_SECOND) or not times:
+                    began = time.monotonic()
+                    try:
+                        failures += connection.call("PUT", "/v1/kv/beside", str(len(times))).status != 200
+                    except NoAnswer:
+                        failures += 1
+                    times.append(milliseconds_since(began))
+            return failures
+
+        term = self._term()
+        with concurrent.futures.ThreadPoolExecutor(1) as background:
+            writer = background.submit(write)
+            try:
+                yield
+            finally:
+                is_over.set()
+        figures |= {"write_p50_ms": percentile(times, 50), "write_p99_ms": percentile(times, 99), "write_max_ms": max(times),
+                    "write_failures": writer.result(), "elections": self._term() - term}
+
+    def _term(self) -> int:
+        return int(self.cluster.wait_for_leader().get("/v1/agent/self")["Stats"]["raft"]["term"])
+
     def _await_critical(self, count: int) -> None:
         """Until the catalog shows so many members as failed."""
         def is_right() -> bool:
@@ -169,7 +205,7 @@ def datacenter(run: Run) -> Figures:
         measured.lose_a_tenth()
         # A change of servers makes all agents sync, which would weigh on any other scenario that followed.
         measured.lose_leader()
-        measured.start("restart", version=2)
+        measured.start("restart", version=2, at_a_time=measured.agents)
         return measured.figures | {"client_mb": measured.cluster.clients[0].process.memory(), "fleet_mb": measured.fleet.memory()}
 
 

@@ -14,8 +14,6 @@ from harness.secured import client_files
 from .agents import PREFIX
 from .measure import Figures
 
-# How many agents may be starting at a time.
-STARTING = 250
 # Besides what the node identity of each token allows.
 RULES = """
 service_prefix "svc-" { policy = "write" }
@@ -43,7 +41,7 @@ class Fleet:
             "Pools": [{"Partition": name, "GossipKey": server.config["encrypt"], "Tokens": _create_tokens(server, agents // len(partitions), name)}
                       for name in partitions],
             "Streams": _has_streams(server),
-            "StartingMax": int(os.environ.get("BENCH_STARTING", STARTING)),
+            "Consul": "proconsul" not in server.get("/v1/agent/self")["Member"]["Tags"]["build"],
             **(settings or {}),
         }))
         self._command = [program, str(file)]

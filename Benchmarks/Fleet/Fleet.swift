@@ -61,12 +61,12 @@ final class Fleet {
   /// Starts agents as fast as this process can: the next one when the event loops have caught up with their work.
   ///
   /// - Parameter starting: the agents of all partitions that may not have synced yet.
-  func start(beside starting: inout [SimulatedAgent]) throws {
+  func start(atATime limit: Int, beside starting: inout [SimulatedAgent]) throws {
     let version = (versions.max() ?? 0) + 1
     for number in 0..<layout.agentCount where running[number] == nil {
       try wait("agents to finish their start") {
-        if starting.count >= settings.startingMax { starting.removeAll { $0.isSynced } }
-        return starting.count < settings.startingMax
+        if starting.count >= limit { starting.removeAll { $0.isSynced } }
+        return starting.count < limit
       }
       let loop = loops[number % loops.count]
       let agent = try SimulatedAgent(number, version: version, environment, on: loop)

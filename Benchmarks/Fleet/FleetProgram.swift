@@ -14,7 +14,7 @@ import Model
 /// It reads one command a line from standard input, and answers each with one line: `name=value` for each figure, or `error:`
 /// and a reason. It ends with its input.
 ///
-///     start             starts all agents that do not run, with a new version of their instances
+///     start COUNT       starts all agents that do not run, with a new version of their instances; so many may be unsynced
 ///     kill COUNT        ends the last agents as `kill -9` would, equally many in each partition
 ///     await-sync        waits until the servers have accepted everything that the running agents have registered
 ///     await-watches     waits until every watch shows the current version and health of its instances
@@ -41,9 +41,9 @@ enum FleetProgram {
 
   private static func perform(_ words: [Substring], _ fleets: [Fleet]) throws -> Figures {
     switch (words.first, words.dropFirst().first.flatMap { Int($0) }) {
-    case ("start", nil):
+    case ("start", let count?):
       var starting: [SimulatedAgent] = []
-      for fleet in fleets { try fleet.start(beside: &starting) }
+      for fleet in fleets { try fleet.start(atATime: count, beside: &starting) }
     case ("kill", let count?): for fleet in fleets { try fleet.kill(count / fleets.count) }
     case ("await-sync", nil): for fleet in fleets { try fleet.awaitSync() }
     case ("await-watches", nil): for fleet in fleets { try fleet.awaitWatches() }

@@ -17,8 +17,9 @@ struct FleetSettings: Record {
   var streams = true
   /// Whether the service that all agents of a partition watch changes, too.
   var changesCommonService = true
-  /// How many agents may be between their start and their first complete sync.
-  var startingMax = Int.max
+  /// Whether the servers run Consul.
+  var isConsul = false
+
   /// The pause after starting an agent.
   var startPause = GoDuration.zero
   /// How long a command waits for a condition.
@@ -32,8 +33,9 @@ struct FleetSettings: Record {
     $0.field("KeyFile", \.keyFile)
     $0.field("Pools", \.pools)
     $0.field("Streams", \.streams)
+    $0.field("Consul", \.isConsul)
     $0.field("ChangesCommonService", \.changesCommonService)
-    $0.field("StartingMax", \.startingMax)
+
     $0.field("StartPause", \.startPause)
     $0.field("Timeout", \.timeout)
   }

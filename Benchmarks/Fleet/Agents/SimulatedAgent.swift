@@ -37,8 +37,7 @@ final class SimulatedAgent: Sendable {
 
     let calls = environment.callSettings(ofAgent: number)
     let servers = ServerList()
-    // Only Proconsul's servers have partitions.
-    if !environment.scope.isDefault { servers.includesConsul = false }
+    servers.includesConsul = environment.settings.isConsul
     let client = RPCClient(group: loop, settings: calls, logger: environment.logger)
     let backend = ClusterBackend(datacenter: datacenter, servers: servers, client: client)
     let views = HealthViews(

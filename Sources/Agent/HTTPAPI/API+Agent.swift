@@ -26,7 +26,7 @@ extension API {
   package convenience init(
     backend: any Backend, resolver: any AuthorizerResolver, control: any AgentControl, local: LocalAgent,
     settings: HTTPSettings, logger: Logger, cache: AgentCache? = nil, leaves: LeafCertificates? = nil,
-    audit: AuditLog? = nil, overload: Overload? = nil
+    audit: AuditLog? = nil, overload: Overload? = nil, throttles: Throttles? = nil, callers: CallerSamples? = nil
   ) {
     var components = Components()
     components[(any AgentControl).self] = control
@@ -38,7 +38,8 @@ extension API {
     self.init(
       endpoints: Endpoints.all, backend: backend, resolver: resolver, nodeName: control.nodeName,
       components: components,
-      settings: settings, logger: logger, cache: cache ?? AgentCache(backend: backend), audit: audit, overload: overload
+      settings: settings, logger: logger, cache: cache ?? AgentCache(backend: backend), audit: audit,
+      overload: overload, throttles: throttles, callers: callers
     )
   }
 

@@ -80,6 +80,7 @@ extension HealthServiceNodes {
   var unselected: HealthServiceNodes? {
     var all = self
     all.tags = []
+    all.health = .all
     all.selection = NodeSelection()
     return all == self ? nil : all
   }

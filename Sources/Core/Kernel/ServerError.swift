@@ -31,6 +31,8 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
   case rateLimited(elsewhere: Bool)
   /// The agent is overloaded (`Overload`); nothing was executed.
   case overloaded(elsewhere: Bool)
+  /// An operator has slowed the caller, and too many of its requests are waiting (`Throttles`).
+  case throttled
   /// The CA's signing rate limit is exceeded.
   case signingLimit
   /// The request needs the service mesh, which is disabled.
@@ -61,6 +63,7 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
     case .rateLimited(true): MatchedPhrase.serverRateLimit
     // Includes the phrase that makes Consul's agents retry.
     case .overloaded(let elsewhere): "\(MatchedPhrase.overloaded): \(Self.rateLimited(elsewhere: elsewhere))"
+    case .throttled: "\(MatchedPhrase.rateLimitExceeded): an operator has throttled this token or address"
     case .signingLimit: MatchedPhrase.signingRateLimit
     case .meshDisabled: MatchedPhrase.meshDisabled
     case .rateLimited(false):

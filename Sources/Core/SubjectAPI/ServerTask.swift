@@ -30,11 +30,15 @@ package struct ServerTaskContext: Sendable {
 
   /// Such a file that is not sent to other servers; nil likewise.
   package let localFile: @Sendable (SnapshotAttachment) -> AttachmentFile?
+  /// What the server enforces.
+  package let throttles: Throttles
 
   package init(
     store: StateStore, settings: Components = Components(), attachment: AttachmentFile? = nil,
-    localFile: @escaping @Sendable (SnapshotAttachment) -> AttachmentFile? = { _ in nil }
+    localFile: @escaping @Sendable (SnapshotAttachment) -> AttachmentFile? = { _ in nil },
+    throttles: Throttles = Throttles()
   ) {
+    self.throttles = throttles
     self.localFile = localFile
     self.store = store
     self.settings = settings

@@ -26,13 +26,15 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   /// The identity of the permissions when the query started.
   private var initialIdentity: RulesIdentity?
   private let loop: any EventLoop
+  /// Nil evaluates it again as soon as it is woken.
+  private let turns: LoopTurns?
   private var completion: (@Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void)?
   private var watch: StateWatch?
   private var deadline: WaitTimer?
 
   init(
     _ query: Query, in scope: Scope, store: StateStore, minIndex: UInt64, heldAccessIndex: UInt64? = nil,
-    access: RequestAuthorization? = nil, on loop: any EventLoop,
+    access: RequestAuthorization? = nil, turns: LoopTurns? = nil, on loop: any EventLoop,
     completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) {
     self.query = query
@@ -41,6 +43,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
     self.minIndex = minIndex
     self.heldAccessIndex = heldAccessIndex
     self.access = access
+    self.turns = turns
     self.loop = loop
     self.completion = completion
   }
@@ -71,7 +74,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
       let points = access.map { found.result.watch + snapshot.accessWatch(of: $0.token) } ?? found.result.watch
       watch = store.register(points, seen: snapshot) { [weak self] restored in
         guard let self else { return }
-        loop.execute { self.watchFired(restored: restored) }
+        loop.execute { self.woken(restored: restored) }
       }
       if watch != nil { return }
     }
@@ -85,6 +88,11 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
       return snapshot.permissions(of: reader.token, mayDifferSince: heldAccessIndex ?? 0)
     }
     return initialIdentity != identity
+  }
+
+  private func woken(restored: Bool) {
+    guard let queue = turns?.queue(of: loop), !queue.admitsNow() else { return watchFired(restored: restored) }
+    queue.add { self.watchFired(restored: restored) }
   }
 
   private func watchFired(restored: Bool) {

@@ -36,11 +36,39 @@ extension ServerNode: Backend {
     if !query.isOpen, let access, !access.knows(options.token) {
       let handle = DeferredQuery()
       access.find(options.token, on: loop) { [self] in
-        handle.begin { execute(query, options, on: loop, completion) }
+        handle.begin { admit(query, options, on: loop, completion) }
       }
       return handle
     }
-    return execute(query, options, on: loop, completion)
+    return admit(query, options, on: loop, completion)
+  }
+
+  @inline(__always)
+  private func admit<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> PendingQuery? {
+    switch admission(of: options.token, to: Query.method) {
+    case .now: return execute(query, options, on: loop, completion)
+    case .after(let wait):
+      let handle = DeferredQuery()
+      loop.scheduleTask(in: wait) { handle.begin { self.execute(query, options, on: loop, completion) } }
+      return handle
+    case .refused:
+      completion(.failure(.throttled))
+      return nil
+    }
+  }
+
+  private func admission(of token: String, to method: String) -> Throttles.Admission {
+    guard throttles.isActive, let accessor = accessor(of: token) else { return .now }
+    return throttles.admit(.token(accessor: accessor.folded), to: method)
+  }
+
+  /// Nil without ACLs, and for a token that this server does not know.
+  package func accessor(of token: String) -> String? {
+    guard let access, access.knows(token) else { return nil }
+    return try? access.authorizer(for: token).accessorID
   }
 
   /// Calls `done` once the token is resolved: immediately, unless only the leader or the primary datacenter has the token.
@@ -151,8 +179,7 @@ extension ServerNode: Backend {
     }
     let blocking = BlockingQuery(
       query, in: options.scope, store: store, minIndex: options.minIndex, heldAccessIndex: options.heldAccessIndex,
-      access: access,
-      on: loop, completion: woken)
+      access: access, turns: watchTurns, on: loop, completion: woken)
     let timeout = BlockingTime.timeout(options.maxTime)
     if loop.inEventLoop { blocking.start(timeout: timeout) } else { loop.execute { blocking.start(timeout: timeout) } }
     return blocking
@@ -235,15 +262,39 @@ extension ServerNode: Backend {
       return completion(.failure(.rateLimited(elsewhere: false)))
     }
     whenResolved(token, on: loop) { [self] in
-      let start = MetricClock.now
-      do throws(ServerError) {
-        execute(
-          request, in: scope, try request.authorized(writeContext(token: token, in: scope)), since: start, on: loop,
-          completion)
-      } catch {
-        completion(.failure(error))
+      switch admission(of: token, to: Request.method) {
+      case .now: prepare(request, in: scope, token: token, on: loop, completion)
+      case .after(let wait):
+        loop.scheduleTask(in: wait) { [self] in
+          guard isLeader else { return completion(.failure(.noLeader)) }
+          prepare(request, in: scope, token: token, on: loop, completion)
+        }
+      case .refused: completion(.failure(.throttled))
       }
     }
+  }
+
+  private func prepare<Request: WriteRequest>(
+    _ request: Request, in scope: Scope, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    let start = MetricClock.now
+    do throws(ServerError) {
+      let prepared = try request.authorized(writeContext(token: token, in: scope))
+      guard request.fence != nil, case .command = prepared else {
+        return execute(request, in: scope, prepared, since: start, on: loop, completion)
+      }
+      let isQueued = syncQueue.add(on: loop) { [self] in
+        execute(request, in: scope, prepared, since: start, on: loop) { [syncQueue] result in
+          syncQueue.finished()
+          completion(result)
+        }
+      }
+      if !isQueued {
+        settings.overload?.refused(.writes)
+        completion(.failure(.overloaded(elsewhere: false)))
+      }
+    } catch { completion(.failure(error)) }
   }
 
   private func execute<Request: WriteRequest>(

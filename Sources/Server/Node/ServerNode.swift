@@ -87,6 +87,10 @@ package final class ServerNode: Sendable {
   package let comparedState: ComparedState
   package let comparer: StateComparer
   package let limiter: RequestLimiter
+  package let throttles: Throttles
+  package let callers = CallerSamples()
+  let watchTurns = LoopTurns.forWatches()
+  let syncQueue = SyncQueue()
   /// Resolves tokens from this server's state; nil without ACLs.
   package let tokens: TokenResolver?
   /// The link to the primary datacenter; nil in the primary itself.
@@ -116,6 +120,8 @@ package final class ServerNode: Sendable {
     hasMesh = settings.authority != nil
     limiter = RequestLimiter(settings.requestLimits, logger: settings.logger)
     let store = StateStore()
+    let throttles = Throttles()
+    self.throttles = throttles
     let tokens = settings.accessControl.map {
       TokenResolver($0, datacenter: settings.datacenter) { store.current }
     }
@@ -154,7 +160,8 @@ package final class ServerNode: Sendable {
     watchdog = StallWatchdog(logger: settings.logger)
     serverTasks = ServerTasks(
       ServerTaskContext(
-        store: store, settings: settings.subjects, attachment: settings.attachment, localFile: settings.localFile))
+        store: store, settings: settings.subjects, attachment: settings.attachment, localFile: settings.localFile,
+        throttles: throttles))
     raftID = raftOptions.id
     let stopLeading = { @Sendable in
       leadership.lost()

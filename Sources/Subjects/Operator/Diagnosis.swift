@@ -1,3 +1,4 @@
+package import ProconsulKernel
 package import Model
 
 /// What is wrong with a datacenter, and what to do about it.
@@ -93,6 +94,9 @@ package struct ServerStats: Record {
   package var slowRequests = 0
   package var droppedAuditEvents = 0
   package var droppedLogLines = 0
+  /// Of the last ten seconds.
+  package var busiest: [BusyCaller] = []
+  package var throttles: [Throttle] = []
 
   package init() {}
 
@@ -124,5 +128,7 @@ package struct ServerStats: Record {
     $0.field("SlowRequests", \.slowRequests)
     $0.field("DroppedAuditEvents", \.droppedAuditEvents)
     $0.field("DroppedLogLines", \.droppedLogLines)
+    $0.field("Busiest", \.busiest)
+    $0.field("Throttles", \.throttles)
   }
 }

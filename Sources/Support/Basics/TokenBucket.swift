@@ -17,12 +17,27 @@ package struct TokenBucket: Sendable {
   /// Takes a token. Returns false if the rate is exceeded.
   package mutating func take(now: UInt64) -> Bool {
     if rate.isInfinite { return true }
-    if now > last {
-      tokens = min(tokens + Double(now - last) / 1_000_000_000 * rate, burst)
-      last = now
-    }
+    refill(now: now)
     guard tokens >= 1 else { return false }
     tokens -= 1
     return true
+  }
+
+  /// Takes a token that may not be there yet.
+  ///
+  /// - Returns: the nanoseconds until it is; nil, without taking it, if that exceeds `waitMax`.
+  package mutating func reserve(now: UInt64, waitMax: UInt64) -> UInt64? {
+    if rate.isInfinite { return 0 }
+    refill(now: now)
+    let wait = max(1 - tokens, 0) / rate * 1_000_000_000
+    guard wait <= Double(waitMax) else { return nil }
+    tokens -= 1
+    return UInt64(wait)
+  }
+
+  private mutating func refill(now: UInt64) {
+    guard now > last else { return }
+    tokens = min(tokens + Double(now - last) / 1_000_000_000 * rate, burst)
+    last = now
   }
 }

@@ -17,7 +17,7 @@ PROMETHEUS = "127.126.9.1:9090"
 QUIET = re.compile(r"""consul_(
     acl_(blocked|authmethod|bindingrule|login|logout) | fsm_acl(_authmethod|_bindingrule|$) | agent_tls | api_http_slow | audit | log_dropped | overload
     | cache_(bypass|evict|fetch_error) | client_(api_|rpc_) | federation_state | peering | leader_(replication|reapTombstones) | fsm_tombstone
-    | fsm_(system_metadata|coordinate) | prepared_query_execute_remote | rpc_(cross_dc|rate_limit|queries_blocking) | xds | mesh_proxies_closed | leaf_certs_cert_renewal
+    | fsm_(system_metadata|coordinate) | prepared_query_execute_remote | rpc_(cross_dc|rate_limit|queries_blocking) | xds | mesh_proxies_closed | leaf_certs_cert_renewal | throttle
     | raft_(wal_(head|tail|log_entries_read|log_entry_bytes_read)|rpc_installSnapshot|fsm_lastRestore)
     | namespace | partition | last_good_(served|missed) | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_(connect|differing))""", re.VERBOSE)
 

@@ -165,10 +165,22 @@ package struct BackendCatalog: DNSCatalog {
     _ completion: @escaping @Sendable (CatalogAnswer) -> Void,
     _ transform: @escaping @Sendable (Query.Reply) -> CatalogAnswer
   ) {
-    guard options.useCache, let cache else { return ask(query, datacenter, options, loop, completion, transform) }
+    guard options.useCache, let cache else {
+      if let held = staleAnswer(to: query, datacenter, options, loop) { return completion(transform(held.value)) }
+      return ask(query, datacenter, options, loop, completion, transform)
+    }
     cache.query(query, readOptions(datacenter, options, isStale: true), on: loop) { result in
       completion(self.answer(result.map(\.answer), datacenter, transform))
     }
+  }
+
+  private func staleAnswer<Query: CacheableQuery>(
+    to query: Query, _ datacenter: String, _ options: CatalogReadOptions, _ loop: any EventLoop
+  ) -> Answer<Query.Reply>? {
+    guard options.allowStale, options.maxStale > .zero, let cache, cache.views != nil else { return nil }
+    var read = readOptions(datacenter, options, isStale: true)
+    read.maxStale = GoDuration(options.maxStale)
+    return cache.staleAnswer(to: query, read, on: loop)
   }
 
   private func ask<Query: ReadQuery>(

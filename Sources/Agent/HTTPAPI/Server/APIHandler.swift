@@ -14,6 +14,7 @@ final class APIHandler: RequestHandler {
   let gate: Gate
   let resources: LoopResources
   private let load: LoopLoad?
+  private let watchTurns: LoopTurns
   /// The ten-second period in which a rejected connection was last logged.
   private let refusalLoggedIn = Atomic<UInt64>(0)
   private static let refusedConnections = MetricsRegistry.shared.counter(
@@ -22,6 +23,7 @@ final class APIHandler: RequestHandler {
   init(_ gate: Gate, _ resources: LoopResources) {
     self.gate = gate
     self.resources = resources
+    watchTurns = .forWatches()
     resources.page = gate.api.ledger.newPage()
     load = gate.api.overload?.load(of: resources.loop)
   }
@@ -36,7 +38,7 @@ final class APIHandler: RequestHandler {
       return .respond
     case .handle(let admitted):
       if request.head.body == .none {
-        resolve(admitted, response)
+        begin(admitted, response)
         return .respond
       }
       // Archives are too large for memory.
@@ -50,7 +52,7 @@ final class APIHandler: RequestHandler {
           admitted.request.body = bytes
           admitted.observer?.audited?.received(body: Array(bytes.readableBytesView))
           admitted.request.spooled = spool?.finish()
-          resolve(admitted, response)
+          begin(admitted, response)
         case .failure(.tooLarge(let size)): send(gate.tooLarge(admitted.route, size: size), response)
         case .failure(.notStored(let reason)): send(DirectResponse(.server(reason)), response)
         }
@@ -87,10 +89,47 @@ final class APIHandler: RequestHandler {
     return response
   }
 
+  /// Continues with a request once its address is within its throttle, and a blocking one once it has its turn.
+  private func begin(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
+    switch admission(of: admitted) {
+    case .now:
+      guard admitted.request.isBlocking else { return resolve(admitted, response) }
+      let turns = watchTurns.queue(of: resources.loop)
+      if turns.admitsNow() { resolve(admitted, response) } else { turns.add(postpone(admitted, response)) }
+    case .after(let wait): resources.loop.assumeIsolated().scheduleTask(in: wait, postpone(admitted, response))
+    case .refused:
+      var refusal = DirectResponse(HTTPError(ServerError.throttled))
+      refusal.head.headers.append(("Retry-After", "1"))
+      send(refusal, response)
+    }
+  }
+
+  private func admission(of admitted: borrowing AdmittedRequest) -> Throttles.Admission {
+    let api = gate.api
+    guard let throttles = api.throttles else { return .now }
+    let isSampled = api.callers?.isDue() == true
+    guard isSampled || throttles.isActive else { return .now }
+    let address = admitted.request.incoming.client.address
+    let route = gate.router.endpoints[admitted.endpoint].path
+    if isSampled {
+      api.callers?.add(address: address, token: admitted.request.token ?? api.settings.defaultToken(), operation: route)
+    }
+    return throttles.admit(address: address, to: route)
+  }
+
+  /// - Returns: what continues with the request, unless its client is gone by then.
+  private func postpone(_ admitted: AdmittedRequest, _ response: ResponseWriter) -> () -> Void {
+    let postponed = PostponedRequest(admitted, response)
+    response.deferred(to: postponed)
+    return { [self] in
+      if postponed.response.isOpen { resolve(postponed.admitted, postponed.response) }
+    }
+  }
+
   /// Runs a request once its token is resolved.
   private func resolve(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
     guard let token = gate.unresolvedToken(of: admitted) else { return run(admitted, response) }
-    let unresolved = UnresolvedRequest(admitted, response)
+    let unresolved = PostponedRequest(admitted, response)
     response.deferred(to: unresolved)
     let resolved = resources.loop.hopping { [self] in
       if unresolved.response.isOpen { run(unresolved.admitted, unresolved.response) }
@@ -124,8 +163,8 @@ final class APIHandler: RequestHandler {
   }
 }
 
-/// A request whose token is being looked up.
-private final class UnresolvedRequest: PendingResponse {
+/// A request that waits for its turn, or for its token to be looked up.
+private final class PostponedRequest: PendingResponse {
   // Sendable so that the lookup can carry it: everything here is used on the event loop of the request only.
 
   let admitted: AdmittedRequest

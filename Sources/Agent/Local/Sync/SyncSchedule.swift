@@ -17,7 +17,7 @@ package struct SyncSchedule: Sendable {
   /// may come too early or not at all.
   static let startInterval: UInt64 = 1_000_000_000
   /// After a change could not be sent. Mostly its server has just died, and another one has taken over.
-  static let resendInterval: UInt64 = 1_000_000_000
+  static let resendInterval: UInt64 = 250_000_000
   /// After the catalog first rejected the node: the servers may not have noticed yet that its predecessor is gone.
   static let refusalInterval: UInt64 = 1_000_000_000
   /// After the first denial: tokens are often created just after the agent that uses them has started.

@@ -203,7 +203,7 @@ package final class Agent: Sendable {
     let api = API(
       backend: backend, resolver: resolver, control: self, local: local,
       settings: httpSettings(configuration), logger: LogOutput.logger("agent.http"), cache: cache, leaves: leaves,
-      audit: audit, overload: overload)
+      audit: audit, overload: overload, throttles: server?.throttles, callers: server?.callers)
     let http = HTTPServer(api: api, group: group, report: HandshakeLog.http().report)
     for port in configuration.portsWithoutCertificate(security) {
       logger.warning("refusing all TLS connections: no certificate configured", metadata: ["port": "\(port)"])

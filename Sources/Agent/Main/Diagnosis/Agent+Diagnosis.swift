@@ -129,6 +129,10 @@ extension ServerStats {
     slowRequests = registry.recent("api.http.slow").count
     droppedAuditEvents = registry.recent("audit.dropped").count
     droppedLogLines = registry.recent("log.dropped").count
+    if let server {
+      busiest = server.callers.busiest(accessor: server.accessor)
+      throttles = server.throttles.all
+    }
     time = WallClock.now()
   }
 }

@@ -116,7 +116,9 @@ extension Examination {
           Finding(
             "load", .warning,
             "\(agent.name) refused \(vitals.refusedRequests) requests and was slow on \(vitals.slowRequests) in the last minute.",
-            remedy: "Run `consul operator requests` there to see who sends them."))
+            remedy:
+              "The finding `callers` names who sends most, and `consul operator requests` there names the programs. "
+              + "`consul operator throttle set` slows one."))
       }
       if vitals.droppedLogLines > 0 {
         problems.append(

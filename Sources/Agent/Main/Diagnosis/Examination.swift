@@ -44,7 +44,7 @@ struct Examination {
     Diagnosis(
       consensus + lastGoodFindings + discovery + deadMembers + partitionFindings + versions + disks + clocks
         + certificates + descriptors
-        + load
+        + load + callers + throttles
         + proxyFindings + peeringFindings + federationFindings)
   }
 

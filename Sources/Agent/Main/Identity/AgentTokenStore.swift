@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulACL
 import ProconsulAgentConfiguration
@@ -104,19 +105,19 @@ extension RuntimeConfiguration.ACL.Tokens {
 
 /// The tokens for requests and DNS lookups without their own. Read for each of them.
 final class AgentCredentials: Sendable {
-  private let tokens: Mutex<RuntimeConfiguration.ACL.Tokens>
+  private let tokens: Striped<RuntimeConfiguration.ACL.Tokens>
 
-  init(_ tokens: RuntimeConfiguration.ACL.Tokens) { self.tokens = Mutex(tokens) }
+  init(_ tokens: RuntimeConfiguration.ACL.Tokens) { self.tokens = Striped(tokens) }
 
-  func set(_ new: RuntimeConfiguration.ACL.Tokens) { tokens.withLock { $0 = new } }
+  func set(_ new: RuntimeConfiguration.ACL.Tokens) { tokens.updateAll { $0 = new } }
 
   /// For requests without a token.
-  var user: String { tokens.withLock { $0.default } }
+  var user: String { tokens.withOwn { $0.default } }
   /// For the agent's own requests; defaults to the default token.
-  var agent: String { tokens.withLock { $0.agent.isEmpty ? $0.default : $0.agent } }
+  var agent: String { tokens.withOwn { $0.agent.isEmpty ? $0.default : $0.agent } }
 
   /// For DNS lookups.
-  var dns: String { tokens.withLock { $0.dns.isEmpty ? $0.default : $0.dns } }
+  var dns: String { tokens.withOwn { $0.dns.isEmpty ? $0.default : $0.dns } }
 }
 
 /// A token resolver of an agent with a recovery token.

@@ -17,6 +17,7 @@ enum OperatorCommands {
       .group("raft", "Manages the Raft peers", RaftCommands.group),
       .command("requests", "Lists the busiest clients and slow requests") { DiagnosisCommands.requests },
       .group("state", "Compares and repairs the states of the servers", StateCommands.group),
+      .group("throttle", "Slows a token or an address", ThrottleCommands.group),
       .group("usage", "Shows usage statistics", UsageCommands.group),
     ],
     unsupported: [

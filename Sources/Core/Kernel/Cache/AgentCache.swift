@@ -56,6 +56,23 @@ package final class AgentCache: Sendable {
     return lastGood.read(query, stale, on: loop, completion) { [self] in readFromCache(query, $0, on: loop, $1) }
   }
 
+  /// An agent notices only after some seconds that the server of a stream is silent, so it cannot promise less staleness than this.
+  private static let leastMaxStale = GoDuration.minutes(1)
+
+  /// Answers a stale read without a server, if a stream is as current as a server would be.
+  package func staleAnswer<Query: CacheableQuery>(to query: Query, _ options: QueryOptions, on loop: any EventLoop)
+    -> Answer<Query.Reply>?
+  {
+    guard options.consistency == .stale, options.minIndex == 0, let views = views(for: options),
+      options.maxStale <= .zero || options.maxStale >= Self.leastMaxStale,
+      options.datacenter.isEmpty || options.datacenter == backend.datacenter,
+      let answer = query.staleAnswer(in: views, options, on: loop), backend.leaderSilence == nil,
+      lastGood?.isOutage != true
+    else { return nil }
+    CacheMetrics.staleHit.increment()
+    return answer
+  }
+
   /// A stream carries one namespace.
   private func views(for options: QueryOptions) -> (any EventStreams)? {
     options.mayStream && !options.scope.isAllNamespaces ? views : nil
@@ -250,6 +267,7 @@ package final class CacheSettings: Sendable {
 enum CacheMetrics {
   static let count = MetricLevel("cache.entries_count")
   static let hit = MetricsRegistry.shared.counter("cache.hit", isHot: true)
+  static let staleHit = MetricsRegistry.shared.counter("cache.stale_hit", isHot: true)
   static let miss = MetricsRegistry.shared.counter("cache.miss")
   static let expired = MetricsRegistry.shared.counter("cache.evict_expired")
   static let failed = MetricsRegistry.shared.counter("cache.fetch_error")

@@ -20,6 +20,8 @@ package protocol CacheableQuery: KeptQuery, Hashable {
   ) -> (any PendingQuery)?
   /// The answer, if an event stream has it already.
   func heldAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<Reply>?
+  /// The answer to a stale read, if the agent is busy enough to follow it with a stream, and that stream is current.
+  func staleAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> Answer<Reply>?
   /// Answers the query from an event stream; nil if streaming does not support it.
   ///
   /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
@@ -39,6 +41,10 @@ extension CacheableQuery {
   ) -> (any PendingQuery)? { backend.query(self, options, on: loop, completion) }
 
   package func heldAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<
+    Reply
+  >? { nil }
+
+  package func staleAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> Answer<
     Reply
   >? { nil }
 
@@ -70,24 +76,32 @@ package struct CacheKey: Hashable, Sendable {
   package let datacenter: String
   package let token: String
   let scope: Scope
+  /// Computed once: a lookup compares a key with several others, and queries are slow to compare.
+  private let digest: Int
 
   package init(query: any Hashable & Sendable, _ options: QueryOptions) {
     self.query = query
     datacenter = options.datacenter
     token = options.token
     scope = options.scope
-  }
-
-  package static func == (a: CacheKey, b: CacheKey) -> Bool {
-    a.datacenter == b.datacenter && a.token == b.token && a.scope == b.scope
-      && AnyHashable(a.query) == AnyHashable(b.query)
-  }
-
-  package func hash(into hasher: inout Hasher) {
-    hasher.combine(AnyHashable(query))
+    var hasher = Hasher()
+    hasher.combine(ObjectIdentifier(type(of: query)))
+    query.hash(into: &hasher)
     hasher.combine(datacenter)
     hasher.combine(token)
     hasher.combine(scope)
+    digest = hasher.finalize()
+  }
+
+  package static func == (a: CacheKey, b: CacheKey) -> Bool {
+    a.digest == b.digest && a.datacenter == b.datacenter && a.token == b.token && a.scope == b.scope
+      && isEqual(a.query, b.query)
+  }
+
+  private static func isEqual<Query: Equatable>(_ query: Query, _ other: Any) -> Bool { query == other as? Query }
+
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(digest)
   }
 }
 

@@ -32,6 +32,9 @@ package final class SweptTable<Key: Hashable & Sendable>: Sendable {
   package var count: Int { state.withLock { $0.table.count } }
   package var entries: [any SweptEntry] { state.withLock { $0.table.values } }
 
+  /// Uses the entry for a key, if there is one.
+  package func existing(_ key: Key) -> (any SweptEntry)? { state.withLock { $0.table.use(key) } }
+
   /// Uses the entry for a key, or makes one.
   ///
   /// - Parameter loop: runs the timer, unless another loop does already.

@@ -1,3 +1,4 @@
+import ProconsulSystem
 package import Model
 package import NIOCore
 import ProconsulStore
@@ -71,10 +72,14 @@ package final class RecentResults: Sendable {
   private static let overhead = 256
   /// Bytes above which dropped entries are freed on another thread.
   private static let longRelease = 4 << 20
+  private static let shortcutCount = 2048
 
   private let limit: Int
   private let sweepInterval: TimeAmount
   private let state = Mutex(State())
+  /// What each thread has found lately, at a place that follows from the key. A hit here takes no lock that other threads want.
+  /// It has only entries that are marked as used, and is filled and emptied under the lock of `state`.
+  private let shortcuts = Striped<[(key: Key, value: Value)?]>([])
 
   /// - Parameters:
   ///   - limit: bytes of all entries together.
@@ -87,11 +92,30 @@ package final class RecentResults: Sendable {
   package var count: Int { state.withLock { $0.entries.count } }
 
   package func find(_ key: Key) -> Value? {
-    state.withLock { state in
+    let slot = Self.shortcut(of: key)
+    let known = shortcuts.withOwn { shortcuts -> Value? in
+      guard !shortcuts.isEmpty, let shortcut = shortcuts[slot], shortcut.key == key else { return nil }
+      return shortcut.value
+    }
+    if let known { return known }
+    return state.withLock { state in
       guard let place = state.entries.index(forKey: key) else { return nil }
       state.entries.values[place].isUsed = true
-      return state.entries.values[place].value
+      let value = state.entries.values[place].value
+      shortcuts.withOwn { shortcuts in
+        if shortcuts.isEmpty { shortcuts = Array(repeating: nil, count: Self.shortcutCount) }
+        shortcuts[slot] = (state.entries.keys[place], value)
+      }
+      return value
     }
+  }
+
+  /// The last step of the digest is a multiplication, which mixes its high bits best.
+  private static func shortcut(of key: Key) -> Int { key.digest >> 40 & (shortcutCount - 1) }
+
+  private func markUnused(_ state: inout State) {
+    state.markUnused()
+    shortcuts.updateAll { $0 = [] }
   }
 
   /// Stores a result, unless it alone exceeds the limit.
@@ -105,13 +129,14 @@ package final class RecentResults: Sendable {
     let (dropped, needsSweep) = state.withLock { state in
       var dropped = state.entries.removeValue(forKey: key).map { [$0] } ?? []
       state.size -= dropped.first?.size ?? 0
+      if !dropped.isEmpty { shortcuts.updateAll { if !$0.isEmpty { $0[Self.shortcut(of: key)] = nil } } }
       guard entry.size <= limit else { return (dropped, false) }
       if state.size + entry.size > limit {
         // An eighth is freed at once, so that not every new entry has to look at all others.
         let target = limit - max(entry.size, limit / 8)
         dropped += state.remove(downTo: target) { !$0.isUsed }
         dropped += state.remove(downTo: target) { _ in true }
-        state.markUnused()
+        markUnused(&state)
       }
       state.entries[key] = entry
       state.size += entry.size
@@ -129,7 +154,7 @@ package final class RecentResults: Sendable {
   private func sweep(on loop: any EventLoop) {
     let (dropped, continues) = state.withLock { state in
       let dropped = state.remove(downTo: 0) { !$0.isUsed }
-      state.markUnused()
+      markUnused(&state)
       if state.entries.isEmpty { state = State() }
       return (dropped, state.isSweepScheduled)
     }

@@ -20,7 +20,8 @@ package final class RowPool: Sendable {
       name(&hasher)
       let key = hasher.finalize()
       // Equality alone does not tell an unset map from an empty one, or two spellings of an accent apart.
-      if let known = byName[key] as? Row<Value>, known == row, known.value.json.utf8.elementsEqual(row.value.json.utf8)
+      if let known = byName[key] as? Row<Value>, known == row,
+        Array(known.value.json.utf8) == Array(row.value.json.utf8)
       {
         return known
       }

@@ -32,7 +32,11 @@ extension Exchange {
   package func readCached<Query: CacheableQuery>(
     _ query: Query, _ options: QueryOptions, _ answer: @escaping @Sendable (Answer<Query.Reply>) -> Void
   ) {
-    guard options.cache != nil else { return read(query, options, answer) }
+    guard options.cache != nil else {
+      guard let held = api.cache.staleAnswer(to: query, options, on: loop) else { return read(query, options, answer) }
+      delegatesToServers()
+      return answer(shown(held, in: options.datacenter))
+    }
     delegatesToServers()
     identified { [self] in
       follow(

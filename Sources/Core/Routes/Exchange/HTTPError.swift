@@ -27,7 +27,7 @@ package struct HTTPError: Error, Equatable {
     switch error {
     case .rateLimited(let elsewhere):
       self.init(elsewhere ? .tooManyRequests : .serviceUnavailable, error.description)
-    case .signingLimit, .tooManyCalls, .overloaded: self.init(.tooManyRequests, error.description)
+    case .signingLimit, .tooManyCalls, .overloaded, .throttled: self.init(.tooManyRequests, error.description)
     case .permissionDenied, .tokenNotFound, .notBootstrapped, .accessObjectNotFound, .peerRefused:
       self.init(.forbidden, error.description)
     case .denied(let refusal): self.init(refusal)

@@ -133,6 +133,14 @@ package final class RPCClient: Sendable {
     }
   }
 
+  /// Whether a call would need no new connection.
+  func hasConnection(to address: String) -> Bool {
+    state.withLock { state in
+      guard case .running(let connections) = state else { return false }
+      return connections[address]?.isOver == false
+    }
+  }
+
   /// An event loop for calls that belong to no request.
   var anyLoop: any EventLoop { group.next() }
 

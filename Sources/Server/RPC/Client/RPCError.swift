@@ -59,6 +59,8 @@ extension ServerError {
       self = .permissionDenied(String(text[place.upperBound...].drop { $0 == ":" || $0 == " " }))
     } else if text.contains(MatchedPhrase.overloaded) {
       self = .overloaded(elsewhere: text.contains(MatchedPhrase.tryAnotherServer))
+    } else if text.contains(ServerError.throttled.description) {
+      self = .throttled
     } else if text.contains(MatchedPhrase.serverRateLimit) {
       self = .rateLimited(elsewhere: true)
     } else if text.contains(MatchedPhrase.signingRateLimit) {

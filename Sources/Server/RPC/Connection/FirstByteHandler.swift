@@ -1,3 +1,4 @@
+import ProconsulKernel
 import NIOCore
 import NIOSSL
 import NIOTLS
@@ -39,8 +40,11 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     self.rejections = rejections
   }
 
-  func handlerAdded(context: ChannelHandlerContext) {
+  func handlerAdded(context: ChannelHandlerContext) { restartDeadline(context) }
+
+  private func restartDeadline(_ context: ChannelHandlerContext) {
     let channel = context.channel
+    deadline?.cancel()
     deadline = context.eventLoop.assumeIsolated().scheduleTask(in: settings.handshakeTimeout) { [self] in
       if tls != nil { rejections.log("tls: handshake timeout", from: channel.remoteAddress) }
       state = .over
@@ -126,7 +130,9 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     // A client that requests a snapshot half-closes at once. The end of its input may arrive with the first byte and is part of
     // the request.
     try context.channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
-    try context.pipeline.syncOperations.addHandlers(secured.handlers, position: .before(self))
+    // The time that it has waited must not end a handshake that has begun.
+    let turn = HandshakeTurn(settings.handshakes.queue(of: context.eventLoop)) { [self] in restartDeadline(context) }
+    try context.pipeline.syncOperations.addHandlers([turn] + secured.handlers, position: .before(self))
     if rest.readableBytes > 0 { context.pipeline.fireChannelRead(rest) }
   }
 

@@ -20,9 +20,7 @@ package struct PeerLoops: Sendable {
   /// - Parameter prepare: receives the new channel, on its loop.
   /// - Returns: whether it was moved. The caller must then close `channel`, which leaves the connection open.
   func adopt(_ channel: any Channel, _ prepare: @escaping @Sendable (any Channel) throws -> Void) -> Bool {
-    guard let host = channel.remoteAddress?.ipAddress.flatMap({ IPAddress($0) }),
-      members.servers.contains(where: { RPCConnection.split($0.rpcAddress).flatMap { IPAddress($0.host) } == host })
-    else { return false }
+    guard let host = channel.remoteAddress?.ipAddress, members.hasServer(at: host) else { return false }
     // NIO chooses a channel's loop before it knows the address, and for good. So another channel takes over the socket.
     let copy = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
       Socket(descriptor: $0).duplicate()?.descriptor ?? -1
@@ -33,5 +31,13 @@ package struct PeerLoops: Sendable {
       .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try prepare(channel) } }
       .withConnectedSocket(copy)
     return true
+  }
+}
+
+extension MemberTable {
+  /// Whether a server of this datacenter has this IP address.
+  func hasServer(at host: String) -> Bool {
+    guard let host = IPAddress(host) else { return false }
+    return servers.contains { RPCConnection.split($0.rpcAddress).flatMap { IPAddress($0.host) } == host }
   }
 }

@@ -50,6 +50,8 @@ struct ServerDialer: Sendable {
     if let localAddress, let bound = try? SocketAddress(ipAddress: localAddress, port: 0) {
       bootstrap = bootstrap.bind(to: bound)
     }
+    // An IP address needs no resolver thread.
+    if let numeric = try? SocketAddress(ipAddress: host, port: port) { return bootstrap.connect(to: numeric) }
     return bootstrap.connect(host: host, port: port)
   }
 }

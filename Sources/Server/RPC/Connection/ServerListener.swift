@@ -1,3 +1,4 @@
+import ProconsulKernel
 package import Logging
 package import NIOCore
 import NIOPosix
@@ -61,6 +62,7 @@ package final class ServerListener: Sendable {
     package var security: PortSecurity?
     /// Nil serves other servers on the same loops as client agents.
     package var peerLoops: PeerLoops?
+    let handshakes = LoopTurns(jobsPerTurn: 2)
 
     package init() {}
   }

@@ -14,7 +14,7 @@ extension GRPCStatus {
       case .tokenNotFound, .notBootstrapped: .unauthenticated
       case .permissionDenied, .denied, .peerRefused: .permissionDenied
       case .accessObjectNotFound: .invalidArgument
-      case .rateLimited, .overloaded, .signingLimit, .tooManyCalls: .resourceExhausted
+      case .rateLimited, .overloaded, .signingLimit, .tooManyCalls, .throttled: .resourceExhausted
       case .meshDisabled: .failedPrecondition
       case .noLeader, .noServers, .noPathToDatacenter, .datacenterUnreachable, .shuttingDown, .storage,
         .peerUnreachable:

@@ -103,7 +103,7 @@ extension GRPCStatus {
     let code: Code =
       switch error {
       case .peerUnreachable: .unavailable
-      case .rateLimited, .overloaded: .resourceExhausted
+      case .rateLimited, .overloaded, .throttled: .resourceExhausted
       default: error.isRefusal ? .permissionDenied : .unknown
       }
     self.init(code, error.description)

@@ -9,7 +9,7 @@ import ProconsulTelemetry
 /// Observes one received call for tracing, the audit log and the method's metric.
 struct CallObserver: Sendable {
   /// What all requests with a token have in common.
-  private struct Credentials: Record {
+  struct Credentials: Record {
     var token = ""
 
     static let schema = Schema<Credentials>("Credentials") { $0.field("Token", \.token) }

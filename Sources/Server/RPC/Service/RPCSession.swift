@@ -139,14 +139,34 @@ final class RPCSession {
       }
       answer(header, result)
     }
-    func perform() {
+    let server = methods.backend.server
+    if let server, server.callers.isDue() { sample(method.name, body, at: server) }
+    switch server?.throttles.admit(address: peer, to: method.name) ?? .now {
+    case .now: perform(method, body, observer, done)
+    case .after(let wait):
+      loop.assumeIsolated().scheduleTask(in: wait) { [self] in
+        if case .busy = state { perform(method, body, observer, done) }
+      }
+    case .refused: done(.failure(RPCFailure(.throttled)))
+    }
+  }
+
+  /// The server that has forwarded a call has counted it, with the address of its caller.
+  private func sample(_ method: String, _ body: ByteBuffer, at server: ServerNode) {
+    if method.hasPrefix("Status.") || server.members.hasServer(at: peer) { return }
+    let token = (try? CallObserver.Credentials(decoding: body))?.token ?? ""
+    server.callers.add(address: peer, token: token, operation: method)
+  }
+
+  private func perform(
+    _ method: ScopedMethod, _ body: ByteBuffer, _ observer: CallObserver?, _ done: @escaping RPCMethods.Completion
+  ) {
+    func run() {
       let pending = (observer?.span).asParent { methods.perform(method.name, in: method.scope, body, on: loop, done) }
       if case .busy = state { state = .busy(waiting: pending) }
     }
-    guard let load, methods.dispensable.contains(method.name) else { return perform() }
-    if !load.run(for: [peer, header.method].hashValue, perform) {
-      done(.failure(RPCFailure(.overloaded(elsewhere: true))))
-    }
+    guard let load, methods.dispensable.contains(method.name) else { return run() }
+    if !load.run(for: [peer, method.text].hashValue, run) { done(.failure(RPCFailure(.overloaded(elsewhere: true)))) }
   }
 
   private func answer(_ header: RPCRequestHeader, _ result: Result<ByteBuffer, RPCFailure>) {

@@ -53,6 +53,29 @@ package final class StreamConnections: Sendable {
     }
   }
 
+  func isOpen(to address: String) -> Bool {
+    state.withLock { state in
+      guard case .open(let connection) = state.entries[address] else { return false }
+      return !connection.isOver
+    }
+  }
+
+  /// Opens a connection for later.
+  func prepare(_ address: String) {
+    connection(to: address) { result in
+      guard case .success(let connection) = result else { return }
+      connection.loop.execute { connection.call(Self.greetingPath, [], IgnoredResponses()) }
+    }
+  }
+
+  /// Servers close a connection on which no call begins. Any method will do, even one that they do not have.
+  private static let greetingPath = "/subscribe.StateChangeSubscription/Standby"
+
+  private final class IgnoredResponses: GRPCResponses {
+    func received(_ message: ByteBuffer) {}
+    func ended(_ status: GRPCStatus) {}
+  }
+
   private func dial(_ address: String) {
     settings.dialer.open(.grpc, to: address, on: group.next())
       .flatMap { [grpc] channel in

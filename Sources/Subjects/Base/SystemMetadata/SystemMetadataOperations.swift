@@ -29,6 +29,15 @@ extension StateTransaction {
 }
 
 extension StateSnapshot {
+  /// The entries of the system metadata whose keys have this prefix. The table is small.
+  package func systemMetadata(prefix: String) -> QueryResult<[Row<SystemMetadataEntry>]> {
+    QueryResult(
+      index: systemMetadataIndex, value: tables.systemMetadata.rows.values.filter { $0.value.key.hasPrefix(prefix) },
+      watch: [.index(IndexName.systemMetadata)])
+  }
+
+  package var systemMetadataIndex: UInt64 { tables.index(of: IndexName.systemMetadata) }
+
   /// An entry of the system metadata.
   package func systemMetadata(_ key: String) -> Row<SystemMetadataEntry>? { tables.systemMetadata[.of(key)] }
 }

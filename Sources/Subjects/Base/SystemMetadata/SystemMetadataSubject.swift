@@ -36,6 +36,9 @@ extension SystemMetadataRequest: RecordCommand {
     [RequiredPermission(.operatorWrite)]
   }
 
+  /// An operator has to be able to throttle whoever overloads the leader.
+  package var isEssential: Bool { true }
+
   package var requiredFeatures: [LogFeature] { [.systemMetadata] + (entry?.features ?? []) }
   package static var contentFeatures: [LogFeature] { [.virtualIPRanges] }
 

@@ -61,11 +61,10 @@ final class MetricCell: Sendable {
     }
   }
 
-  /// The stripe of the calling thread. Thread control blocks are at least a page apart.
+  /// The stripe of the calling thread.
   private var stripe: Stripe {
     if stripes.count == 1 { return stripes[0] }
-    let mixed = UInt64(SystemThread.currentID) &* 0x9E37_79B9_7F4A_7C15
-    return stripes[Int(truncatingIfNeeded: mixed >> 32) & (stripes.count - 1)]
+    return stripes[SystemThread.stripe(among: stripes.count)]
   }
 
   /// Folds over all stripes, locking one at a time.

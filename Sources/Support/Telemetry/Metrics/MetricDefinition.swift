@@ -300,11 +300,15 @@ struct MetricDefinition: Sendable {
 
   private static let agentDetails: [MetricDefinition] = [
     .counter("cache.hit", "Requests served from the cache."),
+    .counter("cache.stale_hit", "Stale reads that a busy client agent has answered from its streams."),
     .counter("cache.miss", "Requests that the cache had to fetch from the servers."),
     .sample("dns.domain_query", "Milliseconds to answer a DNS query for the cluster's domain.", labels: ["node"]),
     .sample("dns.ptr_query", "Milliseconds to answer a reverse DNS query.", labels: ["node"]),
     .counter("dns.stale_queries", "DNS lookups answered by a server that had not heard from the leader for 5 s."),
     .counter("overload.refused", "Requests and connections rejected because of overload.", labels: ["work"]),
+    .gauge("throttle.count", "Tokens and addresses that an operator has slowed."),
+    .counter("throttle.delayed", "Requests that have waited because of a throttle."),
+    .counter("throttle.refused", "Requests that would have had to wait too long because of a throttle."),
     .gauge("runtime.alloc_bytes", "Bytes of private resident memory.", unit: .bytes),
     .gauge("runtime.sys_bytes", "Bytes of the data segment.", unit: .bytes),
     .gauge("runtime.num_goroutines", "Threads of the process."),

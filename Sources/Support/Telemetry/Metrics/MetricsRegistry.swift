@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Synchronization
 
@@ -122,9 +123,9 @@ package final class MetricsRegistry: Sendable {
     }
   }
 
-  /// Increments a metric that is dropped when idle. Its label values come from requests: beyond a limit, new ones count in the
-  /// metric without labels.
-  func incrementTransient(_ name: String, _ label: MetricLabel) {
+  /// A counter that is dropped when idle, which can only happen when `intervalsEnded` rises. Its label values come from requests,
+  /// so there is a limit, beyond which the result is nil.
+  func transientCounter(_ name: String, _ label: MetricLabel) -> MetricCounter? {
     let key = MetricKey(kind: .counter, name: name, labels: [label])
     let found: Metric? = state.withLock { state in
       if let entry = state.entries[key] { return entry.metric }
@@ -134,8 +135,11 @@ package final class MetricsRegistry: Sendable {
       state.entries[key] = Entry(metric: metric, isTransient: true, lastChange: state.start)
       return metric
     }
-    if case .counter(let counter) = found { counter.increment() } else { counter(name).increment() }
+    guard case .counter(let counter) = found else { return nil }
+    return counter
   }
+
+  let intervalsEnded = Atomic(0)
 
   /// Replaces all gauges of a name by one for each value of a label.
   package func setGauges(_ name: String, label: String, _ values: [String: Int]) {
@@ -194,6 +198,7 @@ package final class MetricsRegistry: Sendable {
       state.start = now - now % Self.intervalSeconds
       state.entries = state.entries.filter { !$0.value.isTransient || now - $0.value.lastChange <= idleLimit }
       state.transientCount = state.entries.values.reduce(0) { $0 + ($1.isTransient ? 1 : 0) }
+      intervalsEnded.add(1, ordering: .relaxed)
       return (interval, Array(state.listeners.values))
     }
     for listener in listeners { listener(interval) }
@@ -279,6 +284,13 @@ package final class MetricsRegistry: Sendable {
 
 /// Counters that differ in one label, such as the service name.
 package final class LabelledCounter: Sendable {
+  /// The counters that a thread has used in one interval, by the value of their label.
+  private struct Recent {
+    var interval = 0
+    var counters: [String: MetricCounter] = [:]
+  }
+
+  private let recent = Striped(Recent())
   private let registry: MetricsRegistry
   private let name: String
   private let label: String
@@ -289,5 +301,18 @@ package final class LabelledCounter: Sendable {
     self.label = label
   }
 
-  package func increment(_ value: String) { registry.incrementTransient(name, MetricLabel(label, value)) }
+  /// Beyond the limit of such counters, new values count in the metric without labels.
+  package func increment(_ value: String) {
+    let interval = registry.intervalsEnded.load(ordering: .relaxed)
+    let counter = recent.withOwn { recent in
+      if recent.interval != interval { recent = Recent(interval: interval) }
+      if let known = recent.counters[value] { return known }
+      guard let found = registry.transientCounter(name, MetricLabel(label, value)) else {
+        return registry.counter(name)
+      }
+      recent.counters[value] = found
+      return found
+    }
+    counter.increment()
+  }
 }

@@ -61,7 +61,8 @@ import Testing
     "PUT /v1/agent/check/update/", "DELETE /v1/operator/raft/peer", "POST /v1/operator/raft/transfer-leader",
     "PUT /v1/operator/autopilot/configuration", "POST /v1/operator/keyring", "PUT /v1/operator/keyring",
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
-    "PUT /v1/operator/feature/", "PUT /v1/operator/state/compare", "PUT /v1/operator/state/repair",
+    "PUT /v1/operator/feature/", "PUT /v1/operator/state/compare", "PUT /v1/operator/throttles",
+    "DELETE /v1/operator/throttles", "PUT /v1/operator/state/repair",
     "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/", "PUT /v1/partition", "PUT /v1/partition/",
     "DELETE /v1/partition/",
   ]
@@ -400,6 +401,9 @@ import Testing
     "GET /v1/operator/diagnose": [Case(needs: [.operatorRead])],
     "GET /v1/agent/requests": [Case(needs: [.agentRead("s1")])],
     "GET /v1/operator/usage": [Case(needs: [.operatorRead])],
+    "GET /v1/operator/throttles": [Case(needs: [.operatorRead])],
+    "PUT /v1/operator/throttles": [Case(body: #"{"Address": "192.0.2.1", "Rate": 1}"#, needs: [.operatorWrite])],
+    "DELETE /v1/operator/throttles": [Case(path: "?address=192.0.2.1", needs: [.operatorWrite])],
     "PUT /v1/acl/bootstrap": open,
     "GET /v1/acl/replication": open,
     // Reports the token's permissions, even if it has none.

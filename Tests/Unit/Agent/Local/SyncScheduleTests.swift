@@ -95,7 +95,7 @@ import Testing
     _ = clock.step(.started)
     _ = clock.step(.finished(success: true))
     _ = clock.step(.changed)
-    #expect(clock.step(.finished(success: false)) == [.wake(at: 1_500_000_000)])
+    #expect(clock.step(.finished(success: false)) == [.wake(at: 375_000_000)])
     #expect(clock.step(.timer, after: 2) == [.compareAll(periodic: false)])
     #expect(clock.step(.finished(success: false)) == [.wake(at: 24_500_000_000)])
     #expect(clock.step(.timer, after: 23) == [.compareAll(periodic: false)])

@@ -1,3 +1,4 @@
+import ProconsulKernel
 import Model
 import ProconsulProxySpec
 import ProconsulServer
@@ -26,6 +27,7 @@ struct ExaminationTests {
 
   private static let troubles: [String: @Sendable (inout Examination) -> Void] = [
     "passing leader s1 leads": { _ in },
+
     "critical leader Several servers lead: s1, s2": { $0.reports[1].vitals?.leader = "10.0.0.2:8300" },
     "critical leader This agent knows no server": { $0.reports = [] },
     "critical leader The servers follow s1": { $0.reports[0].vitals = nil },
@@ -114,5 +116,21 @@ struct ExaminationTests {
     let first = try #require(examination.diagnosis.findings.first)
     #expect("\(examination.diagnosis.status) \(first.check) \(first.text)".hasPrefix(expected))
     #expect(first.remedy.isEmpty == (first.status == "passing"))
+  }
+
+  @Test func theRatesOfACallerAtAllServersAddUp() {
+    var examination = Self.healthy
+    #expect(examination.callers.isEmpty)
+    for (place, accessor, rate) in [(0, "b", 400), (0, "a", 300), (1, "a", 300), (2, "rare", 5)] {
+      var caller = BusyCaller()
+      caller.accessorID = accessor
+      caller.perSecond = rate
+      caller.operation = "KVS.Get"
+      examination.reports[place].vitals?.busiest.append(caller)
+    }
+    #expect(
+      examination.callers.map(\.text) == [
+        "Most requests come from token a (600/s, mostly KVS.Get), token b (400/s, mostly KVS.Get)."
+      ])
   }
 }

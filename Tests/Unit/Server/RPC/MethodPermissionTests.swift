@@ -1,3 +1,4 @@
+@testable import ProconsulSubjects
 import Model
 import NIOCore
 import ProconsulAuthorization
@@ -17,7 +18,6 @@ import Testing
 @testable import ProconsulServer
 @testable import ProconsulServerTestSupport
 @testable import ProconsulStore
-@testable import ProconsulSubjects
 
 /// Every method of the server port without a token, with one that may do everything but what the method needs, and with one
 /// that may do just that. The table has to know every method: one that is missing fails the suite.
@@ -57,7 +57,8 @@ import Testing
     "ACL.AuthMethodSet", "ACL.AuthMethodDelete", "ACL.BindingRuleSet", "ACL.BindingRuleDelete",
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
     "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
-    "Operator.AutopilotSetConfiguration", "Internal.AssignManualServiceVIPs", "FederationState.Apply",
+    "Operator.AutopilotSetConfiguration", "Operator.ThrottleApply", "Internal.AssignManualServiceVIPs",
+    "FederationState.Apply",
     "Operator.CompareStates", "Namespace.Write", "Namespace.Delete", "Partition.Write", "Partition.Delete",
   ]
 
@@ -306,6 +307,13 @@ import Testing
     read([.operatorRead], .denied, secret: "") { _ in AutopilotGetConfiguration() },
     write([.operatorWrite]) { _ in AutopilotSetConfiguration(AutopilotConfiguration()) },
     write([.operatorWrite]) { _ in CompareStates() },
+    read([.operatorRead], .denied, secret: "") { _ in ThrottleList() },
+    write([.operatorWrite]) { _ in
+      var write = ThrottleApply()
+      write.throttle.address = "192.0.2.1"
+      write.throttle.rate = 1
+      return write
+    },
     plain("Operator.RaftGetConfiguration", [.operatorRead], DCSpecificRequest()),
     read([.operatorRead], .denied) { _ in NamespaceList(isComplete: true) },
     read([.operatorRead], .silent) { _ in NamespaceRead(name: "secret") },

@@ -17,6 +17,7 @@ final class ServerMonitor: Sendable {
     /// When a client's server last kept up with a leader, as far as the probes tell.
     var keptUpAt = NIODeadline.now()
     var isCurrent = true
+    var firstProbes = FirstProbes()
   }
 
   /// A new connection over a WAN takes several round trips.
@@ -45,9 +46,10 @@ final class ServerMonitor: Sendable {
   /// - Parameter nodeCount: read before every round, because a client that has just started knows only itself.
   func follow(nodeCount: @escaping @Sendable () -> Int) { state.withLock { $0.nodeCount = nodeCount } }
 
+  private var clientsPerServer: Int { state.withLock { $0.nodeCount }() / max(servers.addresses.count, 1) }
+
   var interval: TimeAmount {
-    let clientsPerServer = state.withLock { $0.nodeCount }() / max(servers.addresses.count, 1)
-    return max(
+    max(
       TimeAmount(ServerChoice.probeInterval), .milliseconds(Int64(clientsPerServer * 1000 / Self.probeRateMax)))
   }
 
@@ -71,6 +73,8 @@ final class ServerMonitor: Sendable {
       inUse.removeAll { $0.datacenter.isEmpty }
     } else if let first = servers.first {
       inUse.append(ServerUsers.Server(address: first))
+      let postponed = postponedProbes(of: inUse.map(\.address), now: loop.now)
+      inUse.removeAll { postponed.contains($0.address) }
       let elapsed = Duration(interval)
       perform(servers.withShortcut { shortcut, _ in shortcut.beginRound(after: elapsed) }, asking: first, on: loop)
     } else {
@@ -81,6 +85,17 @@ final class ServerMonitor: Sendable {
         $0.choices[datacenter, default: ServerChoice()].beginRound(inUse: Set(used.map(\.address)))
       }
       perform(actions, in: datacenter, on: loop)
+    }
+  }
+
+  private func postponedProbes(of addresses: [String], now: NIODeadline) -> Set<String> {
+    let unconnected = Set(addresses.filter { !client.hasConnection(to: $0) })
+    let clients = clientsPerServer
+    let interval = interval
+    return state.withLock { state in
+      var random = SystemRandomNumberGenerator()
+      return state.firstProbes.postponed(
+        among: unconnected, clientsPerServer: clients, interval: interval, now: now, using: &random)
     }
   }
 

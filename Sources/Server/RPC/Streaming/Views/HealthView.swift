@@ -23,6 +23,9 @@ struct HealthView: Sendable {
   /// Whether a first snapshot has arrived.
   var isComplete: Bool { index > 0 }
 
+  /// Whether a snapshot is about to replace the content.
+  var isReplacing: Bool { incoming != nil }
+
   var position: ReadPosition { ReadPosition(index: index, accessIndex: accessIndex) }
 
   /// The index for the next subscription; 0 requests a snapshot.

@@ -31,6 +31,10 @@ package final class HealthViews: HealthStreams {
     /// The first delay before a failed stream is reopened; doubles with every failure.
     package var firstPause = TimeAmount.milliseconds(200)
     package var longestPause = TimeAmount.seconds(60)
+    /// Stale reads open no more streams once there are so many.
+    package var staleStreamsMax = 4096
+    /// The time until a connection to a second server is opened. Agents that start together must not all do so at once.
+    package var standbyDelay = TimeAmount.seconds(10)...TimeAmount.seconds(60)
 
     package init() {}
   }
@@ -40,6 +44,8 @@ package final class HealthViews: HealthStreams {
     var refusedUntil: NIODeadline?
     var isOver = false
     var observer: Observer?
+    var demand = StaleReadDemand()
+    var standbyCheck: Scheduled<Void>?
   }
 
   /// Receives the instances of a service as the answer to a query for all of them.
@@ -49,6 +55,7 @@ package final class HealthViews: HealthStreams {
   let servers: ServerList
   let connections: StreamConnections
   let rows: RowPool
+  let turns = LoopTurns.forWatches()
   private let datacenter: String
   private let group: any EventLoopGroup
   private let services: SweptTable<Key>
@@ -90,6 +97,26 @@ package final class HealthViews: HealthStreams {
     subscription(for: query, options, on: loop).result(after: options.position).map { query.answer($0) }
   }
 
+  package func staleAnswer(to query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop) -> Answer<
+    [ServiceInstance]
+  >? {
+    let now = loop.now
+    guard state.withLock({ $0.demand.count(now: now) }) else { return nil }
+    let key = key(of: query, options)
+    guard let service = services.existing(key) as? ServiceSubscription else {
+      let hash = key.hashValue
+      if state.withLock({ $0.demand.recurs(hash) }), services.count < settings.staleStreamsMax {
+        subscription(for: query, options, on: loop).open()
+      }
+      return nil
+    }
+    guard let view = service.currentView else { return nil }
+    var answer = query.answer(view).answer
+    // It stands for the answer of a server.
+    answer.isStreamed = false
+    return answer
+  }
+
   /// Answers a query from the service's stream.
   ///
   /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
@@ -112,12 +139,46 @@ package final class HealthViews: HealthStreams {
   private func subscription(for query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop)
     -> ServiceSubscription
   {
-    let key = Key(
+    let key = key(of: query, options)
+    return services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
+  }
+
+  private func key(of query: HealthServiceNodes, _ options: QueryOptions) -> Key {
+    Key(
       service: query.service.folded, connect: query.connect,
       datacenter: options.datacenter.isEmpty ? datacenter : options.datacenter, peer: query.peer.folded,
-      scope: options.scope,
-      token: options.token)
-    return services.entry(key, on: loop) { ServiceSubscription(key, self, on: group.next()) }
+      scope: options.scope, token: options.token)
+  }
+
+  /// Keeps a connection to a second server for as long as there are streams. Otherwise all agents of a server that fails would have
+  /// to shake hands with the others before they learn of any change.
+  func keepStandby(on loop: any EventLoop) {
+    state.withLock { state in
+      guard state.standbyCheck == nil, !state.isOver else { return }
+      let delay = Int64.random(
+        in: settings.standbyDelay.lowerBound.nanoseconds...settings.standbyDelay.upperBound.nanoseconds)
+      state.standbyCheck = loop.scheduleTask(in: .nanoseconds(delay)) { [weak self] () -> Void in
+        self?.checkStandby(on: loop)
+      }
+    }
+  }
+
+  private func checkStandby(on loop: any EventLoop) {
+    state.withLock { $0.standbyCheck = nil }
+    guard services.count > 0 else { return }
+    keepStandby(on: loop)
+    // Consul's servers close a connection that is pinged while it has no call.
+    guard !servers.includesConsul else { return }
+    let addresses = servers.addresses
+    let unconnected = addresses.filter { !connections.isOpen(to: $0) }
+    if addresses.count - unconnected.count < 2, let address = unconnected.randomElement() {
+      connections.prepare(address)
+    }
+  }
+
+  /// A server other than the one that has failed, to which a connection is open.
+  func standby(besides failed: String) -> String? {
+    servers.addresses.first { $0 != failed && connections.isOpen(to: $0) }
   }
 
   /// Tells `observer` of each change of a view.
@@ -159,7 +220,11 @@ package final class HealthViews: HealthStreams {
 
   /// Closes all streams.
   package func shutdown() {
-    state.withLock { $0.isOver = true }
+    let check = state.withLock { state in
+      state.isOver = true
+      return state.standbyCheck.take()
+    }
+    check?.cancel()
     services.endAll()
     connections.shutdown()
   }

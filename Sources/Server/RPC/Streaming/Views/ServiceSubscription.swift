@@ -18,6 +18,10 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     var failures = 0
     /// The number of the current attempt. A server that was left may still answer an earlier one.
     var attempt = 0
+    /// The last attempt that a server has accepted.
+    var begunAttempt = 0
+    /// Where the next attempt goes, instead of to the first server.
+    var standby: String?
   }
 
   /// Receives the responses of one attempt.
@@ -34,8 +38,10 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       subscription.state.withLock { state in
         guard state.attempt == attempt else { return }
         state.disconnectedAt = nil
+        state.begunAttempt = attempt
         state.view.streamBegan(metadata)
       }
+      subscription.views.keepStandby(on: subscription.loop)
     }
     func received(_ message: ByteBuffer) { subscription.received(message, attempt: attempt) }
     func ended(_ status: GRPCStatus) { subscription.ended(status, attempt: attempt) }
@@ -79,6 +85,19 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     state.withLock { $0.view.isComplete && $0.disconnectedAt == nil ? ViewResult($0.view) : nil }
   }
 
+  /// Nil unless a server is keeping the view current, with the token's present permissions.
+  var currentView: ViewResult? {
+    state.withLock { state in
+      guard state.begunAttempt == state.attempt, state.disconnectedAt == nil, state.view.isComplete,
+        !state.view.isReplacing
+      else { return nil }
+      return ViewResult(state.view)
+    }
+  }
+
+  /// Subscribes although no query waits.
+  func open() { loop.execute { self.subscribe() } }
+
   /// Registers a waiting query and subscribes if necessary.
   func wait(_ waiter: ViewWaiter) {
     enum Step { case wait, subscribe, answer(ViewResult), useFallback }
@@ -112,9 +131,13 @@ final class ServiceSubscription: ServerUser, SweptEntry {
   }
 
   /// Runs `body` for each waiter, once per event loop.
-  private static func notify(_ waiters: [ViewWaiter], _ body: @escaping @Sendable (ViewWaiter) -> Void) {
+  private func notify(_ waiters: [ViewWaiter], _ body: @escaping @Sendable (ViewWaiter) -> Void) {
     for group in Dictionary(grouping: waiters, by: { ObjectIdentifier($0.loop) }).values {
-      group.first?.loop.execute { for waiter in group { body(waiter) } }
+      guard let loop = group.first?.loop else { continue }
+      loop.execute { [turns = views.turns] in
+        let queue = turns.queue(of: loop)
+        for waiter in group { queue.run { body(waiter) } }
+      }
     }
   }
 
@@ -129,7 +152,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
   // MARK: The stream
 
   private func subscribe() {
-    guard let address = views.servers.first else {
+    guard let address = state.withLock({ $0.standby.take() }) ?? views.servers.first else {
       return failed(GRPCStatus(.unavailable, ServerError.noServers.description), error: .noServers, at: nil)
     }
     let attempt: Int? = state.withLock { state in
@@ -241,7 +264,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       let waiters = Self.takeWaiters(&state) { index > $0.position.index || isReplaced }
       return (waiters, ViewResult(state.view))
     }
-    if !waiters.isEmpty { Self.notify(waiters) { $0.finish(.success(result)) } }
+    if !waiters.isEmpty { notify(waiters) { $0.finish(.success(result)) } }
     if result.position != .start { views.report(result, of: key) }
   }
 
@@ -254,13 +277,18 @@ final class ServiceSubscription: ServerUser, SweptEntry {
   }
 
   private func failed(_ status: GRPCStatus, error: ServerError? = nil, at address: String?) {
+    // Only for the first attempt: the standby may be the one that keeps failing.
+    var standby: String?
     switch status.code {
     case .unimplemented where key.scope.isDefault:
       views.refused()
       return end()
     case .unimplemented, .failedPrecondition: return decline()
     case .unavailable, .unknown, .internal, .deadlineExceeded:
-      if let address { views.servers.failed(address) }
+      guard let address else { break }
+      standby = state.withLock { $0.failures == 0 } ? views.standby(besides: address) : nil
+      // Calls follow the streams, or the agent would need connections for both at two servers.
+      if let standby { views.servers.replace(address, by: standby) } else { views.servers.failed(address) }
     default: break
     }
     let error = error ?? ServerError(status)
@@ -269,7 +297,9 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       state.view.streamEnded(status)
       if state.disconnectedAt == nil { state.disconnectedAt = .now() }
       state.failures += 1
-      let pause = loop.scheduleTask(in: pause(after: state.failures)) { [weak self] () -> Void in
+      state.standby = standby
+      let delay = state.standby == nil ? pause(after: state.failures) : pauseBeforeStandby
+      let pause = loop.scheduleTask(in: delay) { [weak self] () -> Void in
         self?.resume()
       }
       state.phase = .pausing(pause)
@@ -277,7 +307,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       return state.view.isComplete || status.code == .aborted ? [] : Self.takeWaiters(&state)
     }
     // An ordinary query is held during an election, and tries other servers.
-    Self.notify(waiters) { error == .noLeader ? $0.useFallback() : $0.finish(.failure(error)) }
+    notify(waiters) { error == .noLeader ? $0.useFallback() : $0.finish(.failure(error)) }
   }
 
   func endPause() { loop.execute { self.resume() } }
@@ -290,6 +320,11 @@ final class ServiceSubscription: ServerUser, SweptEntry {
       return true
     }
     if isDue { subscribe() }
+  }
+
+  /// Short, since subscribing on an open connection costs the server little.
+  private var pauseBeforeStandby: TimeAmount {
+    .nanoseconds(.random(in: 0...views.settings.firstPause.nanoseconds / 2))
   }
 
   /// One to two times the first delay, doubled with every failure.
@@ -336,7 +371,7 @@ final class ServiceSubscription: ServerUser, SweptEntry {
     case .resting, .connecting, .over: break
     }
     let isShuttingDown = views.isOver
-    Self.notify(waiters) { isShuttingDown ? $0.finish(.failure(.shuttingDown)) : $0.useFallback() }
+    notify(waiters) { isShuttingDown ? $0.finish(.failure(.shuttingDown)) : $0.useFallback() }
   }
 }
 

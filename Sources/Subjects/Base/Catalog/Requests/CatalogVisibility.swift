@@ -34,6 +34,27 @@ extension ServiceInstance: Guarded {
     if service.value.scope != reader.scope { return service.value.isVisible(to: reader) }
     return reader.allows(.serviceRead(service.value.service), at: service.value.peerName)
   }
+
+  /// Most lists are of one service, whose name is then checked once.
+  package static func areVisible(_ list: [ServiceInstance], to reader: Reader) -> Bool {
+    guard let first = list.first else { return true }
+    guard first.isVisible(to: reader) else { return false }
+    let isInOwnScope = first.service.value.scope == reader.scope
+    return list.withUnsafeBufferPointer { instances in
+      instances.indices.dropFirst().allSatisfy { place in
+        guard isInOwnScope, instances[place].isOfSameService(as: first) else {
+          return instances[place].isVisible(to: reader)
+        }
+        return reader.allows(.nodeRead(instances[place].node.value.node), at: instances[place].node.value.peerName)
+      }
+    }
+  }
+
+  private func isOfSameService(as other: ServiceInstance) -> Bool {
+    service.value.service.utf8.elementsEqual(other.service.value.service.utf8)
+      && service.value.scope == other.service.value.scope && service.value.peerName == other.service.value.peerName
+
+  }
 }
 
 extension NodeDetails {

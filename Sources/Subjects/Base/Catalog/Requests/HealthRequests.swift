@@ -38,6 +38,7 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
   /// Whether a subscription to the service has all that the answer takes.
   package var canBeStreamed: Bool {
     selection.near.isEmpty && !service.isEmpty && !ingress && !mergesConfiguration && !apiGateway && importer == nil
+      && portName.isEmpty
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceInstance]> {

@@ -10,6 +10,10 @@ package protocol HealthStreams: EventStreams {
   func heldAnswer(to query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<
     [ServiceInstance]
   >?
+  /// See `CacheableQuery.staleAnswer`.
+  func staleAnswer(to query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop) -> Answer<
+    [ServiceInstance]
+  >?
   /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
   func read(
     _ query: HealthServiceNodes, _ options: QueryOptions, on loop: any EventLoop,
@@ -24,6 +28,13 @@ extension HealthServiceNodes {
   >? {
     guard let views = views as? any HealthStreams, views.answers(self) else { return nil }
     return views.heldAnswer(to: self, options, on: loop)
+  }
+
+  package func staleAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> Answer<
+    [ServiceInstance]
+  >? {
+    guard let views = views as? any HealthStreams, views.answers(self) else { return nil }
+    return views.staleAnswer(to: self, options, on: loop)
   }
 
   package func read(

@@ -1,0 +1,75 @@
+package import NIOCore
+import ProconsulSystem
+
+/// Runs long work in turns, so that the loop's other connections wait for one turn at most. It is used on `loop` only.
+package final class TurnQueue {
+  /// An event loop runs all ready tasks, including newly added ones, before it polls its sockets. So only one turn is scheduled at
+  /// a time, after a short delay.
+  private static let pause = TimeAmount.microseconds(20)
+
+  private let loop: any EventLoop
+  private let jobsPerTurn: Int
+  private var waiting = CircularBuffer<() -> Void>()
+  private var isScheduled = false
+  /// The jobs that have run since the last turn began.
+  private var jobs = 0
+
+  package init(loop: any EventLoop, jobsPerTurn: Int = 1) {
+    self.loop = loop
+    self.jobsPerTurn = jobsPerTurn
+  }
+
+  /// Enqueues a job. Unfinished work enqueues its own next one.
+  package func add(_ job: @escaping () -> Void) {
+    waiting.append(job)
+    schedule()
+  }
+
+  /// Whether a job may run at once, instead of being added. If so, it counts towards the current turn.
+  package func admitsNow() -> Bool {
+    guard waiting.isEmpty, jobs < jobsPerTurn else { return false }
+    jobs += 1
+    return true
+  }
+
+  /// Runs a job at once if this turn has room for it.
+  package func run(_ job: @escaping () -> Void) {
+    if admitsNow() { job() } else { add(job) }
+  }
+
+  private func schedule() {
+    guard !isScheduled, !waiting.isEmpty else { return }
+    isScheduled = true
+    loop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
+      jobs = 0
+      // What these add has to wait for the next turn.
+      for _ in 0..<min(waiting.count, jobsPerTurn) {
+        jobs += 1
+        waiting.removeFirst()()
+      }
+      isScheduled = false
+      schedule()
+    }
+  }
+}
+
+/// A `TurnQueue` for each event loop, which all threads may hold.
+package final class LoopTurns: Sendable {
+  private let jobsPerTurn: Int
+  private let queues = Striped<[ObjectIdentifier: NIOLoopBound<TurnQueue>]>([:])
+
+  package init(jobsPerTurn: Int) { self.jobsPerTurn = jobsPerTurn }
+
+  /// For blocking queries that begin or are woken. One change may wake thousands, and they all ask again.
+  package static func forWatches() -> LoopTurns { LoopTurns(jobsPerTurn: 64) }
+
+  /// Call it on `loop`.
+  package func queue(of loop: any EventLoop) -> TurnQueue {
+    queues.withOwn { queues in
+      if let known = queues[ObjectIdentifier(loop)] { return known }
+      let new = NIOLoopBound(TurnQueue(loop: loop, jobsPerTurn: jobsPerTurn), eventLoop: loop)
+      queues[ObjectIdentifier(loop)] = new
+      return new
+    }.value
+  }
+}

@@ -1,0 +1,50 @@
+import NIOCore
+import ProconsulKernel
+
+/// Holds the beginning of a TLS handshake until it has its turn on the event loop. A handshake takes as long as dozens of calls,
+/// so when thousands of agents connect at once, the calls of those that are connected would wait for seconds. The busier the loop
+/// is with those calls, the fewer agents it lets in.
+final class HandshakeTurn: ChannelInboundHandler, RemovableChannelHandler {
+  typealias InboundIn = ByteBuffer
+  typealias InboundOut = ByteBuffer
+
+  /// More than any ClientHello, after which a client has to wait for the server.
+  private static let heldMax = 128 << 10
+
+  private let turns: TurnQueue
+  private let began: () -> Void
+  private var held: ByteBuffer?
+  /// Whether the client has given up, or sent too much.
+  private var isAbandoned = false
+
+  init(_ turns: TurnQueue, began: @escaping () -> Void) {
+    self.turns = turns
+    self.began = began
+  }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    let isFirst = held == nil
+    held.setOrWriteImmutableBuffer(unwrapInboundIn(data))
+    if held?.readableBytes ?? 0 > Self.heldMax { return abandon(context) }
+    if isFirst { turns.run { self.proceed(context) } }
+  }
+
+  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    if case ChannelEvent.inputClosed = event { abandon(context) } else { context.fireUserInboundEventTriggered(event) }
+  }
+
+  func handlerRemoved(context: ChannelHandlerContext) { isAbandoned = true }
+
+  private func abandon(_ context: ChannelHandlerContext) {
+    isAbandoned = true
+    context.close(promise: nil)
+  }
+
+  private func proceed(_ context: ChannelHandlerContext) {
+    guard !isAbandoned, context.channel.isActive, let hello = held.take() else { return }
+    began()
+    context.fireChannelRead(wrapInboundOut(hello))
+    context.fireChannelReadComplete()
+    if !isAbandoned { context.pipeline.syncOperations.removeHandler(self, promise: nil) }
+  }
+}

@@ -1,0 +1,34 @@
+package import Synchronization
+
+/// A copy of a value for each group of threads, for what every request reads. With one copy, all event loops would queue at
+/// its lock whenever the thread that holds it is preempted.
+package final class Striped<Value: Sendable>: Sendable {
+  @usableFromInline final class Stripe: Sendable {
+    @usableFromInline let value: Mutex<Value>
+
+    init(_ value: Value) { self.value = Mutex(value) }
+  }
+
+  @usableFromInline let stripes: [Stripe]
+
+  package init(_ value: Value) { stripes = (0..<32).map { _ in Stripe(value) } }
+
+  /// Uses the copy of the calling thread.
+  @inlinable package func withOwn<Result: Sendable>(_ body: (inout Value) -> Result) -> Result {
+    stripes[SystemThread.stripe(among: stripes.count)].value.withLock { body(&$0) }
+  }
+
+  /// Changes all copies, one after the other.
+  package func updateAll(_ body: (inout Value) -> Void) {
+    for stripe in stripes { stripe.value.withLock { body(&$0) } }
+  }
+}
+
+extension SystemThread {
+  /// A number below `count`, a power of two, that stays the same for the calling thread.
+  package static func stripe(among count: Int) -> Int {
+    // Thread control blocks are at least a page apart, so their low bits are equal.
+    let mixed = UInt64(currentID) &* 0x9E37_79B9_7F4A_7C15
+    return Int(truncatingIfNeeded: mixed >> 32) & (count - 1)
+  }
+}
