@@ -24,7 +24,7 @@ FUZZ_SECONDS ?= 600
 SEEDS ?= 1000
 FIRST_SEED ?= 0
 
-# The release from which the rig upgrades.
+# The release from which the rig upgrades, and with which `make bench` compares.
 FORMER = dd144da4
 
 # How long `make search` runs.
@@ -206,8 +206,10 @@ package-programs: programs
 	mv $@.new $@
 
 # The figures of docs/reference/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.
-bench: build fleet programs
-	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) --consul .build/consul/consul $(BENCH_ARGUMENTS)
+PREVIOUS ?= .build/former/proconsul
+bench: build fleet programs $(PREVIOUS)
+	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) --consul .build/consul/consul \
+	  $(PREVIOUS:%=--previous %) $(BENCH_ARGUMENTS)
 
 # The simulated agents of the benchmark `capacity`.
 fleet: system

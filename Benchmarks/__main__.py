@@ -14,7 +14,7 @@ from harness import Missing, enter_own_network
 
 from .groups import GROUPS
 from .measure import Figures, Measure, Run
-from .report import OURS, Results
+from .report import OURS, PREVIOUS, Results
 
 
 def executable(path: str) -> str:
@@ -25,8 +25,8 @@ def executable(path: str) -> str:
 
 def peer(text: str) -> tuple[str, str]:
     name, _, path = text.partition("=")
-    if not name or not path or name == OURS:
-        raise argparse.ArgumentTypeError(f"expected NAME=BINARY, with a name other than {OURS}")
+    if not name or not path or name in (OURS, PREVIOUS):
+        raise argparse.ArgumentTypeError(f"expected NAME=BINARY, with a name other than {OURS} and {PREVIOUS}")
     return name, executable(path)
 
 
@@ -41,6 +41,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, help="how often each measure is taken (default: 2, and 1 for churn and capacity)")
     parser.add_argument("--seconds", type=int, help="how long each load lasts (default: 2 to 5, and 180 for churn)")
     parser.add_argument("--consul", type=executable, metavar="BINARY", help="a peer for only those measures that Consul 1.8 can take")
+    parser.add_argument("--previous", type=executable, metavar="BINARY", help="a peer against which all that got worse is listed")
     parser.add_argument("--fleet", type=executable, help="the simulated agents for `capacity` (default: `fleet` beside the binary)")
     parser.add_argument("--scale", type=float, help="multiplies the numbers of keys, instances, watchers and proxies")
     parser.add_argument("--quick", action="store_true", help="only shows that the measures work: small, short and once")
@@ -86,6 +87,10 @@ def take(measure: Measure, runs: dict[str, Run], rounds: int) -> tuple[Results, 
         try:
             results.add(subject, function(run))
         except Exception as problem:  # noqa: BLE001 - One failure must not cost the figures of all later measures.
+            if subject == PREVIOUS:
+                # It may lack the feature.
+                print(f"  not compared with the previous release: {str(problem)[:200]}")
+                continue
             failures.append(f"{measure.name}, {subject}: {type(problem).__name__}: {problem}")
     return results, list(dict.fromkeys(failures))
 
@@ -96,11 +101,14 @@ def main() -> None:
     fleet = options.fleet or os.path.join(os.path.dirname(options.binary), "fleet")
     ours = Run(options.binary, options.scale or 1, options.seconds, options.quick, fleet)
     runs = {OURS: ours} | {name: dataclasses.replace(ours, binary=binary) for name, binary in options.peer}
+    if options.previous:
+        runs[PREVIOUS] = dataclasses.replace(ours, binary=options.previous)
     consul = {"consul": dataclasses.replace(ours, binary=options.consul)} if options.consul else {}
     if ours != Run(options.binary):
         print(f"These are not the settings of docs/reference/performance.md: sizes are {ours.scale:g} times those in the titles.")
     values = {}
     all_failures = []
+    worse = []
     for group, measures in GROUPS.items():
         for measure in measures:
             if options.names and not {group, measure.name} & set(options.names):
@@ -109,9 +117,12 @@ def main() -> None:
             results, failures = take(measure, runs | (consul if measure.is_beside_consul else {}), options.rounds or measure.rounds)
             print("\n".join(results.lines() + [f"  FAILED {failure}" for failure in failures]), flush=True)
             all_failures += failures
+            worse += [f"  {measure.name}, {line}" for line in results.worse_than(PREVIOUS)]
             values[measure.name] = results.values
             if options.json:
                 options.json.write_text(json.dumps(values, indent=1) + "\n")
+    if options.previous:
+        print("\n".join(["\nWorse than the previous release:", *worse]) if worse else "\nNothing is worse than in the previous release.")
     if all_failures:
         sys.exit("\nNot measured:\n" + "\n".join(all_failures))
 

@@ -40,6 +40,13 @@ def healthy_instances(run: Run) -> Figures:
         return wrk(_lookup(agent, "web", 10), run.seconds()).figures()
 
 
+def response(run: Run) -> str:
+    """That of `healthy_instances`."""
+    with single_agent(run) as agent:
+        _register(agent, "web", range(10), nodes=10)
+        return agent.request("GET", _lookup(agent, "web", 10).removeprefix(agent.url)).text
+
+
 def dns(run: Run) -> Figures:
     with single_agent(run) as agent:
         _register(agent, "web", range(3), nodes=3)

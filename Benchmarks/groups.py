@@ -8,6 +8,7 @@ from . import (
     discovery,
     growth,
     history,
+    https,
     kv,
     large,
     outages,
@@ -23,15 +24,15 @@ from . import (
     xds,
 )
 from .measure import Measure
-from .yardsticks import FDATASYNC, NGINX, NSD
+from .yardsticks import FDATASYNC, NSD, nginx
 
 beside_consul = partial(Measure, is_beside_consul=True)
 
 GROUPS = {
     "agent": [
         beside_consul("startup", "start-up", startup.start),
-        beside_consul("kv_get", "reading a key", kv.read, NGINX),
-        beside_consul("health", "listing 10 healthy instances", discovery.healthy_instances, NGINX),
+        beside_consul("kv_get", "reading a key", kv.read, nginx(kv.response)),
+        beside_consul("health", "listing 10 healthy instances", discovery.healthy_instances, nginx(discovery.response)),
         beside_consul("kv_put", "durable writes, 64 connections", partial(kv.durable_writes, connections=64), FDATASYNC),
         beside_consul("kv_put_one", "durable writes, 2 connections", partial(kv.durable_writes, connections=2), FDATASYNC),
         beside_consul("dns", "DNS SRV, 3 instances", discovery.dns, NSD),
@@ -41,6 +42,9 @@ GROUPS = {
         beside_consul("failover", "three servers, from `kill -9` of the leader to the next write", replication.failover),
         beside_consul("snapshot", "snapshot of 200,000 keys", snapshot.save_and_restore),
         Measure("token", "reading a key with ACLs", acl.read_with_token),
+        Measure("tokens", "reading a key with 1,000 and with 100,000 tokens in use", acl.many_tokens, rounds=1),
+        beside_consul("http2", "reading a key with TLS, over HTTP/2 and HTTP/1.1", https.reads),
+        Measure("http2_watchers", "5,000 watchers of one key with TLS, on 4 connections and on 5,000", https.watchers, rounds=1),
     ],
     "large": [
         Measure("large_list", "slowest other request while one client lists 1,000,000 keys", large.list_of_keys),

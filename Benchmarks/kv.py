@@ -14,6 +14,12 @@ def read(run: Run) -> Figures:
         return load.figures() | {"cpu_us_per_request": cpu_seconds / (load.per_s * run.seconds()) * 1e6}
 
 
+def response(run: Run) -> str:
+    with single_agent(run) as agent:
+        agent.put(KEY, VALUE)
+        return agent.request("GET", KEY).text
+
+
 def durable_writes(run: Run, connections: int) -> Figures:
     with single_agent(run, "server") as agent:
         return wrk(agent.url, run.seconds(), connections=connections, script=writes("bench", 10_000, len(VALUE))).figures()

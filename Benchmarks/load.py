@@ -75,16 +75,43 @@ request = function()
 end"""
 
 
+class Exchange(NamedTuple):
+    """One request of h2load. Times are in microseconds, and `began` counts from 1970."""
+
+    began: int
+    took: int
+
+
+def h2load(*arguments: str) -> tuple[str, list[Exchange]]:
+    """What it prints, and its requests, which all have to succeed."""
+    log = _file("times", "")
+    text = output_of(program("h2load", "Debian: nghttp2-client"), f"--log-file={log}", *arguments)
+    assert " 0 failed" in text, text
+    assert "--h1" in arguments or "Application protocol: h2" in text, text
+    rows = (line.split() for line in Path(log).read_text().splitlines())
+    return text, [Exchange(int(began), int(took)) for began, _, took in rows]
+
+
+def _load_of(exchanges: Sequence[Exchange], seconds: int) -> Load:
+    return Load(len(exchanges) / seconds, percentile([exchange.took for exchange in exchanges], 99) / 1000)
+
+
+def https_reads(urls: Sequence[str], seconds: int, *, is_http2: bool, token: str = "") -> Load:
+    """64 requests at a time: with HTTP/2 on four connections, and with HTTP/1.1 on one each."""
+    shape = ["-c4", "-m16"] if is_http2 else ["--h1", "-c64"]
+    header = ["-H", f"x-consul-token: {token}"] if token else []
+    _, exchanges = h2load(f"-D{seconds}", "-t2", *shape, *header, "-i", _file("urls", "\n".join(urls)))
+    return _load_of(exchanges, seconds)
+
+
 def grpc_calls(url: str, seconds: int, calls: int) -> Load:
     """So many calls at a time over at most four connections, with 100 bytes each way."""
-    log = _file("times", "")
     message = _file("message", "\0\0\0\0\x64" + "x" * 100)
-    text = output_of(program("h2load", "Debian: nghttp2-client"), f"-D{seconds}", f"-c{min(calls, 4)}", f"-m{max(calls // 4, 1)}",
-                     "-d", message, f"--log-file={log}", "-H", "content-type: application/grpc", "-H", "te: trailers", url)
-    microseconds = [int(line.split()[2]) for line in Path(log).read_text().splitlines()]
+    text, exchanges = h2load(f"-D{seconds}", f"-c{min(calls, 4)}", f"-m{max(calls // 4, 1)}", "-d", message,
+                             "-H", "content-type: application/grpc", "-H", "te: trailers", url)
     # A proxy reports errors of gRPC with status 200, but without a message.
-    assert " 0 failed" in text and int(find(r"\((\d+)\) data", text)[1]) >= 100 * len(microseconds), text
-    return Load(len(microseconds) / seconds, percentile(microseconds, 99) / 1000)
+    assert int(find(r"\((\d+)\) data", text)[1]) >= 100 * len(exchanges), text
+    return _load_of(exchanges, seconds)
 
 
 def _dnsperf(ip: str, questions: Sequence[str], seconds: int, outstanding: int, *more: str) -> str:

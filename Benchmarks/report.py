@@ -5,6 +5,11 @@ from .measure import Figures, is_higher_better
 
 # The name of the binary that is compared with all others.
 OURS = "ours"
+PREVIOUS = "previous"
+# Runs differ by so much without a cause.
+NOISE = 0.1
+# The endings of figures in which less or more is plainly better.
+COSTS = ("per_s", "_ms", "_us", "_s", "_mb", "instructions")
 
 
 class Results:
@@ -31,10 +36,20 @@ class Results:
                 lines.append(line.rstrip())
         return lines
 
+    def worse_than(self, subject: str) -> list[str]:
+        """A line for each figure in which ours was worse by more than the noise, in every round."""
+        lines = []
+        for figure, by_subject in self.values.items():
+            ratios = _ratios(figure, by_subject.get(OURS, []), by_subject.get(subject, []))
+            is_cost = "_x_" not in figure and f"_{figure}".split("_beside_")[0].endswith(COSTS)
+            if is_cost and ratios and max(ratios) < 1 - NOISE:
+                lines.append(f"{figure}: {_summary(ratios)} × {subject}")
+        return lines
+
 
 def _ratios(figure: str, ours: list[float], theirs: list[float]) -> list[float]:
     """One for each round, above 1 where ours is better. There are none if a round failed or a value is not positive."""
-    if len(ours) != len(theirs) or min(ours + theirs) <= 0:
+    if not ours or len(ours) != len(theirs) or min(ours + theirs) <= 0:
         return []
     pairs = zip(ours, theirs) if is_higher_better(figure) else zip(theirs, ours)
     return [numerator / denominator for numerator, denominator in pairs]

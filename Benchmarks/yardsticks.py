@@ -1,17 +1,15 @@
 """What this machine can do at best: a static file, a static zone, and one durable write after another."""
-import base64
 import contextlib
-import json
 import os
 import socket
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
 from harness import Process, program, wait_until_passes
 
 from .agents import PREFIX
-from .data import VALUE
 from .load import compiled, dnsperf, output_of, wrk
 from .measure import Figures, Run, Yardstick
 
@@ -76,13 +74,11 @@ def _serving(command: list[str], folder: Path, port: int) -> Iterator[None]:
         process.stop()
 
 
-def _nginx(run: Run) -> Figures:
-    """Serves what an agent answers to the read of a key."""
-    entry = {"LockIndex": 0, "Key": "bench/key", "Flags": 0, "Value": base64.b64encode(VALUE.encode()).decode(),
-             "CreateIndex": 14, "ModifyIndex": 14}
+def _nginx(response: Callable[[Run], str], run: Run) -> Figures:
+    body = response(run)
     with tempfile.TemporaryDirectory(prefix="nginx-") as name:
         folder = Path(name)
-        (folder / "key").write_text(json.dumps([entry]))
+        (folder / "key").write_text(body)
         (folder / "nginx.conf").write_text(NGINX_CONFIG.format(ip=IP, folder=folder))
         with _serving([program("nginx", "Debian: nginx-light"), "-e", "stderr", "-p", name, "-c", "nginx.conf"], folder, 8500):
             run.settle(0.5)
@@ -108,6 +104,10 @@ def _fdatasync(run: Run) -> Figures:
         return {"per_s": float(output_of(compiled("synced"), f"{folder}/log", str(run.size(3000)), "512"))}
 
 
-NGINX = Yardstick("nginx", _nginx)
+def nginx(response: Callable[[Run], str]) -> Yardstick:
+    """Serves what an agent responds, as a file."""
+    return Yardstick("nginx", partial(_nginx, response))
+
+
 NSD = Yardstick("nsd", _nsd)
 FDATASYNC = Yardstick("fdatasync", _fdatasync)

@@ -41,6 +41,15 @@ def test_churn_runs_every_kind_of_cycle_to_its_end(binary, tmp_path):
         assert figures[f"server_{gauge}_growth"] == figures[f"server_{gauge}_last"] - figures[f"server_{gauge}_second"]
 
 
+def test_what_got_worse_than_in_the_previous_release_is_listed(binary, tmp_path):
+    slow = tmp_path / "slow"
+    slow.write_text(f'#!/bin/sh\nsleep 5\nexec {binary} "$@"\n')
+    slow.chmod(0o755)
+    result = benchmark(slow, "--previous", binary, "startup")
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert re.search(r"Worse than the previous release:\n(  .*\n)*  startup, \w+_m?s: 0\.", result.stdout), result.stdout
+
+
 def test_a_peer_that_fails_is_named_and_costs_no_other_figure(binary):
     result = benchmark(binary, "--peer", f"broken={program('false', 'Debian: coreutils')}", "startup")
     assert result.returncode == 1

@@ -18,7 +18,8 @@ ACCESS_CONTROL: Config = {
 }
 
 
-def secured_cluster(binary: str, folder: Path, prefix: str, config: Config, *, servers: int = 3, **options: Any) -> Cluster:
+def secured_cluster(binary: str, folder: Path, prefix: str, config: Config, *, servers: int = 3, client_only: Config | None = None,
+                    **options: Any) -> Cluster:
     """Servers and one client agent, whose requests carry the root token. The certificates are written to `folder`."""
     server_config = {
         **config, **ACCESS_CONTROL, **server_certificate(binary, folder),
@@ -28,7 +29,7 @@ def secured_cluster(binary: str, folder: Path, prefix: str, config: Config, *, s
     command = [binary, "tls", "cert", "create", "-client", f"-additional-ipaddress={prefix}.{servers + 1}.1"]
     subprocess.run(command, cwd=folder, check=True, capture_output=True)
     files = client_files(folder)
-    client_config = server_config | {"cert_file": files.certificate, "key_file": files.key}
+    client_config = {**server_config, "cert_file": files.certificate, "key_file": files.key, **(client_only or {})}
     return Cluster(binary, prefix, server_config, servers=servers, clients=1, client_config=client_config, token=ROOT_TOKEN,
                    **options)
 
