@@ -26,7 +26,7 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
   private var deadline: Scheduled<Void>?
   private let output = HTTP2Output()
   private var isReading = false
-  private var isFlushScheduled = false
+
   /// Whether the connection takes no more streams.
   private var isDraining = false
   /// Whether the client was told of an error that concerns the whole connection.
@@ -185,14 +185,9 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
     flush()
   }
 
-  /// The responses of one turn of the event loop leave together, such as those that one read from a server has brought.
+  /// The codec must not be left with unflushed frames: when the socket becomes writable, it would send data before its headers.
   func flush() {
-    guard !isReading, !isFlushScheduled, let context else { return }
-    isFlushScheduled = true
-    context.eventLoop.assumeIsolated().execute { [self] in
-      isFlushScheduled = false
-      self.context?.flush()
-    }
+    if !isReading { context?.flush() }
   }
 
   // MARK: closing
@@ -218,7 +213,7 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
 
   func abort() {
     isDraining = true
-    if isFlushScheduled { context?.flush() }
+
     context?.close(promise: nil)
   }
 }

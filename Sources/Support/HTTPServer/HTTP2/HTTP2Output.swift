@@ -1,6 +1,7 @@
 import NIOCore
 
-/// Joins the small writes of `NIOHTTP2Handler`. TLS would make a record of each, and a response has three.
+/// Joins the small writes of `NIOHTTP2Handler`. TLS would make a record of each, and a response has three. The responses of one
+/// turn of the event loop leave together, such as those that one read from a server has brought.
 final class HTTP2Output: ChannelOutboundHandler {
   typealias OutboundIn = IOData
   typealias OutboundOut = ByteBuffer
@@ -11,6 +12,7 @@ final class HTTP2Output: ChannelOutboundHandler {
   /// The next write is a HEADERS frame, to which these belong.
   var nextFields: ResponseFields?
 
+  private var isFlushScheduled = false
   private var joined = ByteBuffer()
   private var promises: [EventLoopPromise<Void>] = []
 
@@ -34,16 +36,25 @@ final class HTTP2Output: ChannelOutboundHandler {
   }
 
   func flush(context: ChannelHandlerContext) {
+    if isFlushScheduled { return }
+    isFlushScheduled = true
+    context.eventLoop.assumeIsolated().execute { [self] in flushIfScheduled(context) }
+  }
+
+  private func flushIfScheduled(_ context: ChannelHandlerContext) {
+    guard exchange(&isFlushScheduled, with: false) else { return }
     pass(context)
     context.flush()
   }
 
   func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+    flushIfScheduled(context)
     pass(context)
     context.close(mode: mode, promise: promise)
   }
 
   func handlerRemoved(context: ChannelHandlerContext) {
+    isFlushScheduled = false
     for promise in exchange(&promises, with: []) { promise.fail(ChannelError.ioOnClosedChannel) }
   }
 

@@ -311,7 +311,7 @@ import Testing
     write([.operatorWrite]) { _ in
       var write = ThrottleApply()
       write.throttle.address = "192.0.2.1"
-      write.throttle.rate = 1
+      write.deletes = true
       return write
     },
     plain("Operator.RaftGetConfiguration", [.operatorRead], DCSpecificRequest()),
