@@ -761,7 +761,7 @@ let checks: [Target] =
 
 let libraryModules = Set(
   client.map(\.name) + ["Basics", "Model", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem", "TransportSecurity"])
-if !hasAgent { system[0].exclude = ["Agent"] }
+if !hasAgent { system[0].exclude = ["Agent", "Threads"] }
 
 let allTargets = [
   system, support, records, core, subjects, server, mesh, agent, client, kubernetes, commandLine, testSupport, checks,
