@@ -26,7 +26,7 @@ extension API {
   package convenience init(
     backend: any Backend, resolver: any AuthorizerResolver, control: any AgentControl, local: LocalAgent,
     settings: HTTPSettings, logger: Logger, cache: AgentCache? = nil, leaves: LeafCertificates? = nil,
-    audit: AuditLog? = nil, overload: Overload? = nil, throttles: Throttles? = nil, callers: CallerSamples? = nil
+    audit: AuditLog? = nil, overload: Overload? = nil, throttles: ThrottleEnforcer? = nil, callers: CallerSamples? = nil
   ) {
     var components = Components()
     components[(any AgentControl).self] = control

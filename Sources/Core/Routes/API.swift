@@ -39,14 +39,14 @@ package final class API: Sendable {
   package let overload: Overload?
   package let ledger: RequestLedger
   /// Both are nil on a client agent.
-  package let throttles: Throttles?
+  package let throttles: ThrottleEnforcer?
   package let callers: CallerSamples?
 
   package init(
     endpoints: [Endpoint], backend: any Backend, resolver: any AuthorizerResolver, nodeName: String,
     components: Components,
     settings: HTTPSettings, logger: Logger, cache: AgentCache, audit: AuditLog?, overload: Overload?,
-    throttles: Throttles? = nil, callers: CallerSamples? = nil
+    throttles: ThrottleEnforcer? = nil, callers: CallerSamples? = nil
   ) {
     self.throttles = throttles
     self.callers = callers

@@ -1,3 +1,4 @@
+package import Logging
 package import NIOCore
 package import ProconsulKernel
 package import ProconsulStore
@@ -31,13 +32,15 @@ package struct ServerTaskContext: Sendable {
   /// Such a file that is not sent to other servers; nil likewise.
   package let localFile: @Sendable (SnapshotAttachment) -> AttachmentFile?
   /// What the server enforces.
-  package let throttles: Throttles
+  package let throttles: ThrottleEnforcer
+  package let logger: Logger
 
   package init(
     store: StateStore, settings: Components = Components(), attachment: AttachmentFile? = nil,
     localFile: @escaping @Sendable (SnapshotAttachment) -> AttachmentFile? = { _ in nil },
-    throttles: Throttles = Throttles()
+    throttles: ThrottleEnforcer = ThrottleEnforcer(), logger: Logger = Logger(label: "server")
   ) {
+    self.logger = logger
     self.throttles = throttles
     self.localFile = localFile
     self.store = store

@@ -60,7 +60,7 @@ extension ServerNode: Backend {
     }
   }
 
-  private func admission(of token: String, to method: String) -> Throttles.Admission {
+  private func admission(of token: String, to method: String) -> ThrottleEnforcer.Admission {
     guard throttles.isActive, let accessor = accessor(of: token) else { return .now }
     return throttles.admit(.token(accessor: accessor.folded), to: method)
   }

@@ -87,7 +87,7 @@ package final class ServerNode: Sendable {
   package let comparedState: ComparedState
   package let comparer: StateComparer
   package let limiter: RequestLimiter
-  package let throttles: Throttles
+  package let throttles: ThrottleEnforcer
   package let callers = CallerSamples()
   let watchTurns = LoopTurns.forWatches()
   let syncQueue = SyncQueue()
@@ -120,7 +120,7 @@ package final class ServerNode: Sendable {
     hasMesh = settings.authority != nil
     limiter = RequestLimiter(settings.requestLimits, logger: settings.logger)
     let store = StateStore()
-    let throttles = Throttles()
+    let throttles = ThrottleEnforcer()
     self.throttles = throttles
     let tokens = settings.accessControl.map {
       TokenResolver($0, datacenter: settings.datacenter) { store.current }
@@ -161,7 +161,7 @@ package final class ServerNode: Sendable {
     serverTasks = ServerTasks(
       ServerTaskContext(
         store: store, settings: settings.subjects, attachment: settings.attachment, localFile: settings.localFile,
-        throttles: throttles))
+        throttles: throttles, logger: settings.logger))
     raftID = raftOptions.id
     let stopLeading = { @Sendable in
       leadership.lost()

@@ -1,3 +1,4 @@
+import Logging
 import Model
 import ProconsulBaseSubjects
 import ProconsulKernel
@@ -19,27 +20,31 @@ enum ThrottleSubject: Subject {
 
 extension Throttle {
   static let keyPrefix = "proconsul-throttle/"
+
+  /// Nil if this release cannot enforce it.
+  fileprivate init?(stored entry: SystemMetadataEntry) {
+    try? self.init(from: Dynamic(json: Array(entry.value.revealed.utf8)), DecodingContext(.api))
+    guard target != nil, rate > 0 else { return nil }
+  }
 }
 
 extension StateSnapshot {
   var throttles: QueryResult<[Throttle]> {
-    systemMetadata(prefix: Throttle.keyPrefix).map { entries in
-      entries.compactMap { entry in
-        try? Throttle(from: Dynamic(json: Array(entry.value.value.revealed.utf8)), DecodingContext(.api))
-      }
-    }
+    systemMetadata(prefix: Throttle.keyPrefix).map { $0.compactMap { Throttle(stored: $0.value) } }
   }
 }
 
 /// Hands the stored throttles to the server that enforces them.
 private final class ThrottleUpdates: ServerTask {
   private let store: StateStore
-  private let throttles: Throttles
+  private let throttles: ThrottleEnforcer
+  private let logger: Logger
   private let seen = Mutex<(generation: UInt64, index: UInt64)>((0, 0))
 
   init(_ server: ServerTaskContext) {
     store = server.store
     throttles = server.throttles
+    logger = server.logger
   }
 
   func applied(through index: UInt64) {
@@ -49,6 +54,9 @@ private final class ThrottleUpdates: ServerTask {
       if version == seen { return }
       seen = version
       throttles.replace(by: state.throttles.value)
+      for entry in state.systemMetadata(prefix: Throttle.keyPrefix).value where Throttle(stored: entry.value) == nil {
+        logger.error("a stored throttle cannot be read, and is not enforced", metadata: ["key": "\(entry.value.key)"])
+      }
     }
   }
 

@@ -104,7 +104,7 @@ final class APIHandler: RequestHandler {
     }
   }
 
-  private func admission(of admitted: borrowing AdmittedRequest) -> Throttles.Admission {
+  private func admission(of admitted: borrowing AdmittedRequest) -> ThrottleEnforcer.Admission {
     let api = gate.api
     guard let throttles = api.throttles else { return .now }
     let isSampled = api.callers?.isDue() == true

@@ -43,7 +43,7 @@ package struct Throttle: Record {
 }
 
 /// Enforces throttles on one server. A request over the rate waits, because a program that is refused often just asks again.
-package final class Throttles: Sendable {
+package final class ThrottleEnforcer: Sendable {
   package enum Admission: Equatable {
     case now
     case after(TimeAmount)

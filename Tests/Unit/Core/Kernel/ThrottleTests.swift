@@ -15,8 +15,8 @@ import Testing
     return throttle
   }
 
-  private func throttles() -> Throttles {
-    let throttles = Throttles()
+  private func throttles() -> ThrottleEnforcer {
+    let throttles = ThrottleEnforcer()
     throttles.replace(by: [Self.throttle(accessor: Self.accessor)], now: 0)
     return throttles
   }
@@ -32,7 +32,7 @@ import Testing
   @Test func requestsOverTheRateWaitInTurnAndAreRefusedAfterFiveSeconds() {
     let throttles = throttles()
     let admissions = (0..<14).map { _ in throttles.admit(target, to: "KVS.Get", now: 0) }
-    let waits = (1...10).map { Throttles.Admission.after(.milliseconds(500 * $0)) }
+    let waits = (1...10).map { ThrottleEnforcer.Admission.after(.milliseconds(500 * $0)) }
     #expect(admissions == [.now, .now] + waits + [.refused, .refused])
     #expect(throttles.admit(target, to: "KVS.Get", now: 6 * Self.second) == .now)
     #expect(throttles.admit(.token(accessor: "other"), to: "KVS.Get", now: 0) == .now)
