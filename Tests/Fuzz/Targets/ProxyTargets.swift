@@ -170,3 +170,40 @@ struct ProxyIdentityTarget: FuzzTarget {
     return .accepted("allowed")
   }
 }
+
+/// The frames between two built-in proxies mean the same, however they are split.
+struct TunnelFrameTarget: FuzzTarget {
+  let name = "proxy-tunnels"
+  let corpus: [[UInt8]] = [
+    [0, 0, 0, 2, 97, 98, 3, 0, 0, 0, 4, 0, 0, 0], [1, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 97],
+  ]
+
+  /// Each byte of data as itself, each signal as its negative number, and a malformed frame as nil.
+  private func meaning(of parts: [[UInt8]]) -> [Int?] {
+    var decoder = TunnelFrameDecoder()
+    var meaning: [Int?] = []
+    for part in parts {
+      var input = ByteBuffer(bytes: part)
+      do {
+        while let frame = try decoder.next(from: &input) {
+          switch frame {
+          case .data(let data): meaning += data.readableBytesView.map { Int($0) }
+          case .signal(let signal): meaning.append(-Int(signal.rawValue))
+          }
+        }
+      } catch {
+        return meaning + [nil]
+      }
+    }
+    return meaning
+  }
+
+  func take(_ input: [UInt8]) throws(BrokenPromise) -> Outcome {
+    let whole = meaning(of: [input])
+    guard whole == meaning(of: input.map { [$0] }) else {
+      throw BrokenPromise(what: "the frames differ when they arrive byte by byte")
+    }
+    return whole.contains(nil)
+      ? .refused("malformed") : .accepted("\(Set(whole.compactMap(\.self).filter { $0 < 0 }).sorted())")
+  }
+}

@@ -24,7 +24,7 @@ final class Instance {
   /// Created for the first request.
   var pool: ConnectionPool?
   /// Created for the first TCP connection.
-  var carriers: CarrierPool?
+  var persistentConnections: PersistentConnectionPool?
   /// Peak EWMA in seconds: it jumps up to a slow response, and decays only with time.
   private var latency = 0.0
   private var observedAt: NIODeadline?
@@ -36,7 +36,7 @@ final class Instance {
 
   func drainPools() {
     pool.take()?.drain()
-    carriers.take()?.drain()
+    persistentConnections.take()?.drain()
   }
 
   var weight: Int { max(endpoint.weight, 1) }

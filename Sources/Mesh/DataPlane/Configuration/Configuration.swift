@@ -16,8 +16,8 @@ struct Configuration: Sendable {
   private(set) var routeTables: [String: RouteTable] = [:]
   private(set) var adminAddresses: Set<ListenAddress> = []
   private(set) var clusterTLS: [String: NIOSSLContext] = [:]
-  /// The same with the offer of a `Carrier`, for the clusters that may use one.
-  private(set) var carrierTLS: [String: NIOSSLContext] = [:]
+  /// The same with the offer of a `PersistentConnection`, for the clusters that may use one.
+  private(set) var persistentTLS: [String: NIOSSLContext] = [:]
   /// In the order of each listener's filter chains.
   private(set) var listenerTLS: [ListenAddress: [NIOSSLContext?]] = [:]
   private(set) var breakers: [String: CircuitBreakers] = [:]
@@ -118,10 +118,10 @@ struct Configuration: Sendable {
       clusterTLS[cluster.name] = context(for: cluster.name) {
         try cluster.tls.map { try TLSParameters($0, of: cluster, in: snapshot) }
       }
-      guard cluster.mayUseCarriers, clusterTLS[cluster.name] != nil else { continue }
-      carrierTLS[cluster.name] = context(for: cluster.name) {
+      guard cluster.mayPersist, clusterTLS[cluster.name] != nil else { continue }
+      persistentTLS[cluster.name] = context(for: cluster.name) {
         var parameters = try cluster.tls.map { try TLSParameters($0, of: cluster, in: snapshot) }
-        parameters?.protocols = [Carrier.applicationProtocol]
+        parameters?.protocols = [PersistentConnection.applicationProtocol]
         return parameters
       }
     }

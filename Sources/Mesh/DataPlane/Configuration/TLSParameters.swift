@@ -82,7 +82,7 @@ struct TLSParameters: Hashable, Sendable {
       privateKey = first.privateKey
     }
     if let http = chain.http { protocols = http.protocol == "http" ? ["http/1.1"] : ["h2", "http/1.1"] }
-    if tls.requiresCaller, chain.http == nil { protocols.append(Carrier.applicationProtocol) }
+    if tls.requiresCaller, chain.http == nil { protocols.append(PersistentConnection.applicationProtocol) }
     if tls.requiresCaller, snapshot.kind == ServiceKind.connectProxy { protocols.append(Tap.applicationProtocol) }
   }
 

@@ -48,7 +48,7 @@ final class DownstreamConnection {
   private let worker: Worker
   private var state = State.accepted
   /// Set if the caller may use the connection for one tunnel after the other.
-  private var carrier: Carrier?
+  private var persistent: PersistentConnection?
   /// The context of the handshake, which stands for this proxy's certificate and the roots that have verified the caller.
   private var handshakeContext: NIOSSLContext?
   /// Nil if the listener does not enforce intentions.
@@ -192,7 +192,9 @@ final class DownstreamConnection {
     guard connection.isOpen else { return }
     if chain.isTCP {
       startTCPProxy(
-        chain, from: connection.applicationProtocol == Carrier.applicationProtocol ? startCarrier() : connection)
+        chain,
+        from: connection.applicationProtocol == PersistentConnection.applicationProtocol
+          ? startPersistentConnection() : connection)
       return
     }
     let detector = ProtocolDetector.http(connection, maxHeadSize: chain.maxHeadSize) { [self] stream in
@@ -202,8 +204,8 @@ final class DownstreamConnection {
     if worker.isDraining { connection.drain() }
   }
 
-  private func startCarrier() -> CarriedTunnel {
-    let role = Carrier.Role.callee { [self] in
+  private func startPersistentConnection() -> FramedTunnel {
+    let role = PersistentConnection.Role.callee { [self] in
       admitsAnotherTunnel
     } begin: { [self] tunnel in
       guard let chain = state.filterChain else { return tunnel.abort() }
@@ -211,15 +213,15 @@ final class DownstreamConnection {
       stats?.connections += 1
       startTCPProxy(chain, from: tunnel)
     }
-    let carrier = Carrier(connection, as: role)
-    self.carrier = carrier
-    return carrier.start()
+    let persistent = PersistentConnection(connection, as: role)
+    self.persistent = persistent
+    return persistent.start()
   }
 
   /// Only if a new connection would be accepted, too. Intentions are enforced on this one whenever they change.
   private var admitsAnotherTunnel: Bool {
     guard case .proxying(let chain) = state, let certificate = connectionInfo.peerCertificate else { return false }
-    // Idle carriers would use up the limit of connections.
+    // Idle persistent connections would use up the limit of connections.
     return chain.tls === handshakeContext && chain.settings.connectionsMax <= 0 && !worker.isDraining
       && worker.environment.unixSeconds < Int64(certificate.notValidAfter)
   }
@@ -289,7 +291,7 @@ final class DownstreamConnection {
   func configurationChanged() {
     worker.assertInEventLoop()
     guard let current = state.filterChain, connection.isOpen else { return }
-    if let carrier, carrier.isIdle { return carrier.end() }
+    if let persistent, persistent.isIdle { return persistent.end() }
     guard !worker.configuration.closedAddresses.contains(address) else {
       connection.abort()
       return
@@ -328,7 +330,7 @@ final class DownstreamConnection {
 
   private func closed() {
     worker.downstreams[ObjectIdentifier(self)] = nil
-    if carrier.take() == nil, connection.hasTimedOut, !worker.isDraining { worker.countRejection(.slowCaller) }
+    if persistent.take() == nil, connection.hasTimedOut, !worker.isDraining { worker.countRejection(.slowCaller) }
     guard case .handshakeFailed(let cause)? = connection.error as? NIOSSLError else { return }
     // TCP health checks connect and disconnect without a handshake.
     if cause != .sslError([.eofDuringHandshake]) { reject(.handshake, connection.failureText) }

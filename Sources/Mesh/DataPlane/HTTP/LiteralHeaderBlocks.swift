@@ -1,3 +1,4 @@
+import ProconsulHTTPServer
 import NIOCore
 import NIOHPACK
 
@@ -30,10 +31,9 @@ final class LiteralHeaderBlocks {
     var block = ByteBuffer()
     var standIn = HPACKHeaders()
     for (name, value, _) in fields {
-      // A literal field without indexing (RFC 7541 section 6.2.2).
-      block.writeInteger(UInt8(0))
-      Self.writeString(name.wireBytes, to: &block)
-      Self.writeString(value.wireBytes, to: &block)
+      name.wireBytes.withUnsafeBytes { name in
+        value.wireBytes.withUnsafeBytes { block.writeLiteralField(name: name, value: $0) }
+      }
       switch name {
       case ":scheme", ":status", "content-length": standIn.add(name: name, value: value, indexing: .nonIndexable)
       case ":method": standIn.add(name: name, value: value == "HEAD" ? "HEAD" : "POST", indexing: .nonIndexable)
@@ -85,14 +85,4 @@ final class LiteralHeaderBlocks {
     return block.dropLast(rest.count)
   }
 
-  /// RFC 7541 sections 5.1 and 5.2.
-  private static func writeString(_ bytes: [UInt8], to block: inout ByteBuffer) {
-    block.writeInteger(UInt8(min(bytes.count, 127)))
-    var rest = bytes.count - 127
-    while rest >= 0 {
-      block.writeInteger(UInt8(rest & 127) | (rest > 127 ? 128 : 0))
-      rest = rest > 127 ? rest >> 7 : -1
-    }
-    block.writeBytes(bytes)
-  }
 }

@@ -244,6 +244,8 @@ final class Connection: ChannelDuplexHandler {
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
+    // NIOHTTP2 now sends the data that it has, but only those headers that have been flushed.
+    if flushesPipeline, channel.isWritable { channel.flush() }
     context.fireChannelWritabilityChanged()
     delegate?.backPressureChanged(!channel.isWritable)
   }

@@ -13,8 +13,8 @@ final class Cluster {
   private(set) var settings = ProxyCluster()
   /// Nil for plaintext, and also if TLS is required but its settings are unusable.
   private(set) var tlsContext: NIOSSLContext?
-  /// The same with the offer of a `Carrier`; nil if the cluster may not use one.
-  private(set) var carrierTLS: NIOSSLContext?
+  /// The same with the offer of a `PersistentConnection`; nil if the cluster may not use one.
+  private(set) var persistentTLS: NIOSSLContext?
   /// In order of priority.
   var failoverTargets: [Cluster] = []
   var retryBudget = RetryBudget()
@@ -31,8 +31,8 @@ final class Cluster {
     worker.assertInEventLoop()
     tlsContext = configuration.clusterTLS[new.name]
     // With another certificate or other roots, a new tunnel needs a new handshake.
-    if exchange(&carrierTLS, with: configuration.carrierTLS[new.name]) !== carrierTLS {
-      for instance in balancer.instances { instance.carriers.take()?.drain() }
+    if exchange(&persistentTLS, with: configuration.persistentTLS[new.name]) !== persistentTLS {
+      for instance in balancer.instances { instance.persistentConnections.take()?.drain() }
     }
     // Connections that were verified against another identity must not be reused.
     if new.tls != settings.tls { drainPools() }
@@ -88,11 +88,12 @@ final class Cluster {
   }
 
   /// Connects a TCP tunnel to an instance.
-  func connect(to instance: Instance, _ completion: @escaping CarrierPool.Completion) {
-    guard carrierTLS != nil else { return ConnectAttempt.start(to: instance.endpoint, in: self) { completion($0) } }
-    let carriers = instance.carriers ?? CarrierPool(cluster: self, endpoint: instance.endpoint)
-    instance.carriers = carriers
-    carriers.connect(completion)
+  func connect(to instance: Instance, _ completion: @escaping PersistentConnectionPool.Completion) {
+    guard persistentTLS != nil else { return ConnectAttempt.start(to: instance.endpoint, in: self) { completion($0) } }
+    let persistentConnections =
+      instance.persistentConnections ?? PersistentConnectionPool(cluster: self, endpoint: instance.endpoint)
+    instance.persistentConnections = persistentConnections
+    persistentConnections.connect(completion)
   }
 
   /// Feeds the latency estimate and outlier detection.

@@ -2,7 +2,7 @@ import NIOCore
 
 /// The fields of a response after its status, as a part of an HPACK block.
 ///
-/// `NIOHTTP2Handler` would validate and compress each field as a `String`, which takes a third of the time of a request, and it
+/// `NIOHTTP2Handler` would validate and compress each field as a `String`, which takes a quarter of the time of a request, and it
 /// cannot send more than one frame of them. So it only gets the status, and these are appended to the frame that it makes. They are
 /// literals that are not indexed (RFC 7541 section 6.2.2), so the client's table stays the same as that of the handler.
 struct ResponseFields {
@@ -32,7 +32,9 @@ struct ResponseFields {
       return
     }
     let name = UnsafeRawBufferPointer(rebasing: line[..<colon])
-    if !Self.isReserved(name) { add(name: name, UnsafeRawBufferPointer(rebasing: line[(colon + 1)...]).trimmed) }
+    if !Self.isReserved(name) {
+      block.writeLiteralField(name: name, value: UnsafeRawBufferPointer(rebasing: line[(colon + 1)...]).trimmed)
+    }
   }
 
   /// Headers that HTTP/2 forbids (RFC 9113 section 8.2.2), or that the server writes itself. Operators can configure any.
@@ -43,33 +45,8 @@ struct ResponseFields {
   }
 
   private mutating func add(_ name: StaticString, _ value: UnsafeRawBufferPointer) {
-    add(name: UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount), value)
-  }
-
-  private mutating func add(name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
-    // Each length takes at most 10 bytes.
-    block.writeWithUnsafeMutableBytes(minimumWritableBytes: 21 + name.count + value.count) { out in
-      var count = 0
-      func write(_ byte: UInt8) {
-        out[count] = byte
-        count += 1
-      }
-      // RFC 7541 sections 5.1 and 5.2.
-      func write(length: Int) {
-        write(UInt8(min(length, 127)))
-        var rest = length - 127
-        while rest >= 0 {
-          write(UInt8(rest & 127) | (rest > 127 ? 128 : 0))
-          rest = rest > 127 ? rest >> 7 : -1
-        }
-      }
-      write(0)
-      write(length: name.count)
-      for byte in name { write((0x41...0x5A).contains(byte) ? byte | 0x20 : byte) }
-      write(length: value.count)
-      UnsafeMutableRawBufferPointer(rebasing: out[count...]).copyMemory(from: value)
-      return count + value.count
-    }
+    block.writeLiteralField(
+      name: UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount), value: value)
   }
 
   /// Writes a HEADERS frame with these fields after its own, and as many CONTINUATION frames as they need (RFC 9113 section 6.10).

@@ -1,3 +1,4 @@
+import NIOEmbedded
 import NIOCore
 import Testing
 
@@ -48,6 +49,28 @@ import Testing
     proxy.dialOutcomes = [:]
     proxy.advance(by: .seconds(5))
     #expect(proxy.requests.first?.body.utf8.count == chunkCount * chunk.utf8.count)
+  }
+
+  @Test func `HTTP/2 sends the head of a response before its body when the socket becomes writable in between`() throws
+  {
+    let proxy = try TestProxy(.http2)
+    let (near, far) = try FakeSocket.pair(on: proxy.loop)
+    var streams: [StreamPeer] = []
+    let server = try Connection(near, worker: proxy.worker)
+    server.setDelegate(try HTTP2Connection(server, role: .server { streams.append(StreamPeer($0) {}) }))
+    let client = try Connection(far, worker: proxy.worker)
+    let codec = try HTTP2Connection(client, role: .client {})
+    client.setDelegate(codec)
+    let caller = StreamPeer(codec.openStream(), run: proxy.loop.run)
+    caller.send(.head(Head("GET", "/", authority: "api", [:]), ends: true))
+
+    near.isWritable = false
+    near.pipeline.fireChannelWritabilityChanged()
+    try #require(streams.first).respond(body: "whole")
+    near.isWritable = true
+    near.pipeline.fireChannelWritabilityChanged()
+    proxy.loop.run()
+    #expect(caller.status == 200 && caller.body == "whole")
   }
 
   @Test func `A stalled HTTP/2 stream does not hold up the others on its connection`() throws {

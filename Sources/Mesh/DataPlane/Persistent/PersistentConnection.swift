@@ -7,21 +7,21 @@ import NIOCore
 ///     callee   data… end   ready                accept   data… end   ready
 ///
 /// The first tunnel begins with the connection. Tunnels never share it at the same time, so TCP alone controls their flow.
-final class Carrier: ConnectionDelegate {
+final class PersistentConnection: ConnectionDelegate {
   enum Role {
     /// The closure is told when another tunnel may be opened.
-    case caller(ready: (Carrier) -> Void)
+    case caller(ready: (PersistentConnection) -> Void)
     /// The closure says whether another tunnel may begin. If so, `begin` gets it.
-    case callee(admits: () -> Bool, begin: (CarriedTunnel) -> Void)
+    case callee(admits: () -> Bool, begin: (FramedTunnel) -> Void)
   }
 
   private enum State {
-    case carrying(CarriedTunnel)
+    case carrying(FramedTunnel)
     /// The caller has ended a tunnel, and waits for `ready`.
     case settling
     case idle
     /// The caller waits for `accept`.
-    case opening((CarriedTunnel?) -> Void)
+    case opening((FramedTunnel?) -> Void)
     case over
   }
 
@@ -33,7 +33,7 @@ final class Carrier: ConnectionDelegate {
   let connection: Connection
   private var role: Role?
   private var state = State.idle
-  private var decoder = CarrierDecoder()
+  private var decoder = TunnelFrameDecoder()
   private var takesMoreTunnels = true
 
   init(_ connection: Connection, as role: Role) {
@@ -44,22 +44,22 @@ final class Carrier: ConnectionDelegate {
   var isIdle: Bool { if case .idle = state { connection.isOpen } else { false } }
 
   /// Begins the first tunnel.
-  func start() -> CarriedTunnel {
+  func start() -> FramedTunnel {
     let tunnel = beginTunnel()
     connection.setDelegate(self)
     return tunnel
   }
 
-  /// Asks for another tunnel on an idle carrier.
+  /// Asks for another tunnel on an idle connection.
   ///
   /// - Parameter completion: gets nil if the callee has closed the connection instead, which costs no data.
-  func open(_ completion: @escaping (CarriedTunnel?) -> Void) {
+  func open(_ completion: @escaping (FramedTunnel?) -> Void) {
     state = .opening(completion)
     send(.open)
   }
 
-  private func beginTunnel() -> CarriedTunnel {
-    let tunnel = CarriedTunnel(on: self)
+  private func beginTunnel() -> FramedTunnel {
+    let tunnel = FramedTunnel(on: self)
     state = .carrying(tunnel)
     connection.deadline = .distantFuture
     return tunnel
@@ -69,16 +69,16 @@ final class Carrier: ConnectionDelegate {
 
   func send(_ data: ByteBuffer) {
     var rest = data
-    while rest.readableBytes > 0, let part = rest.readSlice(length: min(rest.readableBytes, CarrierFrame.lengthMax)) {
+    while rest.readableBytes > 0, let part = rest.readSlice(length: min(rest.readableBytes, TunnelFrame.lengthMax)) {
       let isCopied = part.readableBytes < Self.copiedSizeMax
       var frame = connection.channel.allocator.buffer(capacity: 4 + (isCopied ? part.readableBytes : 0))
-      frame.writeInteger(CarrierFrame.header(dataLength: part.readableBytes))
+      frame.writeInteger(TunnelFrame.header(dataLength: part.readableBytes))
       if isCopied { frame.writeImmutableBuffer(part) }
       connection.sendImmediately(frame, followedBy: isCopied ? nil : part)
     }
   }
 
-  func send(_ signal: CarrierFrame.Signal) { connection.append { $0.writeInteger(CarrierFrame.header(of: signal)) } }
+  func send(_ signal: TunnelFrame.Signal) { connection.append { $0.writeInteger(TunnelFrame.header(of: signal)) } }
 
   /// Both sides have ended their output.
   func tunnelCompleted() {
@@ -90,7 +90,7 @@ final class Carrier: ConnectionDelegate {
     case .callee(let admits, _):
       guard admits() else { return end() }
       state = .idle
-      connection.closeAtLatest(in: Timeouts.idleCarrier * 2)
+      connection.closeAtLatest(in: Timeouts.idlePersistentConnection * 2)
       send(.ready)
     }
   }
@@ -107,9 +107,9 @@ final class Carrier: ConnectionDelegate {
 
   func received(_ bytes: ByteBuffer) {
     var input = bytes
-    do throws(CarrierDecoder.Malformed) {
+    do throws(TunnelFrameDecoder.Malformed) {
       while connection.isOpen, let frame = try decoder.next(from: &input) {
-        guard take(frame) else { throw CarrierDecoder.Malformed() }
+        guard take(frame) else { throw TunnelFrameDecoder.Malformed() }
       }
     } catch {
       connection.worker.countRejection(.malformedRequest)
@@ -118,13 +118,13 @@ final class Carrier: ConnectionDelegate {
   }
 
   /// - Returns: false if the frame may not come now.
-  private func take(_ frame: CarrierFrame) -> Bool {
+  private func take(_ frame: TunnelFrame) -> Bool {
     switch (state, frame, role) {
     case (.carrying(let tunnel), .data(let bytes), _) where !tunnel.hasInputEnded: tunnel.received(bytes)
     case (.carrying(let tunnel), .signal(.end), _) where !tunnel.hasInputEnded: tunnel.inputEnded()
     case (.settling, .signal(.ready), .caller(let ready)):
       state = .idle
-      connection.closeAtLatest(in: Timeouts.idleCarrier)
+      connection.closeAtLatest(in: Timeouts.idlePersistentConnection)
       if takesMoreTunnels { ready(self) } else { end() }
     case (.opening(let completion), .signal(.accept), _): completion(beginTunnel())
     case (.idle, .signal(.open), .callee(let admits, let begin)):

@@ -2,12 +2,12 @@ import NIOCore
 import NIOSSL
 import ProconsulProxySpec
 
-/// Gives TCP tunnels their connections to one instance: an idle `Carrier` if there is one, or else a new connection.
-final class CarrierPool {
+/// Gives TCP tunnels their connections to one instance: an idle `PersistentConnection` if there is one, or else a new connection.
+final class PersistentConnectionPool {
   typealias Completion = ((any TunnelEnd)?) -> Void
 
   private struct Idle {
-    let carrier: Carrier
+    let persistent: PersistentConnection
     /// When the certificate of the instance expires, in seconds since 1970.
     let expiry: Int64
   }
@@ -31,15 +31,15 @@ final class CarrierPool {
   func connect(_ completion: @escaping Completion) {
     while let last = idle.popLast() {
       cluster.breakers.connections.acquire()
-      if last.carrier.isIdle, cluster.worker.environment.unixSeconds < last.expiry {
-        return reuse(last.carrier, completion)
+      if last.persistent.isIdle, cluster.worker.environment.unixSeconds < last.expiry {
+        return reuse(last.persistent, completion)
       }
-      last.carrier.end()
+      last.persistent.end()
     }
     dial(completion)
   }
 
-  /// Closes the idle carriers, and the others after their tunnels.
+  /// Closes the idle connections, and the others after their tunnels.
   func drain() {
     isDraining = true
     closeIdle()
@@ -48,15 +48,15 @@ final class CarrierPool {
   private func closeIdle() {
     for entry in exchange(&idle, with: []) {
       cluster.breakers.connections.acquire()
-      entry.carrier.end()
+      entry.persistent.end()
     }
   }
 
-  /// If one carrier fails, the others are no better, and the instance may not be.
-  private func reuse(_ carrier: Carrier, _ completion: @escaping Completion) {
+  /// If one connection fails, the others are no better, and the instance may not be.
+  private func reuse(_ persistent: PersistentConnection, _ completion: @escaping Completion) {
     // An instance that is gone without a word must not cost more than a moment before the attempt to connect to it.
-    carrier.connection.closeAtLatest(in: .seconds(1) + Worker.tickInterval)
-    carrier.open { [self] tunnel in
+    persistent.connection.closeAtLatest(in: .seconds(1) + Worker.tickInterval)
+    persistent.open { [self] tunnel in
       if let tunnel { return completion(tunnel) }
       closeIdle()
       dial(completion)
@@ -64,7 +64,7 @@ final class CarrierPool {
   }
 
   private func dial(_ completion: @escaping Completion) {
-    let offering = refusesOffer ? nil : cluster.carrierTLS
+    let offering = refusesOffer ? nil : cluster.persistentTLS
     let offer = offering.map { context in
       ConnectAttempt.Offer(context: context) { [self] in
         refusesOffer = true
@@ -72,25 +72,25 @@ final class CarrierPool {
       }
     }
     ConnectAttempt.start(to: endpoint, in: cluster, offering: offer) { [self] connection in
-      guard let connection, connection.applicationProtocol == Carrier.applicationProtocol else {
+      guard let connection, connection.applicationProtocol == PersistentConnection.applicationProtocol else {
         return completion(connection)
       }
       let expiry = Int64(connection.peerCertificate?.notValidAfter ?? 0)
-      let carrier = Carrier(connection, as: .caller { [self] in keep($0, until: expiry) })
+      let persistent = PersistentConnection(connection, as: .caller { [self] in keep($0, until: expiry) })
       // Before `ConnectAttempt` releases its count.
-      connection.onClose.insert({ [self] in forget(carrier) }, at: 0)
-      completion(carrier.start())
+      connection.onClose.insert({ [self] in forget(persistent) }, at: 0)
+      completion(persistent.start())
     }
   }
 
-  private func keep(_ carrier: Carrier, until expiry: Int64) {
-    guard !isDraining, idle.count < Self.idleMax else { return carrier.end() }
+  private func keep(_ persistent: PersistentConnection, until expiry: Int64) {
+    guard !isDraining, idle.count < Self.idleMax else { return persistent.end() }
     cluster.breakers.connections.release()
-    idle.append(Idle(carrier: carrier, expiry: expiry))
+    idle.append(Idle(persistent: persistent, expiry: expiry))
   }
 
-  private func forget(_ carrier: Carrier) {
-    guard let place = idle.firstIndex(where: { $0.carrier === carrier }) else { return }
+  private func forget(_ persistent: PersistentConnection) {
+    guard let place = idle.firstIndex(where: { $0.persistent === persistent }) else { return }
     idle.remove(at: place)
     cluster.breakers.connections.acquire()
   }
@@ -99,7 +99,7 @@ final class CarrierPool {
 extension ProxyCluster {
   /// Whether its TCP connections end at the instance that the proxy has chosen. A gateway in between chooses one for each
   /// connection, and would have no say in a connection that is used again.
-  var mayUseCarriers: Bool {
+  var mayPersist: Bool {
     guard ["", "tcp"].contains(`protocol`), discovery == .followed, let tls, tls.files == nil, let source else {
       return false
     }

@@ -1,23 +1,23 @@
 import NIOCore
 
-/// One tunnel on a `Carrier`, which behaves like a connection of its own.
-final class CarriedTunnel: TunnelEnd {
+/// One tunnel on a `PersistentConnection`, which behaves like a connection of its own.
+final class FramedTunnel: TunnelEnd {
   var onClose: [() -> Void] = []
   private(set) var hasInputEnded = false
 
-  private let carrier: Carrier
+  private let persistent: PersistentConnection
   private var delegate: (any ConnectionDelegate)?
   /// Input that arrived while there was no delegate.
   private var unread: [ByteBuffer] = []
   private var hasOutputEnded = false
-  /// Once it is set, the carrier may belong to another tunnel.
+  /// Once it is set, the connection may belong to another tunnel.
   private var isClosed = false
 
-  init(on carrier: Carrier) { self.carrier = carrier }
+  init(on persistent: PersistentConnection) { self.persistent = persistent }
 
-  var worker: Worker { carrier.connection.worker }
-  var isOpen: Bool { !isClosed && carrier.connection.isOpen }
-  var lastActivity: NIODeadline { carrier.connection.lastActivity }
+  var worker: Worker { persistent.connection.worker }
+  var isOpen: Bool { !isClosed && persistent.connection.isOpen }
+  var lastActivity: NIODeadline { persistent.connection.lastActivity }
 
   func setDelegate(_ next: (any ConnectionDelegate)?, unconsumed: ByteBuffer?) {
     if let unconsumed { unread.insert(unconsumed, at: 0) }
@@ -30,31 +30,31 @@ final class CarriedTunnel: TunnelEnd {
   }
 
   func setPaused(_ shouldPause: Bool) {
-    if !isClosed { carrier.connection.setPaused(shouldPause) }
+    if !isClosed { persistent.connection.setPaused(shouldPause) }
   }
 
   func sendImmediately(_ bytes: ByteBuffer) {
-    if !isClosed, !hasOutputEnded { carrier.send(bytes) }
+    if !isClosed, !hasOutputEnded { persistent.send(bytes) }
   }
 
   func endOutput() {
     guard !isClosed, !hasOutputEnded else { return }
     hasOutputEnded = true
-    carrier.send(.end)
+    persistent.send(.end)
     completeIfEnded()
   }
 
-  /// The other proxy may send without end, so only a tunnel that both have ended leaves the carrier open.
+  /// The other proxy may send without end, so only a tunnel that both have ended leaves the connection open.
   func finish() {
     endOutput()
-    if !isClosed { carrier.end() }
+    if !isClosed { persistent.end() }
   }
 
   func abort() {
-    if !isClosed { carrier.connection.abort() }
+    if !isClosed { persistent.connection.abort() }
   }
 
-  // MARK: What the carrier reports
+  // MARK: What the connection reports
 
   func received(_ bytes: ByteBuffer) {
     if let delegate { return delegate.received(bytes) }
@@ -80,7 +80,7 @@ final class CarriedTunnel: TunnelEnd {
 
   private func completeIfEnded() {
     guard hasInputEnded, hasOutputEnded, !isClosed else { return }
-    carrier.tunnelCompleted()
+    persistent.tunnelCompleted()
     closed()
   }
 }

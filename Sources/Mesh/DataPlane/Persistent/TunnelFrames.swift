@@ -1,7 +1,7 @@
 import NIOCore
 
-/// What two built-in proxies send on a `Carrier`: one byte for the kind of a frame, three for its length, and that much data.
-enum CarrierFrame: Equatable {
+/// What two built-in proxies send on a `PersistentConnection`: one byte for the kind of a frame, three for its length, and that much data.
+enum TunnelFrame: Equatable {
   case data(ByteBuffer)
   case signal(Signal)
 
@@ -23,8 +23,8 @@ enum CarrierFrame: Equatable {
   static func header(dataLength: Int) -> UInt32 { UInt32(dataLength) }
 }
 
-/// Splits the input of a carrier into frames. Data is passed on as it arrives, so a frame may come in several parts.
-struct CarrierDecoder {
+/// Splits the input of a connection into frames. Data is passed on as it arrives, so a frame may come in several parts.
+struct TunnelFrameDecoder {
   struct Malformed: Error {}
 
   private var header: UInt32 = 0
@@ -33,7 +33,7 @@ struct CarrierDecoder {
   private var remaining = 0
 
   /// - Returns: nil once `input` is used up.
-  mutating func next(from input: inout ByteBuffer) throws(Malformed) -> CarrierFrame? {
+  mutating func next(from input: inout ByteBuffer) throws(Malformed) -> TunnelFrame? {
     while remaining == 0 {
       guard let byte = input.readInteger(as: UInt8.self) else { return nil }
       header = header << 8 | UInt32(byte)
@@ -41,9 +41,9 @@ struct CarrierDecoder {
       guard headerBytes == 4 else { continue }
       headerBytes = 0
       let kind = UInt8(header >> 24)
-      remaining = Int(header) & CarrierFrame.lengthMax
+      remaining = Int(header) & TunnelFrame.lengthMax
       if kind == 0 { continue }
-      guard remaining == 0, let signal = CarrierFrame.Signal(rawValue: kind) else { throw Malformed() }
+      guard remaining == 0, let signal = TunnelFrame.Signal(rawValue: kind) else { throw Malformed() }
       return .signal(signal)
     }
     guard input.readableBytes > 0, let part = input.readSlice(length: min(remaining, input.readableBytes)) else {

@@ -8,9 +8,11 @@ import subprocess
 
 import pytest
 from harness import program, wait_until
+from harness.secured import https_cluster
 
 from .calls import connect, rest
 from .certificates import rotate_root, wait_for_new_leaf
+from .mesh import Mesh
 
 
 @pytest.fixture
@@ -89,6 +91,19 @@ def test_no_byte_is_lost_or_reaches_another_connection_whatever_the_clients_do(l
     with concurrent.futures.ThreadPoolExecutor(6) as clients:
         list(clients.map(client, range(6)))
     assert link.caller.refused("malformed_request") == link.callee.refused("malformed_request") == 0
+
+
+@pytest.mark.duration(15)
+def test_proxies_at_a_client_agent_with_acls_reuse_a_connection_until_its_intention_is_deleted(binary, tmp_path):
+    with https_cluster(binary, tmp_path, "127.79") as cluster:
+        mesh = Mesh(cluster.clients[0], "builtin")
+        mesh.configure({"Kind": "service-intentions", "Name": "db", "Sources": [{"Name": "web", "Action": "allow"}]})
+        link = Link(mesh)
+        assert all(call(link.address) for _ in range(20))
+        assert 1 <= len(link.connections()) <= 8
+        mesh.agent.call("DELETE", "/v1/config/service-intentions/db")
+        wait_until("web is denied", lambda: not call(link.address))
+        wait_until("no connection is left", lambda: not link.connections())
 
 
 def test_an_intention_ends_the_reuse(link):

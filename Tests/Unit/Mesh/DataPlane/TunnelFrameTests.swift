@@ -2,10 +2,10 @@ import NIOCore
 import Testing
 @testable import ProconsulDataPlane
 
-@Suite struct CarrierFrameTests {
+@Suite struct TunnelFrameTests {
   /// The data of the frames, with each signal as its name in brackets.
   private func decode(_ bytes: [UInt8], inPartsOf size: Int) throws -> String {
-    var decoder = CarrierDecoder()
+    var decoder = TunnelFrameDecoder()
     var text = ""
     for start in stride(from: 0, to: bytes.count, by: size) {
       var part = ByteBuffer(bytes: bytes[start...].prefix(size))
@@ -30,6 +30,6 @@ import Testing
 
   @Test(arguments: [[5, 0, 0, 0], [255, 255, 255, 255], [3, 0, 0, 1]] as [[UInt8]])
   func anUnknownKindOrASignalWithDataIsRefused(bytes: [UInt8]) {
-    #expect(throws: CarrierDecoder.Malformed.self) { try decode(bytes, inPartsOf: 4) }
+    #expect(throws: TunnelFrameDecoder.Malformed.self) { try decode(bytes, inPartsOf: 4) }
   }
 }
