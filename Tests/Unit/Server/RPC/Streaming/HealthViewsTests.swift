@@ -17,6 +17,7 @@ import Testing
     let client: RPCClient
     let servers: ServerList
     let views: HealthViews
+    let connections: StreamConnections
     let cache: AgentCache
     let loop: any EventLoop
 
@@ -27,8 +28,9 @@ import Testing
       self.servers = ServerList(servers.map(\.address))
       var settings = HealthViews.Settings()
       change(&settings)
+      connections = StreamConnections(group: group)
       views = HealthViews(
-        datacenter: "dc1", servers: self.servers, connections: StreamConnections(group: group), group: group,
+        datacenter: "dc1", servers: self.servers, connections: connections, group: group,
         settings: settings)
       let backend = ClusterBackend(datacenter: "dc1", servers: self.servers, client: client)
       cache = AgentCache(backend: backend, views: views)
@@ -145,6 +147,23 @@ import Testing
     #expect(client.servers.first == left.address)
     client.stop()
     await left.stop()
+  }
+
+  @Test(.timeLimit(.minutes(1))) func anAgentWithAStreamOpensASpareConnectionAndMovesThere() async throws {
+    var servers: [TestServer] = []
+    for number in 1...4 { servers.append(try await TestServer(1, of: ["127.89.9.\(number)"])) }
+    let client = Client(servers) { $0.standbyDelay = .milliseconds(200)...(.milliseconds(200)) }
+    client.servers.includesConsul = false
+    _ = try await client.health("web")
+    let used = try #require(client.servers.first)
+    while client.views.standby(besides: used) == nil { try await Task.sleep(for: .milliseconds(5)) }
+    let connected = client.servers.addresses.filter(client.connections.isOpen)
+
+    for server in servers where server.address == used { await server.stop() }
+    while client.servers.first == used { try await Task.sleep(for: .milliseconds(5)) }
+    #expect(connected.contains(try #require(client.servers.first)))
+    client.stop()
+    for server in servers where server.address != used { await server.stop() }
   }
 
   @Test func withoutAnyServerTheFirstReaderIsToldWhy() async throws {
