@@ -1,7 +1,8 @@
 // fanout HOST PORT GETPATH PUTPATH WATCHERS ROUNDS
 //
 // Parks a blocking query for GETPATH on each of WATCHERS connections, writes the key at PUTPATH ROUNDS times, and prints for each
-// round how long after the write the answers arrived. It is C because a slower client would be what is measured.
+// round how long after the write the answers arrived. With 0 rounds, the queries wait until it is killed.
+// It is C because a slower client would be what is measured.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -97,6 +98,10 @@ int main(int argc, char **argv) {
     printf("round %d watchers %d first_ms %.2f p50_ms %.2f p99_ms %.2f last_ms %.2f\n", round, count,
            times[0] * 1e3, times[count / 2] * 1e3, times[(size_t)(count * 0.99)] * 1e3, times[count - 1] * 1e3);
     fflush(stdout);
+  }
+  if (rounds == 0) {
+    for (int n = 0; n < count; n++) ask(&watchers[n], host, get);
+    pause();
   }
   return 0;
 }

@@ -42,18 +42,20 @@ def changes_of_one_key(run: Run, count: int, path: str) -> Figures:
 
 
 def beside_writes(run: Run) -> Figures:
-    """Writes to other keys, with the watchers and without them: nobody else should pay for a watcher."""
+    """Writes to other keys: without watchers, beside idle ones, and beside watchers that are all woken every 1.5 s."""
     script = writes("other", 10_000, len(VALUE))
-    with single_agent(run) as agent:
-        agent.put(KEY, "initial!")
-        watchers = _watch_key(agent, run.size(5000), changes=999)
-        run.settle(3)
-        watched = wrk(agent.url, run.seconds(), script=script)
-        assert watchers.is_running, watchers.output()
-    with single_agent(run) as agent:
-        run.settle(3)
-        unwatched = wrk(agent.url, run.seconds(), script=script)
-    return watched.figures() | unwatched.figures("without_") | {"per_s_x_without": watched.per_s / unwatched.per_s}
+
+    def measure(prefix: str, changes: int | None) -> Figures:
+        with single_agent(run) as agent:
+            agent.put(KEY, "initial!")
+            watchers = None if changes is None else _watch_key(agent, run.size(5000), changes)
+            run.settle(3)
+            figures = wrk(agent.url, run.seconds(), script=script).figures(prefix)
+            assert watchers is None or watchers.is_running, watchers.output()
+            return figures
+
+    figures = measure("", changes=0) | measure("woken_", changes=999) | measure("without_", changes=None)
+    return figures | {f"{prefix}per_s_x_without": figures[f"{prefix}per_s"] / figures["without_per_s"] for prefix in ("", "woken_")}
 
 
 class _Watcher:
