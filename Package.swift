@@ -623,12 +623,12 @@ let unitTests: [Target] = [
     ["Basics", "Model", "ProconsulEnvoyMessages", "ProconsulTestSupport"]),
   tests(
     "ProconsulXDSTests", at: "Tests/Unit/Mesh/XDS",
-    ["Model", "ProconsulEnvoyMessages", "ProconsulProxySpec", "ProconsulTestSupport", "ProconsulXDS"]),
+    ["Basics", "Model", "ProconsulEnvoyMessages", "ProconsulProxySpec", "ProconsulTestSupport", "ProconsulXDS"]),
   tests(
     "ProconsulControlPlaneTests", at: "Tests/Unit/Mesh/ControlPlane",
     [
       "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulCA", "ProconsulControlPlane", "ProconsulGRPC",
-      "ProconsulKernel", "ProconsulProxySpec", "ProconsulXDS",
+      "ProconsulKernel", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulXDS",
     ]),
   tests(
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
@@ -761,7 +761,7 @@ let checks: [Target] =
 
 let libraryModules = Set(
   client.map(\.name) + ["Basics", "Model", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem", "TransportSecurity"])
-if !hasAgent { system[0].exclude = ["Agent", "Threads"] }
+if !hasAgent { system[0].exclude = ["Agent"] }
 
 let allTargets = [
   system, support, records, core, subjects, server, mesh, agent, client, kubernetes, commandLine, testSupport, checks,

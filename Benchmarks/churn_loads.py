@@ -20,9 +20,9 @@ from envoy.service.discovery.v3.discovery_pb2 import (  # type: ignore[import-un
 from harness import DEADLINE, Agent
 from harness.client import Response
 from harness.secured import ClientFiles
+from mesh.simulated_envoy import CLUSTERS, ENDPOINTS, LISTENERS, METHOD, envoy_node
 
 from .data import address
-from .xds import CLUSTERS, ENDPOINTS, LISTENERS, METHOD, envoy_node
 
 Cycle = Generator[float, None, None]
 

@@ -3,28 +3,21 @@
 The CPU time includes what follows from a write after its response: the leader's own writes, and the work for connected proxies.
 """
 import contextlib
-import queue
 import statistics
-import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-import grpc  # type: ignore[import-untyped]
-from envoy.service.discovery.v3.discovery_pb2 import (  # type: ignore[import-untyped]
-    DeltaDiscoveryRequest,
-    DeltaDiscoveryResponse,
-)
 from harness import Agent, Client, Process, wait_until
 from harness.agent import Config
 from mesh.mesh import Mesh
+from mesh.simulated_envoy import simulated_envoy
 
 from .agents import single_agent
 from .data import address
 from .measure import Figures, Run, milliseconds_since
-from .xds import CLUSTERS, ENDPOINTS, LISTENERS, METHOD
 
 CHANGES = 10
 TOKEN = "5c0f3b1e-7d1a-4c55-9f0e-2b8a6d4e9c17"
@@ -72,41 +65,6 @@ def _wait_until_idle(processes: list[Process], quiet: float) -> None:
         assert time.monotonic() < deadline, "the agent does not come to rest"
 
 
-@contextlib.contextmanager
-def _envoy(agent: Agent) -> Iterator[None]:
-    """An xDS stream for the service `proxy` that acknowledges everything."""
-    requests: queue.SimpleQueue[Any] = queue.SimpleQueue()
-    node = {"id": "proxy", "user_agent_name": "envoy",
-            "user_agent_build_version": {"version": {"major_number": 1, "minor_number": 40}}}
-    requests.put(DeltaDiscoveryRequest(type_url=CLUSTERS, node=node))
-    is_served = threading.Event()
-
-    def acknowledge(responses: Any) -> None:
-        with contextlib.suppress(grpc.RpcError):
-            for response in responses:
-                requests.put(DeltaDiscoveryRequest(type_url=response.type_url, response_nonce=response.nonce))
-                if response.type_url != CLUSTERS:
-                    continue
-                names = [resource.name for resource in response.resources if resource.name.endswith(".consul")]
-                if names:
-                    requests.put(DeltaDiscoveryRequest(type_url=ENDPOINTS, resource_names_subscribe=names))
-                if not is_served.is_set():
-                    requests.put(DeltaDiscoveryRequest(type_url=LISTENERS))
-                is_served.set()
-
-    with grpc.insecure_channel(f"{agent.ip}:8502", options=[("grpc.max_receive_message_length", -1)]) as channel:
-        responses = channel.stream_stream(METHOD, request_serializer=DeltaDiscoveryRequest.SerializeToString,
-                                          response_deserializer=DeltaDiscoveryResponse.FromString)(
-            iter(requests.get, None), metadata=[("x-consul-token", agent.token)])
-        threading.Thread(target=acknowledge, args=(responses,), daemon=True).start()
-        try:
-            wait_until("the proxy has its clusters", is_served.is_set)
-            yield
-        finally:
-            requests.put(None)
-            responses.cancel()
-
-
 def _received_kb(process: Process) -> float:
     """What the process has read from sockets and files."""
     return int(Path(f"/proc/{process.pid}/io").read_text().split()[1]) / 1000
@@ -124,6 +82,8 @@ class Growth:
     first: list[Write] = field(default_factory=list)
     # The registration of a proxy that is connected meanwhile.
     proxy: dict[str, object] | None = None
+    # The route tables that it asks for.
+    routes: tuple[str, ...] = ()
     is_built_in: bool = False
     # An older Consul yields no figures. It has the delta protocol of xDS since 1.10.
     since: tuple[int, int] = (1, 8)
@@ -150,7 +110,7 @@ class Growth:
                 if self.is_built_in:
                     processes.append(Mesh(agent).proxy("-proxy-id", "proxy").process)
                 else:
-                    stack.enter_context(_envoy(agent))
+                    stack.enter_context(simulated_envoy(agent, "proxy", self.routes))
             _wait_until_idle(processes, quiet=0.2)
             figures: Figures = {}
             for name, change in self.changes.items():
@@ -288,12 +248,12 @@ BESIDE_TERMINATING = Growth(2000, _mesh_service, UNRELATED, [_entry("terminating
 WITH_ACLS = Growth(2000, _mesh_service, {"token": _token, "policy": _policy},
                    [*_policy(0), _entry("service-intentions", "*", Sources=[{"Name": "*", "Action": "allow"}])],
                    proxy=TRANSPARENT, since=(1, 10), has_acls=True)
-API_GATEWAY = replace(HTTP_ROUTES, proxy={"Kind": "api-gateway"})
+API_GATEWAY = replace(HTTP_ROUTES, proxy={"Kind": "api-gateway"}, routes=("8080",))
 MESH_GATEWAY = Growth(1000, _listed_service, MESH_CHANGES | {"service": _listed_service}, proxy={"Kind": "mesh-gateway"}, since=(1, 10))
 INGRESS_GATEWAY = Growth(
     1000, _mesh_service, MESH_CHANGES,
     [ALL_HTTP, _entry("ingress-gateway", "proxy", Listeners=[{"Port": 8080, "Protocol": "http", "Services": [{"Name": "*"}]}])],
-    proxy={"Kind": "ingress-gateway"}, since=(1, 10))
+    proxy={"Kind": "ingress-gateway"}, routes=("8080",), since=(1, 10))
 TERMINATING_GATEWAY = Growth(
     200, _plain_service, {"defaults": _unrelated_defaults, "instance": lambda number: [_instance("plain-0", number)]},
     [_entry("terminating-gateway", "proxy", Services=[{"Name": "*"}])], proxy={"Kind": "terminating-gateway"}, since=(1, 10))

@@ -12,20 +12,10 @@ from envoy.service.discovery.v3.discovery_pb2 import (  # type: ignore[import-un
     DeltaDiscoveryResponse,
 )
 from harness import DEADLINE, Agent
+from mesh.simulated_envoy import CLUSTERS, ENDPOINTS, LISTENERS, METHOD, envoy_node
 
 from .agents import single_agent
 from .measure import Figures, Run, percentile
-
-METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
-CLUSTERS = "type.googleapis.com/envoy.config.cluster.v3.Cluster"
-ENDPOINTS = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
-LISTENERS = "type.googleapis.com/envoy.config.listener.v3.Listener"
-
-
-def envoy_node(identifier: str) -> dict[str, object]:
-    """How an Envoy introduces itself."""
-    return {"id": identifier, "cluster": "web", "user_agent_name": "envoy",
-            "user_agent_build_version": {"version": {"major_number": 1, "minor_number": 40}}}
 
 
 class _Proxy:

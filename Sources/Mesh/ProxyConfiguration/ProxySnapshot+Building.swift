@@ -30,7 +30,7 @@ extension ProxySnapshot {
 
   /// Several upstreams may share a cluster and its extensions. There can be thousands of them.
   private mutating func removeDuplicates() {
-    var names: Set<String> = []
+    var names = Set<String>(minimumCapacity: clusters.count)
     clusters.removeAll { !names.insert($0.name).inserted }
     var tables: Set<String> = []
     routeTables.removeAll { !tables.insert($0.name).inserted }

@@ -34,7 +34,13 @@ extension RouteTable {
   package var routes: [ProxyRoute] { hosts.flatMap(\.routes) }
 
   /// The JWT providers that its routes name.
-  package var tokenProviderNames: Set<String> { Set(routes.flatMap(\.tokenProviderNames)) }
+  package var tokenProviderNames: Set<String> {
+    var names: Set<String> = []
+    for host in hosts {
+      for route in host.routes where !route.tokens.isEmpty { names.formUnion(route.tokenProviderNames) }
+    }
+    return names
+  }
 
   /// The names of the clusters that its routes lead to.
   package var clusters: [String] { routes.flatMap(\.clusters).map(\.name) }
@@ -67,5 +73,15 @@ extension WeightedCluster {
   package init(_ name: String) {
     self.init()
     self.name = name
+  }
+}
+
+extension ProxySnapshot {
+  /// Visits the filter chains of all listeners, of which there can be thousands, without collecting them.
+  package func forEachChain(_ visit: (ListenerChain) -> Void) {
+    for listener in listeners {
+      for chain in listener.chains { visit(chain) }
+      if let chain = listener.defaultChain { visit(chain) }
+    }
   }
 }

@@ -1,5 +1,5 @@
 /// The extensions that only some of the supported Envoy versions have.
-package struct EnvoyAbilities: Sendable {
+package struct EnvoyAbilities: Sendable, Equatable {
   /// Whether RBAC can run as an upstream filter of the router.
   package var hasUpstreamRBAC = true
   /// Whether the OpenTelemetry tracer can follow the sampling decision of a caller.

@@ -20,6 +20,30 @@ package struct EnvoyConfiguration: Sendable {
   /// The parts that accept no traffic because they cannot be enforced, with reasons.
   package let closed: [String]
 
+  /// Like the other initializer, but faster for a large snapshot that resembles the encoder's last one.
+  package init(
+    _ snapshot: ProxySnapshot, without refusals: Refusals, abilities: EnvoyAbilities, encoder: inout IncrementalEncoder
+  ) {
+    let translation = Translation(partsOf: snapshot, abilities: abilities)
+    guard refusals.isEmpty, let resources = encoder.resources(of: translation) else {
+      self.init(snapshot, without: refusals, abilities: abilities)
+      return
+    }
+    self.init(resources, translation)
+  }
+
+  /// For a snapshot of which all parts could be encoded.
+  private init(_ resources: [EnvoyResource], _ translation: Translation) {
+    let snapshot = translation.snapshot
+    self.resources = resources
+    problems = snapshot.problems + translation.problems
+    closed = snapshot.closed
+    isIncomplete = snapshot.keepsFormerParts
+    followedClusters.reserveCapacity(snapshot.clusters.count)
+    for cluster in snapshot.clusters where cluster.discovery == .followed { followedClusters.insert(cluster.name) }
+    addCurrentRules(of: snapshot, translation)
+  }
+
   package init(
     _ snapshot: ProxySnapshot, without refusals: Refusals = [:], abilities: EnvoyAbilities = EnvoyAbilities()
   ) {
@@ -73,19 +97,21 @@ package struct EnvoyConfiguration: Sendable {
     for table in remaining.routeTables where closedParts.routeTables[table.name] != nil {
       add(.routes, translation.message(table))
     }
+    addCurrentRules(of: remaining, translation)
+  }
+
+  private mutating func addCurrentRules(of snapshot: ProxySnapshot, _ translation: Translation) {
     var names: Set<String> = []
-    for chain in remaining.listeners.flatMap(\.allChains) where names.insert(chain.label).inserted {
+    snapshot.forEachChain { chain in
+      guard chain.callers != nil, names.insert(chain.label).inserted else { return }
       for rules in translation.currentRules(of: chain) { add(.filter, rules) }
     }
   }
 
   /// Adds a message to which extensions do not apply.
   private mutating func add(_ type: EnvoyResourceType, _ message: Dynamic) {
-    let name = message["name"]?.string ?? ""
-    do {
-      resources.append(EnvoyResource(type, name, try EnvoyMessages.encode(message, as: type.rawValue)))
-    } catch {
-      problems.append("\(type) \(name): \(error)")
+    do { resources.append(try EnvoyResource(type, message)) } catch {
+      problems.append("\(type) \(message["name"]?.string ?? ""): \(error)")
     }
   }
 }

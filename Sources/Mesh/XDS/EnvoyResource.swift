@@ -1,3 +1,5 @@
+import Model
+import ProconsulEnvoyMessages
 import Basics
 import Crypto
 
@@ -20,6 +22,11 @@ package struct EnvoyResource: Sendable, Equatable {
     self.name = name
     self.bytes = bytes
     self.version = version
+  }
+
+  /// - Parameter message: it has the name.
+  init(_ type: EnvoyResourceType, _ message: Dynamic) throws(EnvoyMessageError) {
+    self.init(type, message["name"]?.string ?? "", try EnvoyMessages.encode(message, as: type.rawValue))
   }
 
   init(_ type: EnvoyResourceType, _ name: String, _ bytes: [UInt8]) {

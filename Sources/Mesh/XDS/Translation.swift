@@ -21,6 +21,14 @@ struct Translation {
   private(set) var closedParts = ClosedParts()
 
   init(_ snapshot: ProxySnapshot, abilities: EnvoyAbilities = EnvoyAbilities()) {
+    self.init(partsOf: snapshot, abilities: abilities)
+    translateClusters()
+    translateListeners()
+    for secret in secrets { add(.secret, secret, direction: .unspecified) }
+  }
+
+  /// A translation that has no `messages`, and makes those of single parts on request.
+  init(partsOf snapshot: ProxySnapshot, abilities: EnvoyAbilities) {
     self.abilities = abilities
     self.snapshot = snapshot
 
@@ -31,16 +39,15 @@ struct Translation {
     } catch {
       problems.append("access logs: \(error)")
     }
-    for text in Set(snapshot.listeners.flatMap(\.allChains).compactMap(\.http?.envoyTracingJSON)) where !text.isEmpty {
+    var texts: Set<String> = []
+    snapshot.forEachChain { if let text = $0.http?.envoyTracingJSON, !text.isEmpty { texts.insert(text) } }
+    for text in texts {
       do {
         tracing[text] = try Self.custom(text, as: Self.tracingType)
       } catch {
         problems.append("tracing: \(error)")
       }
     }
-    translateClusters()
-    translateListeners()
-    for secret in secrets { add(.secret, secret, direction: .unspecified) }
   }
 
   private static let tracingType =
@@ -57,9 +64,11 @@ struct Translation {
         .cluster, message, for: cluster.name, upstream: isLocal ? "" : cluster.service,
         direction: isLocal ? .inbound : .outbound)
     }
-    if let traceCollector { add(.cluster, traceCollector, direction: .unspecified) }
-    for message in snapshot.tokenProviders.compactMap(\.keyCluster) { add(.cluster, message, direction: .unspecified) }
+    for message in ownClusters { add(.cluster, message, direction: .unspecified) }
   }
+
+  /// The clusters that Envoy itself needs: for spans, and for the keys of JWT providers.
+  var ownClusters: [Dynamic] { [traceCollector].compactMap(\.self) + snapshot.tokenProviders.compactMap(\.keyCluster) }
 
   private mutating func translateListeners() {
     let services = Dictionary(

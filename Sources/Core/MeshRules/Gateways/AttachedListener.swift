@@ -11,21 +11,18 @@ package struct AttachedListener {
 
   /// The listeners of a gateway, except those that the servers have not bound yet.
   ///
-  /// - Parameter find: looks up a route by kind and name.
+  /// - Parameter find: looks up those routes of a kind that exist, in order.
   package static func all(
-    of gateway: APIGateway, _ bound: BoundAPIGateway?, find: (ConfigEntryKind, ServiceName) -> ConfigEntry?
+    of gateway: APIGateway, _ bound: BoundAPIGateway?, find: (ConfigEntryKind, [ServiceName]) -> [ConfigEntry]
   ) -> [AttachedListener] {
     gateway.listeners.compactMap { settings in
       guard let binding = bound?.listeners.first(where: { $0.name == settings.name }) else { return nil }
       var listener = AttachedListener(settings: settings, certificates: binding.certificates)
+      let names = binding.routes.map { $0.target(from: gateway.scope) }
       if ServiceProtocol.hasRequests(settings.protocol) {
-        listener.httpRoutes = binding.routes.compactMap {
-          find(.httpRoute, $0.target(from: gateway.scope))?.as(HTTPRoute.self)
-        }
+        listener.httpRoutes = find(.httpRoute, names).compactMap { $0.as(HTTPRoute.self) }
       } else {
-        listener.tcpRoutes = binding.routes.compactMap {
-          find(.tcpRoute, $0.target(from: gateway.scope))?.as(TCPRoute.self)
-        }
+        listener.tcpRoutes = find(.tcpRoute, names).compactMap { $0.as(TCPRoute.self) }
       }
       return listener
     }
@@ -55,9 +52,11 @@ extension ConfigEntrySource {
   /// The listeners of an API gateway; empty if there is no such gateway.
   package func attachedListeners(of name: String) -> [AttachedListener] {
     guard let gateway = entry(APIGateway.self, name) else { return [] }
-    return AttachedListener.all(of: gateway, entry(BoundAPIGateway.self, name)) { kind, name in
-      kind == .httpRoute
-        ? entry(HTTPRoute.self, name).map { ConfigEntry($0) } : entry(TCPRoute.self, name).map { ConfigEntry($0) }
+    return AttachedListener.all(of: gateway, entry(BoundAPIGateway.self, name)) { kind, names in
+      names.compactMap { name in
+        kind == .httpRoute
+          ? entry(HTTPRoute.self, name).map { ConfigEntry($0) } : entry(TCPRoute.self, name).map { ConfigEntry($0) }
+      }
     }
   }
 }

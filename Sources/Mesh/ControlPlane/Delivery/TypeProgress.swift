@@ -93,8 +93,9 @@ struct TypeProgress: Sendable {
   // MARK: Changes
 
   mutating func want(_ versions: ResourceVersions) {
-    for name in wanted.keys.filter({ versions[$0] == nil }) { want(nil, of: name) }
     for (name, version) in versions { want(version, of: name) }
+    if wanted.count == versions.count { return }
+    for name in wanted.keys.filter({ versions[$0] == nil }) { want(nil, of: name) }
   }
 
   /// - Parameter version: nil if the resource is no longer desired.

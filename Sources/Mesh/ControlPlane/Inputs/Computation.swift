@@ -19,6 +19,7 @@ final class Computation<Value: Sendable>: Dependent {
   private let make: @Sendable (inout WatchedInputs) -> Value
   private let made: @Sendable (Value) -> Void
   private let state = Mutex(State())
+  private let kept = KeptParts()
 
   /// - Parameters:
   ///   - made: receives each result, in order, on any thread.
@@ -59,8 +60,8 @@ final class Computation<Value: Sendable>: Dependent {
       state.isOutdated = false
       return state.isStopped
     }
-    if isStopped { return }
-    var inputs = WatchedInputs(watches, token: token, for: self)
+    if isStopped { return watches.dropLater(kept.removeAll()) }
+    var inputs = WatchedInputs(watches, token: token, for: self, keeping: kept)
     let value = make(&inputs)
     let used = inputs.used
     let (released, continues) = state.withLock { state in
@@ -69,22 +70,26 @@ final class Computation<Value: Sendable>: Dependent {
       return (state.used.filter { used[$0.key] == nil }.map(\.value), true)
     }
     watches.release(released, self)
+    watches.dropLater(continues ? kept.finishRun() : kept.removeAll())
     guard continues else { return }
     made(value)
-    let isOutdated = state.withLock { state in
+    let (isOutdated, hasStopped) = state.withLock { state in
       state.isRunning = state.isOutdated && !state.isStopped
-      return state.isRunning
+      return (state.isRunning, state.isStopped)
     }
     if isOutdated { schedule(pace) }
+    if hasStopped { watches.dropLater(kept.removeAll()) }
   }
 
   /// Stops the computation and releases its watches.
   func stop() {
-    let used = state.withLock { state in
+    let (used, isRunning) = state.withLock { state in
       state.isStopped = true
       defer { state.used = [:] }
-      return Array(state.used.values)
+      return (Array(state.used.values), state.isRunning)
     }
     watches.release(used, self)
+    // A run holds the locks of the parts, and removes them when it ends.
+    if !isRunning { watches.dropLater(kept.removeAll()) }
   }
 }

@@ -7,7 +7,7 @@ import ProconsulXDS
 /// The complete configuration of one Envoy, except for endpoints.
 struct ProxyPlan: Sendable {
   /// By type and name; no endpoints.
-  var resources: [EnvoyResourceType: [String: EncodedResource]] = [:]
+  var resources: [EnvoyResourceType: [String: EnvoyResource]] = [:]
   /// The source of endpoints for each EDS cluster.
   var endpoints: [String: EndpointSource] = [:]
   var kind = ""
@@ -19,16 +19,18 @@ struct ProxyPlan: Sendable {
   /// Whether the proxy must keep its resources that are not in `resources`.
   var isIncomplete = false
 
-  init(_ snapshot: ProxySnapshot, without refusals: Refusals, abilities: EnvoyAbilities = EnvoyAbilities()) {
+  init(
+    _ snapshot: ProxySnapshot, without refusals: Refusals, abilities: EnvoyAbilities, encoder: inout IncrementalEncoder
+  ) {
     kind = snapshot.kind
     service = snapshot.service
-    let configuration = EnvoyConfiguration(snapshot, without: refusals, abilities: abilities)
+    let configuration = EnvoyConfiguration(snapshot, without: refusals, abilities: abilities, encoder: &encoder)
     problems = configuration.problems
     closed = configuration.closed
     isIncomplete = configuration.isIncomplete
-    for resource in configuration.resources {
-      resources[resource.type, default: [:]][resource.name] = EncodedResource(resource)
-    }
+    resources[.cluster] = Dictionary(minimumCapacity: snapshot.clusters.count)
+    endpoints.reserveCapacity(configuration.followedClusters.count)
+    for resource in configuration.resources { resources[resource.type, default: [:]][resource.name] = resource }
     for cluster in snapshot.clusters where configuration.followedClusters.contains(cluster.name) {
       endpoints[cluster.name] = cluster.source
     }
@@ -55,7 +57,7 @@ extension PlanResult {
   /// - Parameter allowed: the permission that the caller is known to have.
   static func make(
     _ registration: ProxyRegistration?, allowed: Permission?, without refusals: Refusals, abilities: EnvoyAbilities,
-    from inputs: inout WatchedInputs
+    encoder: inout IncrementalEncoder, from inputs: inout WatchedInputs
   ) -> PlanResult {
     guard let registration, let permission = registration.permission else {
       return inputs.missing.isEmpty ? .unknown : .waiting(for: inputs.missing)
@@ -65,6 +67,6 @@ extension PlanResult {
     guard inputs.missing.isEmpty else { return .waiting(for: inputs.missing) }
     // The token has just lost its permission, and the stream is about to close.
     if snapshot.identity.certificate.isEmpty { return .waiting(for: ["the certificate of \(snapshot.service)"]) }
-    return .made(ProxyPlan(snapshot, without: refusals, abilities: abilities))
+    return .made(ProxyPlan(snapshot, without: refusals, abilities: abilities, encoder: &encoder))
   }
 }

@@ -98,6 +98,11 @@ final class QueryWatches: Sendable {
   /// Unsubscribes `dependent` from the watches.
   func release(_ watches: [any AnyQueryWatch], _ dependent: any Dependent) {
     for watch in watches { watch.release(dependent) }
+    dropLater(watches)
+  }
+
+  /// Ends those of the watches that have no dependents, unless they get one soon.
+  func dropLater(_ watches: [any AnyQueryWatch]) {
     let unused = watches.filter { !$0.isNeeded }.map { (watch: $0, reads: $0.reads) }
     guard !unused.isEmpty, table.withLock({ $0 != nil }) else { return }
     // A watch that was read in the meantime gets its own grace period when it is released again.
@@ -143,6 +148,7 @@ struct WatchedInputs: ProxyInputs {
   private let watches: QueryWatches
   private let token: String
   private let dependent: any Dependent
+  private let kept: KeptParts?
   /// The watches that the run has read.
   private(set) var used: [ObjectIdentifier: any AnyQueryWatch] = [:]
   /// The required queries that are still pending.
@@ -150,11 +156,14 @@ struct WatchedInputs: ProxyInputs {
   /// Whether any result is still pending, such as the instances of another datacenter.
   private(set) var isProvisional = false
 
-  init(_ watches: QueryWatches, token: String, for dependent: any Dependent) {
+  init(_ watches: QueryWatches, token: String, for dependent: any Dependent, keeping kept: KeptParts? = nil) {
+    self.kept = kept
     self.watches = watches
     self.token = token
     self.dependent = dependent
   }
+
+  var isWaiting: Bool { !missing.isEmpty }
 
   mutating func answer<Query: CacheableQuery>(
     _ query: Query, of scope: Scope, in datacenter: String, isRequired: Bool
@@ -168,6 +177,19 @@ struct WatchedInputs: ProxyInputs {
 
   mutating func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate? {
     take(watches.certificate(of: service.name, hosts: hosts, options(service.scope), for: dependent), isRequired: true)
+  }
+
+  mutating func parts<Recipe: PartRecipe>(_ recipes: [Recipe], in context: Recipe.Context) -> [Recipe.Part] {
+    guard let kept, recipes.count >= KeptParts.countMin else {
+      return recipes.map { $0.make(in: context, from: &self) }
+    }
+    return kept.parts(recipes, in: context, for: dependent) { recipe, reader in
+      var own = WatchedInputs(watches, token: token, for: reader)
+      let part = recipe.make(in: context, from: &own)
+      missing.formUnion(own.missing)
+      if own.isProvisional { isProvisional = true }
+      return (part, own)
+    }
   }
 
   private func options(_ scope: Scope, in datacenter: String = "") -> QueryOptions {

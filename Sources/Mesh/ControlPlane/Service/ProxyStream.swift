@@ -42,7 +42,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     /// The next configuration, held back until the endpoints of all its clusters are known.
     var next: ProxyPlan?
     /// The desired resources. Released once the proxy has them all, to save memory, and rebuilt on demand.
-    var resources: [EnvoyResourceType: [String: EncodedResource]]?
+    var resources: [EnvoyResourceType: [String: EnvoyResource]]?
     var endpoints: [String: Endpoints] = [:]
     /// The time of the last progress while delivery is incomplete.
     var waitsSince: NIODeadline?
@@ -59,6 +59,8 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   private let caller: ProxyAccess
   private let openedAt = NIODeadline.now()
   private let shared = Mutex(Shared())
+  /// Only the runs of the computation use it.
+  private let encoder = Mutex(IncrementalEncoder())
   private let box: NIOLoopBoundBox<Confined>
   private var confined: Confined { box.value }
 
@@ -142,11 +144,12 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       [weak self, plane] inputs -> PlanResult in
       guard let self else { return .unknown }
       let (registration, allowed, refusals) = shared.withLock { ($0.registration, $0.allowed, $0.refusals) }
-      return .make(
+      let current =
         isLocal || !plane.settings.servesCatalog
-          ? registration : plane.registration(of: node.id, in: scope, on: node.nodeName, from: &inputs),
-        allowed: allowed,
-        without: refusals, abilities: abilities, from: &inputs)
+        ? registration : plane.registration(of: node.id, in: scope, on: node.nodeName, from: &inputs)
+      return encoder.withLock {
+        .make(current, allowed: allowed, without: refusals, abilities: abilities, encoder: &$0, from: &inputs)
+      }
     } made: { [weak self] result in
       guard let self else { return }
       call.onLoop { self.take(result) }
@@ -190,25 +193,26 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       show(problems: plan.problems, closed: plan.closed)
     }
     confined.next = plan
-    let before = confined.endpoints
-    confined.endpoints = [:]
-    for (cluster, source) in plan.endpoints {
-      let key = SharedEndpoints.Key(cluster: cluster, source: source, token: caller.token)
-      if let known = before[cluster], known.key == key {
-        confined.endpoints[cluster] = known
-      } else {
-        confined.endpoints[cluster] = Endpoints(key: key, encoded: plane.endpoints.read(key, for: self))
-      }
-    }
-    // Clusters that the proxy keeps continue to get endpoint updates.
-    if plan.isIncomplete { confined.endpoints.merge(before) { new, _ in new } }
-    for (cluster, old) in before where confined.endpoints[cluster]?.key != old.key {
-      plane.endpoints.release(old.key, self)
-    }
+    followEndpoints(of: plan)
     let refused = EnvoyResourceType.allCases.filter { !confined.delivery[$0].refused.isEmpty }
     want()
     // A rejected resource may no longer be desired, in which case no response would refresh its status.
     for type in refused { update(type) { _ in } }
+  }
+
+  private func followEndpoints(of plan: ProxyPlan) {
+    let confined = confined
+    for (cluster, source) in plan.endpoints where confined.endpoints[cluster]?.key.source != source {
+      let key = SharedEndpoints.Key(cluster: cluster, source: source, token: caller.token)
+      let endpoints = Endpoints(key: key, encoded: plane.endpoints.read(key, for: self))
+      if let old = confined.endpoints.updateValue(endpoints, forKey: cluster) { plane.endpoints.release(old.key, self) }
+    }
+    // Clusters that the proxy keeps continue to get endpoint updates.
+    if plan.isIncomplete || confined.endpoints.count == plan.endpoints.count { return }
+    for (cluster, old) in confined.endpoints.filter({ plan.endpoints[$0.key] == nil }) {
+      confined.endpoints[cluster] = nil
+      plane.endpoints.release(old.key, self)
+    }
   }
 
   private func show(problems: [String], closed: [String]) {
@@ -257,7 +261,8 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     }
     for response in confined.delivery.responses() {
       let encoded = response.encoded { name in
-        response.type == .endpoints ? confined.endpoints[name]?.encoded : confined.resources?[response.type]?[name]
+        response.type == .endpoints
+          ? confined.endpoints[name]?.encoded : confined.resources?[response.type]?[name].map(EncodedResource.init)
       }
       call.send(ByteBuffer(grpcMessage: encoded))
       update(response.type) { $0.sentAt = WallClock.now() }

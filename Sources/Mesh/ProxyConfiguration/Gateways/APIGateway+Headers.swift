@@ -4,7 +4,7 @@ import ProconsulProxySpec
 /// What an API gateway reveals about the proxies: the options `envoy_suppress_envoy_headers` and `envoy_server_header_name`.
 ///
 /// The sidecars behind the gateway add such headers too, so its routes also remove or replace those of responses.
-struct ProxyHeaders {
+struct ProxyHeaders: Equatable {
   private(set) var problems: [String] = []
   private let areSuppressed: Bool
   /// "" keeps the header as it is.

@@ -2,7 +2,7 @@ import Model
 import ProconsulMeshRules
 
 /// The limits of the services behind an API gateway. All routes to a service share its cluster, and so its limits.
-struct RouteLimits {
+struct RouteLimits: Equatable {
   /// By folded service name, in the order of listeners and routes.
   private var byService: [ServiceName: [UpstreamLimits]] = [:]
   private let defaults: UpstreamLimits

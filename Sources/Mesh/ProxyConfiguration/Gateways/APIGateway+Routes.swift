@@ -12,7 +12,7 @@ struct RoutedHosts {
 
     func virtualHost(port: Int) -> VirtualHost {
       // The sort is stable, so equally specific routes keep their order.
-      let ordered = routes.sorted { $0.match.precedence > $1.match.precedence }
+      let ordered = routes.count == 1 ? routes : routes.sorted { $0.match.precedence > $1.match.precedence }
       return VirtualHost("\(name)-\(String(CRC32.checksum(host.utf8), radix: 16))", [host], port: port, ordered)
     }
   }

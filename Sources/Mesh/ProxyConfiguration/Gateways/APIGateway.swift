@@ -6,12 +6,44 @@ import ProconsulProxySpec
 extension ProxyInputs {
   mutating func listeners(of gateway: APIGateway) -> [AttachedListener] {
     let bound = entry(BoundAPIGateway.self, gateway.service)
-    return AttachedListener.all(of: gateway, bound) { answer(ConfigEntryGet($0, $1.name), of: $1.scope) ?? nil }
+    return AttachedListener.all(of: gateway, bound) { kind, names in
+      parts(names.map { BoundRoute(kind: kind, name: $0) }, in: NoContext()).compactMap { $0 }
+    }
+  }
+}
+
+private struct NoContext: Equatable {}
+
+/// The config entry of a route.
+private struct BoundRoute: PartRecipe {
+  let kind: ConfigEntryKind
+  let name: ServiceName
+
+  func make(in _: NoContext, from inputs: inout some ProxyInputs) -> ConfigEntry? {
+    inputs.answer(ConfigEntryGet(kind, name.name), of: name.scope) ?? nil
+  }
+}
+
+/// An HTTP route at one listener.
+private struct ListenerRoute: PartRecipe {
+  let name: String
+  let scope: Scope
+  let rules: [HTTPRouteRule]
+  let listener: Boxed<APIGatewayListener>
+
+  func hash(into hasher: inout Hasher) { hasher.combine(name) }
+
+  func make(in context: APIContext, from inputs: inout some ProxyInputs) -> (
+    snapshot: SnapshotPart, routes: [ProxyRoute]
+  ) {
+    var draft = ProxySnapshot(draftFor: context.gateway.registration, in: context.gateway.scope)
+    let routes = rules.flatMap { draft.routes($0, in: scope, on: listener.value, context, from: &inputs) }
+    return (SnapshotPart(draft), routes)
   }
 }
 
 /// What all ports of an API gateway share.
-private struct APIContext {
+private struct APIContext: Equatable {
   let gateway: Gateway
   let limits: RouteLimits
   let headers: ProxyHeaders
@@ -76,14 +108,19 @@ extension ProxySnapshot {
     var hosts = RoutedHosts()
     var secrets = HostSecrets()
     for listener in port.listeners {
-      for route in listener.httpRoutes {
+      let served = listener.httpRoutes.compactMap { route in
         let source = route.rules.flatMap(\.services).compactMap { port.secret(of: $0.tls) }.first
-        guard canServe(route.name, with: source) else { continue }
-        let routes = route.rules.flatMap {
-          self.routes($0, in: route.scope, on: listener.settings, context, from: &inputs)
-        }
+        return canServe(route.name, with: source) ? (route: route, source: source) : nil
+      }
+      let settings = Boxed(listener.settings)
+      let recipes = served.map {
+        ListenerRoute(name: $0.route.name, scope: $0.route.scope, rules: $0.route.rules, listener: settings)
+      }
+      let name = "\(gateway.name)-\(listener.settings.name)"
+      for ((route, source), part) in zip(served, inputs.partsToAdd(recipes, in: context)) {
+        add(part.snapshot)
         for host in listener.hosts(of: route) {
-          hosts.add(routes, to: host, name: "\(gateway.name)-\(listener.settings.name)")
+          hosts.add(part.routes, to: host, name: name)
           guard let source, !secrets.assign(source, to: host) else { continue }
           problems.append("route \(route.name): its TLS.SDS is ignored, because an earlier route sets one for \(host)")
         }
@@ -122,7 +159,7 @@ extension ProxySnapshot {
   }
 
   /// The routes of a rule, one per match. Adds the clusters that they lead to.
-  private mutating func routes(
+  fileprivate mutating func routes(
     _ rule: HTTPRouteRule, in scope: Scope, on listener: APIGatewayListener, _ context: APIContext,
     from inputs: inout some ProxyInputs
   ) -> [ProxyRoute] {

@@ -68,7 +68,9 @@ extension Gateway {
     var table = RouteTable()
     table.name = name
     table.hosts = hosts
-    for index in hosts.indices { table.hosts[index].routes = hosts[index].routes.flatMap(\.withRewriteGuard) }
+    for index in hosts.indices where hosts[index].routes.contains(where: { !$0.handling.prefixRewrite.isEmpty }) {
+      table.hosts[index].routes = hosts[index].routes.flatMap(\.withRewriteGuard)
+    }
     if scope.settings.validateClusters { table.validatesClusters = true }
     return table
   }

@@ -5,7 +5,7 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 
 /// The registration, options and mesh-wide settings of a gateway.
-struct Gateway {
+struct Gateway: Equatable {
   let registration: ProxyRegistration
   let options: GatewayOptions
   let scope: MeshScope

@@ -11,24 +11,26 @@ extension ProxySnapshot {
     }
     guard let entry = inputs.entry(IngressGateway.self, gateway.registration.identity) else { return }
     for listener in entry.listeners {
-      let byName = Dictionary(listener.services.map { ($0.target(from: entry.scope).folded, $0) }) { first, _ in first }
-      let services = links.filter { $0.port == listener.port }.compactMap { link -> IngressServiceParts? in
+      let byName = Dictionary(listener.services.map { ($0.target(from: entry.scope).folded, Boxed($0)) }) { first, _ in
+        first
+      }
+      let exposed = links.compactMap { link -> ExposedService? in
+        guard link.port == listener.port else { return nil }
         let name = link.service
         // The wildcard can have settings too.
-        guard
-          let settings = byName[name.folded] ?? byName[ServiceName("*", in: name.scope)]
-            ?? byName[ServiceName("*", in: name.scope.allNamespaces)]
-        else { return nil }
-        let config = settings.upstreamConfig(defaults: entry.defaults)
-        return add(name, config, of: gateway, from: &inputs).map {
-          IngressServiceParts(name: name, settings: settings, parts: $0)
-        }
+        let settings =
+          byName[name.folded] ?? byName[ServiceName("*", in: name.scope)]
+          ?? byName[ServiceName("*", in: name.scope.allNamespaces)]
+        return settings.map { ExposedService(name: name, settings: $0, port: listener.port) }
       }
+      let parts = inputs.partsToAdd(exposed, in: ExposedService.Context(gateway: gateway, defaults: entry.defaults))
+      for part in parts { add(part.snapshot) }
+      let services = parts.compactMap { $0.service }
       guard let first = services.first else { continue }
       if ServiceProtocol.hasRequests(listener.protocol) {
         let added = requestListeners(listener, services, entry, gateway)
         listeners += added
-      } else if var chain = gateway.tcpChain(first.parts) {
+      } else if var chain = first.tcpChain {
         chain.tls = entry.tls(of: listener)
         listeners += gateway.listeners(first.name.label, listener.port, [chain])
       }
@@ -42,7 +44,7 @@ extension ProxySnapshot {
     let tls = entry.tls(of: settings)
     var chains = services.filter(\.hasCertificate).map { service in
       let table = "\(settings.port)_\(service.name.label)"
-      routeTables.append(gateway.routeTable(table, [service.host(port: settings.port)]))
+      routeTables.append(gateway.routeTable(table, [service.host]))
       var chain = gateway.httpChain(settings.protocol, table, label: table)
       chain.match.serverNames = service.settings.hostNames
       chain.tls = tls ?? ListenerTLS()
@@ -52,10 +54,13 @@ extension ProxySnapshot {
     let others = services.filter { !$0.hasCertificate }
     if !others.isEmpty {
       let table = "\(settings.port)"
-      var hosts = others.map { $0.host(port: settings.port) }
-      if others.contains(where: \.settings.hosts.isEmpty) {
+      var hosts = others.map { $0.host }
+      if others.contains(where: { $0.settings.hosts.isEmpty }) {
         // As a suffix, this would take precedence over `NAME.ingress.*`. The domain `*` covers it.
-        for index in hosts.indices { hosts[index].domains.removeAll { $0 == "*:\(settings.port)" } }
+        let suffix = "*:\(settings.port)"
+        for index in hosts.indices where hosts[index].domains.contains(suffix) {
+          hosts[index].domains.removeAll { $0 == suffix }
+        }
       }
       routeTables.append(gateway.routeTable(table, hosts))
       var chain = gateway.httpChain(settings.protocol, table, label: table)
@@ -67,23 +72,51 @@ extension ProxySnapshot {
   }
 }
 
-/// A mesh service as exposed by an ingress gateway.
-private struct IngressServiceParts {
+/// A mesh service at one port of an ingress gateway.
+private struct ExposedService: PartRecipe {
+  struct Context: Equatable {
+    let gateway: Gateway
+    let defaults: IngressServiceConfig?
+  }
+
+  let name: ServiceName
+  let settings: Boxed<IngressService>
+  let port: Int
+
+  func hash(into hasher: inout Hasher) { hasher.combine(name.name) }
+
+  func make(in context: Context, from inputs: inout some ProxyInputs) -> (
+    snapshot: SnapshotPart, service: IngressServiceParts?
+  ) {
+    let gateway = context.gateway
+    var draft = ProxySnapshot(draftFor: gateway.registration, in: gateway.scope)
+    let parts = draft.add(name, settings.value.upstreamConfig(defaults: context.defaults), of: gateway, from: &inputs)
+    return (SnapshotPart(draft), parts.map { IngressServiceParts(self, $0, gateway) })
+  }
+}
+
+/// The ways in which a listener can lead to an exposed service.
+private final class IngressServiceParts: Sendable {
   let name: ServiceName
   let settings: IngressService
-  let parts: ChainParts
+  let host: VirtualHost
+  /// Nil if its discovery chain needs HTTP.
+  let tcpChain: ListenerChain?
 
   /// Whether the service has its own certificate for its hosts.
   var hasCertificate: Bool { settings.tls?.sds?.certResource.isEmpty == false && !settings.hosts.isEmpty }
 
-  func host(port: Int) -> VirtualHost {
+  init(_ service: ExposedService, _ parts: ChainParts, _ gateway: Gateway) {
+    name = service.name
+    settings = service.settings.value
+    tcpChain = gateway.tcpChain(parts)
     // DNS resolves these names to the gateways, in every datacenter and under any domain.
     let namespaceLabel = name.scope.isDefaultNamespace ? "" : "\(name.namespace)."
     let hosts = settings.hosts.isEmpty ? ["\(name.name).ingress.\(namespaceLabel)*"] : settings.hosts
-    var host = VirtualHost(name.label, hosts, port: port, parts.routes)
+    var host = VirtualHost(name.label, hosts, port: service.port, parts.routes)
     host.requestHeaders = settings.requestHeaders
     host.responseHeaders = settings.responseHeaders
-    return host
+    self.host = host
   }
 }
 

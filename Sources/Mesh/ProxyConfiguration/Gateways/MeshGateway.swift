@@ -14,16 +14,8 @@ extension ProxySnapshot {
       $0.as(ServiceResolver.self)
     }
     let byName = Dictionary(resolvers.map { ($0.service.folded, $0) }) { first, _ in first }
-    for service in services {
-      // Most services in a datacenter are not in the mesh.
-      guard let all = inputs.outline(of: HealthServiceNodes(service: service.name, connect: true), in: service.scope),
-        !all.isEmpty
-      else {
-        continue
-      }
-      clusters += gateway.clusters(of: service, byName[service.folded], all, isOutsideMesh: false, from: &inputs)
-      clusters += gateway.portClusters(of: service, all, from: &inputs)
-    }
+    let forwarded = services.map { ForwardedService(name: $0, resolver: byName[$0.folded].map(Boxed.init)) }
+    for part in inputs.partsToAdd(forwarded, in: gateway) { clusters += part }
     // Other datacenters have only the default partition.
     let gateways = scope.isDefault ? inputs.answerIfKnown(FederationGateways(), of: .default) ?? [:] : [:]
     let ofPartitions = gateway.registration.hasTenancy ? addPartitions(of: gateway, from: &inputs) : []
@@ -73,5 +65,21 @@ extension Gateway {
       let name = scope.name(ofPort: port, of: service, in: scope.datacenter)
       return cluster(name, source, all.hasHostNames ? source.endpoints(from: &inputs) ?? [] : [])
     }
+  }
+}
+
+/// A local service, to which a mesh gateway forwards connections if it is in the mesh.
+private struct ForwardedService: PartRecipe {
+  let name: ServiceName
+  let resolver: Boxed<ServiceResolver>?
+
+  func hash(into hasher: inout Hasher) { hasher.combine(name.name) }
+
+  func make(in gateway: Gateway, from inputs: inout some ProxyInputs) -> [ProxyCluster] {
+    guard let all = inputs.outline(of: HealthServiceNodes(service: name.name, connect: true), in: name.scope),
+      !all.isEmpty
+    else { return [] }
+    return gateway.clusters(of: name, resolver?.value, all, isOutsideMesh: false, from: &inputs)
+      + gateway.portClusters(of: name, all, from: &inputs)
   }
 }

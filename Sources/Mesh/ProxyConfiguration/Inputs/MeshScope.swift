@@ -5,7 +5,7 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 
 /// The context shared by all parts of a snapshot: the proxy's location and the mesh entry.
-struct MeshScope {
+struct MeshScope: Equatable {
   /// The proxy's namespace.
   var namespace = Scope.default
   /// The proxy's datacenter.

@@ -24,6 +24,12 @@ package protocol ProxyInputs {
   ///
   /// - Parameter hosts: additional DNS names, which clients outside the mesh use.
   mutating func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate?
+
+  /// One part for each recipe. Those of an earlier pass may be returned if nothing that they depend on has changed.
+  mutating func parts<Recipe: PartRecipe>(_ recipes: [Recipe], in context: Recipe.Context) -> [Recipe.Part]
+
+  /// Whether a required result is pending, so that the snapshot of this pass will be discarded.
+  var isWaiting: Bool { get }
 }
 
 extension ProxyInputs {

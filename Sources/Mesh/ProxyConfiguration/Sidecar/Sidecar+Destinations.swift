@@ -54,7 +54,7 @@ extension ProxySnapshot {
         if isNamed {
           outbound.add(filterChain, host: address, port: destination.port)
         } else {
-          outbound.add(filterChain, to: [address], port: destination.port)
+          outbound.add(OutboundChain(filterChain, to: [address], port: destination.port))
         }
       }
     }

@@ -4,48 +4,78 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulProxySpec
 
+/// Something that a sidecar's service may call.
+private enum SidecarUpstream: PartRecipe {
+  /// By its position in the registration.
+  case declared(Int)
+  case allowed(ServiceName)
+  case imported(ServiceName, peer: String)
+
+  func make(in sidecar: Sidecar, from inputs: inout some ProxyInputs) -> (
+    snapshot: SnapshotPart, outbound: [OutboundChain]
+  ) {
+    var draft = ProxySnapshot(draftFor: sidecar.registration, in: sidecar.scope)
+    var outbound: [OutboundChain] = []
+    draft.add(sidecar.plan(of: sidecar.settings(of: self)), of: sidecar, &outbound, from: &inputs)
+    return (SnapshotPart(draft), outbound)
+  }
+}
+
 extension Sidecar {
   /// The upstreams in the registration and, for a transparent proxy, all services that intentions allow it to call.
-  fileprivate func plans(from inputs: inout some ProxyInputs) -> [UpstreamPlan] {
+  fileprivate func upstreams(from inputs: inout some ProxyInputs) -> [SidecarUpstream] {
     // Services in the local datacenter have virtual IPs; all others need a port or socket.
-    var upstreams = proxy.upstreams.filter {
-      $0.hasOwnListener
-        || (isTransparent && isInLocalDatacenter($0) && !$0.centrallyConfigured && $0.destinationName != anyService
-          && $0.destinationPort.isEmpty)
+    let places = proxy.upstreams.indices.filter { place in
+      let upstream = proxy.upstreams[place]
+      if upstream.hasOwnListener { return true }
+      return isTransparent && isInLocalDatacenter(upstream) && !upstream.centrallyConfigured
+        && upstream.destinationName != anyService && upstream.destinationPort.isEmpty
     }
-    if isTransparent {
-      let whole = upstreams.filter { isInLocalDatacenter($0) && $0.destinationPort.isEmpty }
-      var known = Set(whole.map { destination(of: $0).folded })
-      known.insert(registration.identity.folded)
-      let settings = proxy.upstreams.filter { $0.centrallyConfigured && $0.destinationPeer.isEmpty }
-      for service in inputs.answer(IntentionUpstreams(service: proxy.destinationServiceName), of: scope.namespace) ?? []
-      where known.insert(service.folded).inserted {
-        var upstream =
-          settings.first { destination(of: $0).folded == service.folded }
-          ?? settings.first { $0.destinationName == anyService } ?? Upstream()
-        upstream.destinationName = service.name
-        upstream.destinationNamespace = service.namespace
-        upstream.destinationPartition = service.partition
-        upstreams.append(upstream)
-      }
-      upstreams += importedUpstreams(from: &inputs)
+    let declared = places.map(SidecarUpstream.declared)
+    guard isTransparent else { return declared }
+
+    let whole = places.map { proxy.upstreams[$0] }.filter { isInLocalDatacenter($0) && $0.destinationPort.isEmpty }
+    var known = Set(whole.map { destination(of: $0).folded })
+    known.insert(registration.identity.folded)
+    let services = inputs.answer(IntentionUpstreams(service: proxy.destinationServiceName), of: scope.namespace) ?? []
+    known.reserveCapacity(known.count + services.count)
+    let allowed = services.filter { known.insert($0.folded).inserted }.map(SidecarUpstream.allowed)
+    // The peers' intentions are unknown here, so these are all imported services without a listener of their own.
+    let imported = inputs.importedServices(in: scope.namespace).filter {
+      !upstreams(to: $0).contains(where: \.hasOwnListener)
     }
-    return upstreams.map(plan)
+    return declared + allowed + imported.map { .imported($0.serviceName, peer: $0.peer) }
   }
 
-  /// The imported services that have no listener of their own. The peers' intentions are unknown here, so these are all.
-  private func importedUpstreams(from inputs: inout some ProxyInputs) -> [Upstream] {
-    inputs.importedServices(in: scope.namespace).compactMap { service in
-      let name = service.serviceName.name
-      let own = proxy.upstreams.filter {
-        $0.destinationPeer == service.peer && destination(of: $0).folded == service.serviceName.folded
-      }
-      if own.contains(where: \.hasOwnListener) { return nil }
+  private func upstreams(to service: PeeredServiceName) -> [Upstream] {
+    proxy.upstreams.filter {
+      $0.destinationPeer == service.peer && destination(of: $0).folded == service.serviceName.folded
+    }
+  }
+
+  /// The settings of an upstream. Those that the registration does not list get the ones from `service-defaults`.
+  fileprivate func settings(of wanted: SidecarUpstream) -> Upstream {
+    switch wanted {
+    case .declared(let place):
+      return proxy.upstreams[place]
+    case .allowed(let service):
+      let settings = proxy.upstreams.filter { $0.centrallyConfigured && $0.destinationPeer.isEmpty }
       var upstream =
-        own.first ?? proxy.upstreams.first { $0.centrallyConfigured && $0.destinationName == anyService } ?? Upstream()
-      upstream.destinationName = name
-      upstream.destinationNamespace = service.serviceName.namespace
-      upstream.destinationPeer = service.peer
+        settings.first { destination(of: $0).folded == service.folded } ?? settings.first {
+          $0.destinationName == anyService
+        } ?? Upstream()
+      upstream.destinationName = service.name
+      upstream.destinationNamespace = service.namespace
+      upstream.destinationPartition = service.partition
+      return upstream
+    case .imported(let service, let peer):
+      var upstream =
+        upstreams(to: PeeredServiceName(service, peer: peer)).first ?? proxy.upstreams.first {
+          $0.centrallyConfigured && $0.destinationName == anyService
+        } ?? Upstream()
+      upstream.destinationName = service.name
+      upstream.destinationNamespace = service.namespace
+      upstream.destinationPeer = peer
       return upstream
     }
   }
@@ -61,32 +91,9 @@ extension ProxySnapshot {
   /// Adds listeners, routes and clusters for everything that a sidecar's service may call.
   mutating func addUpstreams(of sidecar: Sidecar, from inputs: inout some ProxyInputs) {
     var outbound = OutboundListener()
-    let tracing = sidecar.options.envoyListenerTracingJSON
-    for plan in sidecar.plans(from: &inputs) {
-      if let cluster = plan.cluster(sidecar.scope, from: &inputs) {
-        clusters.append(cluster)
-        let filterChain = plan.filterChain(to: cluster, tracing: tracing)
-        if plan.hasOwnListener {
-          listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
-        }
-        if sidecar.isTransparent, plan.destination == .peer,
-          let address = inputs.importedService(plan.service, at: plan.upstream.destinationPeer).virtualAddress
-        {
-          outbound.add(filterChain, to: [address])
-        }
-        continue
-      }
-      do throws(ServerError) {
-        guard let parts = try plan.parts(sidecar.scope, from: &inputs) else { continue }
-        if plan.upstream.destinationPort.isEmpty {
-          add(parts, plan, of: sidecar, &outbound, from: &inputs)
-        } else {
-          let filterChain = add(port: plan.upstream.destinationPort, parts, plan, of: sidecar)
-          listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
-        }
-      } catch {
-        omit("upstream \(plan.id)", error)
-      }
+    for part in inputs.partsToAdd(sidecar.upstreams(from: &inputs), in: sidecar) {
+      add(part.snapshot)
+      for chain in part.outbound { outbound.add(chain) }
     }
     guard sidecar.isTransparent else { return }
     let port = sidecar.proxy.transparentProxy.outboundListenerPort
@@ -97,9 +104,38 @@ extension ProxySnapshot {
     }
   }
 
+  fileprivate mutating func add(
+    _ plan: UpstreamPlan, of sidecar: Sidecar, _ outbound: inout [OutboundChain], from inputs: inout some ProxyInputs
+  ) {
+    if let cluster = plan.cluster(sidecar.scope, from: &inputs) {
+      clusters.append(cluster)
+      let filterChain = plan.filterChain(to: cluster, tracing: sidecar.options.envoyListenerTracingJSON)
+      if plan.hasOwnListener {
+        listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
+      }
+      if sidecar.isTransparent, plan.destination == .peer,
+        let address = inputs.importedService(plan.service, at: plan.upstream.destinationPeer).virtualAddress
+      {
+        outbound.append(OutboundChain(filterChain, to: [address]))
+      }
+      return
+    }
+    do throws(ServerError) {
+      guard let parts = try plan.parts(sidecar.scope, from: &inputs) else { return }
+      if plan.upstream.destinationPort.isEmpty {
+        add(parts, plan, of: sidecar, &outbound, from: &inputs)
+      } else {
+        let filterChain = add(port: plan.upstream.destinationPort, parts, plan, of: sidecar)
+        listeners += sidecar.listeners(of: plan, filterChain, envoyJSON: plan.config.envoyListenerJSON)
+      }
+    } catch {
+      omit("upstream \(plan.id)", error)
+    }
+  }
+
   /// Adds an upstream that has a discovery chain.
   private mutating func add(
-    _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar, _ outbound: inout OutboundListener,
+    _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar, _ outbound: inout [OutboundChain],
     from inputs: inout some ProxyInputs
   ) {
     let isRedirected = sidecar.isTransparent && sidecar.isInLocalDatacenter(plan.upstream)
@@ -118,7 +154,7 @@ extension ProxySnapshot {
       problems.append(
         "upstream \(plan.id): the envoy_…_json options are ignored because it has a router, splitter or resolver")
     }
-    outbound.add(filterChain, to: addresses)
+    outbound.append(OutboundChain(filterChain, to: addresses))
     if sidecar.isTransparent { addInstances(parts, label: filterChain.label, &outbound, from: &inputs) }
     if !addresses.isEmpty { addVirtualPorts(parts, plan, tagged: tagged, of: sidecar, &outbound) }
   }
@@ -139,16 +175,16 @@ extension ProxySnapshot {
   /// Leads the virtual IP and the cluster addresses of each named port of an upstream to that port.
   private mutating func addVirtualPorts(
     _ parts: ChainParts, _ plan: UpstreamPlan, tagged: Set<InstanceOutline.ClusterAddress>, of sidecar: Sidecar,
-    _ outbound: inout OutboundListener
+    _ outbound: inout [OutboundChain]
   ) {
     // A custom cluster stands for the default port.
     var plan = plan
     plan.config.envoyClusterJSON = ""
     for (port, assigned) in parts.chain.portVirtualIPs.sorted(by: { $0.key < $1.key }) {
       let filterChain = add(port: port, parts, plan, of: sidecar)
-      outbound.add(filterChain, to: sidecar.virtualAddresses(assigned))
+      outbound.append(OutboundChain(filterChain, to: sidecar.virtualAddresses(assigned)))
       for (number, places) in Dictionary(grouping: tagged.filter { $0.portName == port.folded }, by: \.port) {
-        outbound.add(filterChain, to: places.map(\.address), port: number)
+        outbound.append(OutboundChain(filterChain, to: places.map(\.address), port: number))
       }
     }
   }
@@ -203,7 +239,7 @@ extension ProxySnapshot {
 
   /// Lets callers dial an instance by its own address, if its service or its registration allows that (`DialedDirectly`).
   private mutating func addInstances(
-    _ parts: ChainParts, label: String, _ outbound: inout OutboundListener, from inputs: inout some ProxyInputs
+    _ parts: ChainParts, label: String, _ outbound: inout [OutboundChain], from inputs: inout some ProxyInputs
   ) {
     for target in parts.chain.targets.values.sorted(by: { $0.id < $1.id })
     where target.peer.isEmpty && target.datacenter == datacenter && target.partition == scope.partition {
@@ -226,7 +262,7 @@ extension ProxySnapshot {
       var filterChain = ListenerChain()
       filterChain.label = label
       filterChain.cluster = cluster.name
-      outbound.add(filterChain, to: instances.map(\.address.address))
+      outbound.append(OutboundChain(filterChain, to: instances.map(\.address.address)))
     }
   }
 

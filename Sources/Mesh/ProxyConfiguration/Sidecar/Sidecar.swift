@@ -4,7 +4,7 @@ import ProconsulMeshRules
 package import ProconsulProxySpec
 
 /// The registration, options and mesh-wide settings of a sidecar.
-struct Sidecar {
+struct Sidecar: Equatable {
   let registration: ProxyRegistration
   let options: ProxyOptions
   let scope: MeshScope

@@ -3,10 +3,18 @@ import ProconsulProxySpec
 
 extension Translation {
   func message(_ listener: ProxyListener) -> Dynamic {
+    fieldsBeforeChains(of: listener).with(["filterChains": .list(listener.chains.map(message))]).followed(
+      by: fieldsAfterChains(of: listener))
+  }
+
+  /// By their numbers in protobuf.
+  func fieldsBeforeChains(of listener: ProxyListener) -> Dynamic {
+    .message(["name": .string(listener.id), "address": address(of: listener)])
+  }
+
+  func fieldsAfterChains(of listener: ProxyListener) -> Dynamic {
     .message([
-      "name": .string(listener.id),
-      "address": address(of: listener),
-      "filterChains": .list(listener.chains.map(message)),
+
       "defaultFilterChain": listener.defaultChain.map(message),
       "listenerFilters": .list(listener.filters),
       "trafficDirection": listener.direction == .unspecified ? nil : .string(listener.direction.rawValue.uppercased()),
@@ -33,7 +41,7 @@ extension Translation {
     return !snapshot.listeners.contains { $0.port == listener.port && IPAddress($0.address)?.isIPv4 == true }
   }
 
-  private func message(_ chain: ListenerChain) -> Dynamic {
+  func message(_ chain: ListenerChain) -> Dynamic {
     .message([
       "filterChainMatch": chain.match.message,
       "filters": .array(filters(of: chain)),

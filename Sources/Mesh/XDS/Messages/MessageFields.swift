@@ -39,3 +39,11 @@ extension Optional where Wrapped == Dynamic {
   static func list(_ elements: [Dynamic]) -> Dynamic? { elements.isEmpty ? nil : .array(elements) }
   static func list(_ texts: [String]) -> Dynamic? { .list(texts.map { .string($0) }) }
 }
+
+extension Dynamic {
+  /// The fields of both messages.
+  func followed(by other: Dynamic) -> Dynamic {
+    guard case .object(let first) = self, case .object(let second) = other else { return self }
+    return .object(DynamicObject((first.members + second.members).map { (key: $0.key, value: $0.value) }))
+  }
+}

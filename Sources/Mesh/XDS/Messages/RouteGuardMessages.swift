@@ -8,7 +8,7 @@ extension Translation {
   func routeGuards(_ requests: HTTPHandling) -> [Dynamic] {
     guard let table = requests.routes ?? routeTables[requests.routeTable] else { return [] }
     let tokens = tokenFilter(for: table.tokenProviderNames.sorted(), selectsRoutes: true)
-    let isLimited = table.routes.contains { $0.rateLimit != nil }
+    let isLimited = table.hosts.contains { $0.routes.contains { $0.rateLimit != nil } }
     let limits = Dynamic.part(RouteRateLimit.filterName, RouteRateLimit.type, ["statPrefix": "rate_limits"])
     return [tokens, isLimited ? limits : nil].compactMap(\.self)
   }

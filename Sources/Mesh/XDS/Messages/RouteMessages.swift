@@ -4,22 +4,26 @@ import ProconsulProxySpec
 extension Translation {
   func message(_ table: RouteTable) -> Dynamic {
     let verifiesTokens = !table.tokenProviderNames.isEmpty
-    let hosts = table.hosts.map { host in
-      Dynamic.message([
-        "name": .string(host.name),
-        "domains": .list(host.domains),
-        "routes": .list(host.routes.flatMap { messages($0, amongTokens: verifiesTokens) }),
-      ])
-      .changingHeaders(host.requestHeaders, host.responseHeaders)
-    }
     return .message([
       "name": .string(table.name),
-      "virtualHosts": .list(hosts),
-      "validateClusters": table.validatesClusters.map { .bool($0) },
-    ])
+      "virtualHosts": .list(table.hosts.map { message($0, amongTokens: verifiesTokens) }),
+    ]).followed(by: fieldsAfterHosts(of: table))
+  }
+
+  /// By their numbers in protobuf.
+  func fieldsAfterHosts(of table: RouteTable) -> Dynamic {
+    .message(["validateClusters": table.validatesClusters.map { .bool($0) }])
   }
 
   /// - Parameter amongTokens: whether any route of the table requires a JWT.
+  func message(_ host: VirtualHost, amongTokens: Bool) -> Dynamic {
+    Dynamic.message([
+      "name": .string(host.name),
+      "domains": .list(host.domains),
+      "routes": .list(host.routes.flatMap { messages($0, amongTokens: amongTokens) }),
+    ]).changingHeaders(host.requestHeaders, host.responseHeaders)
+  }
+
   private func messages(_ route: ProxyRoute, amongTokens: Bool) -> [Dynamic] {
     guard route.tokens.isEmpty else { return guarded(route.message, by: route.tokens) }
     return [route.message.with(["typedPerFilterConfig": amongTokens ? Self.unverifiedRoute : route.rateLimit?.message])]

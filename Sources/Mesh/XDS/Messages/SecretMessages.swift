@@ -16,9 +16,14 @@ extension Translation {
   /// The Secret resources that listeners and clusters may refer to.
   var secrets: [Dynamic] {
     let presented = [leaf] + certificates(named: snapshot.certificates.map(\.name))
-    let ofClusters = snapshot.clusters.compactMap { cluster in cluster.tls.map { roots(of: $0, cluster: cluster.name) }
+    // Nearly all clusters have the mesh's roots.
+    var hasOwnRoots = false
+    let ofClusters = snapshot.clusters.compactMap { cluster -> NamedSecret? in
+      guard let tls = cluster.tls, !tls.roots.isEmpty || !exchange(&hasOwnRoots, with: true) else { return nil }
+      return roots(of: tls, cluster: cluster.name)
     }
-    let ofListeners = snapshot.listeners.flatMap(\.allChains).compactMap(\.tls).map(roots)
+    var ofListeners: [NamedSecret] = []
+    snapshot.forEachChain { if let tls = $0.tls { ofListeners.append(roots(of: tls)) } }
     var seen: Set<String> = []
     func messages(_ all: [NamedSecret], field: String) -> [Dynamic] {
       all.filter { !isInline($0) && seen.insert($0.name).inserted }.compactMap { secret in

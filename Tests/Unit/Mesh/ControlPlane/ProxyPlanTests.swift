@@ -26,13 +26,16 @@ import Testing
     (snapshot.clusters, snapshot.listeners) = ([cluster], [listener])
     snapshot.isIncomplete = true
 
-    let written = ProxyPlan(snapshot, without: ["of another one": "no"])
+    var encoder = IncrementalEncoder()
+    let written = ProxyPlan(snapshot, without: ["of another one": "no"], abilities: EnvoyAbilities(), encoder: &encoder)
     #expect(written.resources[.listener]?.keys.sorted() == ["custom"])
     #expect(written.problems == [] && written.closed == [] && written.isIncomplete)
 
     let refusedListener = try #require(written.resources[.listener]?["custom"]?.version)
     let refusedCluster = try #require(written.resources[.cluster]?["mine"]?.version)
-    let plan = ProxyPlan(snapshot, without: [refusedListener: "no way", refusedCluster: "no name"])
+    let plan = ProxyPlan(
+      snapshot, without: [refusedListener: "no way", refusedCluster: "no name"], abilities: EnvoyAbilities(),
+      encoder: &encoder)
     #expect(plan.resources[.listener] == nil && plan.endpoints.isEmpty && !plan.isIncomplete)
     #expect(plan.closed == ["cluster mine: no name", "listener api:127.0.0.1:9191: no way"])
   }
