@@ -8,6 +8,7 @@ struct AnswerFile: Record {
   }
 
   private static let currentVersion = 1
+  private static let pieceSize = 64 << 10
 
   private var version = currentVersion
   /// See `LastGoodSettings`.
@@ -30,8 +31,39 @@ struct AnswerFile: Record {
   }
 
   var bytes: [UInt8] {
-    let content = messagePack
-    return content + Array(SHA256.hash(data: content))
+    var bytes: [UInt8] = []
+    write { bytes += $0 }
+    return bytes
+  }
+
+  /// Passes the bytes on in small pieces. A buffer for all of them would double the memory of the answers, and glibc keeps such a
+  /// buffer at the end of a thread's heap after it is freed.
+  func write(to output: ([UInt8]) throws -> Void) rethrows {
+    var hash = SHA256()
+    func pass(_ bytes: [UInt8]) throws {
+      hash.update(data: bytes)
+      try output(bytes)
+    }
+    let (before, after) = aroundAnswers
+    try pass(before)
+    var writer = MessagePackWriter()
+    writer.arrayHeader(answers.count)
+    for answer in answers {
+      answer.encode(&writer)
+      if writer.bytes.count >= Self.pieceSize { try pass(exchange(&writer, with: MessagePackWriter()).bytes) }
+    }
+    try pass(writer.bytes + after)
+    try output(Array(hash.finalize()))
+  }
+
+  /// The encoding before and after the list of answers, which begins where that of no answer differs from that of one.
+  private var aroundAnswers: (before: [UInt8], after: [UInt8]) {
+    var file = self
+    file.answers = []
+    let empty = file.messagePack
+    file.answers = [SealedAnswer()]
+    let place = zip(empty, file.messagePack).prefix(while: ==).count
+    return (Array(empty[..<place]), Array(empty[(place + 1)...]))
   }
 
   static let schema = Schema<AnswerFile>("LastGoodAnswers") {

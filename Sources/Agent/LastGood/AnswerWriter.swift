@@ -100,15 +100,19 @@ final class AnswerWriter: Sendable {
     var file = store.file
     file.scope = settings.scope
     file.servers = serverAddresses
-    let bytes = file.bytes
-    state.withLock { $0.nextWrite = .now() + .seconds(1 + Int64(bytes.count / Self.bytesPerSecond)) }
+    let temporary = path + ".tmp"
+    let pause = TimeAmount.seconds(1 + Int64(store.usage.size / Self.bytesPerSecond))
+    state.withLock { $0.nextWrite = .now() + pause }
     do {
-      try FileSystem.replace(path, by: bytes, through: path + ".tmp", permissions: 0o600)
+      let output = try OpenFile(temporary, .overwrite, permissions: 0o600)
+      try file.write { try output.write($0) }
+      try output.synchronize()
+      try FileSystem.move(temporary, to: path)
       state.withLock { $0.hasFailed = false }
     } catch {
       Self.failures.increment()
       // The old file may hold what a deleted token has read.
-      try? FileSystem.removeFile(path)
+      for path in [temporary, path] { try? FileSystem.removeFile(path) }
       let isFirst = state.withLock { state in
         state.needsWriting = true
         return !exchange(&state.hasFailed, with: true)

@@ -52,6 +52,17 @@ import Testing
     #expect(["the-secret", "web-one"].allSatisfy { bytes.firstRange(of: $0.utf8) == nil })
   }
 
+  @Test(arguments: [1, 15, 16, 1000])
+  func aFileIsWrittenInSmallPiecesThatAddUpToItsRecord(answers: Int) throws {
+    var file = store.file
+    file.answers = Array(repeating: try #require(file.answers.first), count: answers)
+    var pieces: [[UInt8]] = []
+    file.write { pieces.append($0) }
+    #expect(pieces.dropLast().flatMap(\.self) == file.messagePack)
+    #expect(pieces.allSatisfy { $0.count < 70_000 })
+    #expect(try AnswerFile(bytes: pieces.flatMap(\.self)) == file)
+  }
+
   @Test func aFileWithAnyByteChangedOrMissingIsRefused() {
     let bytes = store.file.bytes
     for place in stride(from: 0, to: bytes.count, by: 7) {
