@@ -23,7 +23,7 @@ extension ProxySnapshot {
           ?? byName[ServiceName("*", in: name.scope.allNamespaces)]
         return settings.map { ExposedService(name: name, settings: $0, port: listener.port) }
       }
-      let parts = inputs.partsToAdd(exposed, in: ExposedService.Context(gateway: gateway, defaults: entry.defaults))
+      let parts = inputs.partsToAdd(exposed, in: IngressContext(gateway: gateway, defaults: entry.defaults))
       for part in parts { add(part.snapshot) }
       let services = parts.compactMap { $0.service }
       guard let first = services.first else { continue }
@@ -72,12 +72,14 @@ extension ProxySnapshot {
   }
 }
 
+/// What all services of an ingress gateway share.
+private struct IngressContext: Equatable {
+  let gateway: Gateway
+  let defaults: IngressServiceConfig?
+}
+
 /// A mesh service at one port of an ingress gateway.
 private struct ExposedService: PartRecipe {
-  struct Context: Equatable {
-    let gateway: Gateway
-    let defaults: IngressServiceConfig?
-  }
 
   let name: ServiceName
   let settings: Boxed<IngressService>
@@ -85,7 +87,7 @@ private struct ExposedService: PartRecipe {
 
   func hash(into hasher: inout Hasher) { hasher.combine(name.name) }
 
-  func make(in context: Context, from inputs: inout some ProxyInputs) -> (
+  func make(in context: IngressContext, from inputs: inout some ProxyInputs) -> (
     snapshot: SnapshotPart, service: IngressServiceParts?
   ) {
     let gateway = context.gateway
