@@ -77,6 +77,14 @@ extension DiskFile {
     try result.get()
   }
 
+  /// Writes a piece of a large file, and synchronizes after every 2 MiB. A sync of the log waits for whatever the disk is
+  /// flushing, so one sync of the whole file would hold up every write to the cluster.
+  package func writePaced(_ bytes: [UInt8], at offset: UInt64) throws(DiskError) {
+    let step: UInt64 = 2 << 20
+    try write(bytes, at: offset)
+    if offset / step != (offset + UInt64(bytes.count)) / step { try synchronize() }
+  }
+
   /// Up to `count` bytes from `offset`.
   package func read(_ count: Int, at offset: UInt64) throws(DiskError) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)

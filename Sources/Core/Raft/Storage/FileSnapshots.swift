@@ -210,7 +210,7 @@ private final class FileSink: SnapshotSink {
       buffer.withUnsafeBytes { progress.sum.update($0) }
       return progress.size - UInt64(buffer.count)
     }
-    try onDisk { () throws(DiskError) in try file.write(buffer, at: offset) }
+    try onDisk { () throws(DiskError) in try file.writePaced(buffer, at: offset) }
   }
 
   func seal() throws(StorageError) -> SnapshotMetadata {

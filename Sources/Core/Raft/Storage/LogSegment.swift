@@ -103,16 +103,9 @@ enum LogSegment {
 extension DiskFile {
   func writeZeros(from start: UInt64, to end: UInt64) throws(DiskError) {
     let zeros = [UInt8](repeating: 0, count: 256 << 10)
-    let result = zeros.withUnsafeBytes { bytes in
-      Result { () throws(DiskError) in
-        var offset = start
-        while offset < end {
-          let count = Int(min(UInt64(bytes.count), end - offset))
-          try write(UnsafeRawBufferPointer(rebasing: bytes[0..<count]), at: offset)
-          offset += UInt64(count)
-        }
-      }
+    for offset in stride(from: start, to: end, by: zeros.count) {
+      let count = Int(min(UInt64(zeros.count), end - offset))
+      try writePaced(Array(zeros.prefix(count)), at: offset)
     }
-    try result.get()
   }
 }

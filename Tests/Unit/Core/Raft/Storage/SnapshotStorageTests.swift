@@ -1,3 +1,4 @@
+import Synchronization
 import Testing
 
 @testable import ProconsulRaft
@@ -26,6 +27,17 @@ import Testing
       let count = try buffer.withUnsafeMutableBytes { try reader.read(into: $0) }
       if count == 0 { return String(decoding: bytes, as: UTF8.self) }
       bytes += buffer[0..<count]
+    }
+  }
+
+  @Test func aLargeSnapshotLeavesLittleForOneSyncToFlush() throws {
+    let disk = SimulatedDisk(seed: 1)
+    let sink = try FileSnapshots(disk: disk, directory: "/snapshots").create(position(5))
+    let piece = [UInt8](repeating: 1, count: 256 << 10)
+    for _ in 0..<20 {
+      try sink.write(piece)
+      let unflushed = disk.state.withLock { $0.files.values.flatMap(\.pending).reduce(0) { $0 + $1.bytes.count } }
+      #expect(unflushed < 2 << 20)
     }
   }
 
