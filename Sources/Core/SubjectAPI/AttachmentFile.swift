@@ -24,8 +24,8 @@ package final class AttachmentFile: Sendable {
   private let disk: any Disk
   private let folder: String
   private let logger: Logger
-  /// Held while the file is replaced or read.
-  private let access = Mutex(())
+  /// The log index that the file is known to reach. Its lock is held while the file is replaced or read.
+  private let lastIndex = Mutex<UInt64>(0)
 
   private var path: String { folder + "/" + attachment.fileName }
   private var newPath: String { path + ".new" }
@@ -41,7 +41,7 @@ package final class AttachmentFile: Sendable {
 
   /// - Returns: nil if there is no file, or if it cannot be decoded.
   package func read<Value: Sendable>(_ decode: (any DiskFile) throws -> Value) -> Value? {
-    access.withLock { _ in
+    lastIndex.withLock { _ in
       do {
         guard try disk.exists(path) else { return nil }
         let file = try disk.open(path, .read)
@@ -54,25 +54,43 @@ package final class AttachmentFile: Sendable {
     }
   }
 
-  /// - Parameter write: called under the lock, so older content never replaces newer.
-  package func replace(_ write: (_ append: ([UInt8]) throws -> Void) throws -> Void) {
-    access.withLock { _ in
-      do {
-        let file = try disk.open(newPath, .create)
-        defer { file.close() }
-        var size: UInt64 = 0
-        try write { bytes in
-          try file.write(bytes, at: size)
-          size += UInt64(bytes.count)
-        }
-        try file.synchronize()
-        try disk.rename(newPath, to: path)
-        try disk.synchronizeDirectory(folder)
-      } catch {
-        report("cannot store \(attachment.content), so a restart would lose it", error)
-        // That frees their space for the log, and the old file may hold what was to be erased.
-        for path in [newPath, path] { try? disk.remove(path) }
+  package typealias Content = (_ append: ([UInt8]) throws -> Void) throws -> Void
+
+  /// Stores this server's own data, unless the file reaches further: the leader's may wait there for its snapshot to be restored.
+  ///
+  /// - Parameters:
+  ///   - index: the data is complete up to this index of the log.
+  ///   - content: called under the lock.
+  package func update(through index: UInt64, _ content: Content) {
+    lastIndex.withLock { lastIndex in
+      if index >= lastIndex { lastIndex = store(content) ? index : 0 }
+    }
+  }
+
+  /// Stores what the leader has sent with a snapshot.
+  package func replace(forSnapshotAt index: UInt64, _ content: Content) {
+    lastIndex.withLock { $0 = store(content) ? index : 0 }
+  }
+
+  /// - Returns: false if there is no file now.
+  private func store(_ content: Content) -> Bool {
+    do {
+      let file = try disk.open(newPath, .create)
+      defer { file.close() }
+      var size: UInt64 = 0
+      try content { bytes in
+        try file.writePaced(bytes, at: size)
+        size += UInt64(bytes.count)
       }
+      try file.synchronize()
+      try disk.rename(newPath, to: path)
+      try disk.synchronizeDirectory(folder)
+      return true
+    } catch {
+      report("cannot store \(attachment.content), so a restart would lose it", error)
+      // That frees their space for the log, and the old file may hold what was to be erased.
+      for path in [newPath, path] { try? disk.remove(path) }
+      return false
     }
   }
 
@@ -86,5 +104,10 @@ package final class AttachmentFile: Sendable {
 
   package var exists: Bool { (try? disk.exists(path)) ?? false }
 
-  package func remove() { access.withLock { _ in _ = try? disk.remove(path) } }
+  package func remove() {
+    lastIndex.withLock { lastIndex in
+      lastIndex = 0
+      try? disk.remove(path)
+    }
+  }
 }

@@ -83,8 +83,8 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
 
   /// Blocks until the history is on disk, or has failed to get there.
   private func save() {
-    file?.replace { append in
-      let index = appliedIndex.load(ordering: .acquiring)
+    let index = appliedIndex.load(ordering: .acquiring)
+    file?.update(through: index) { append in
       let histories = NamespaceHistories<Change>(store.current.tables)
       stored.withLock { $0 = StoredChanges(histories, at: WallClock.now()) }
       for (scope, history) in histories.all { try HistoryFrame.write(history, of: scope, through: index, to: append) }

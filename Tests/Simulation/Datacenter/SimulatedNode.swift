@@ -187,7 +187,7 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
     receiver.tags["build"] = Release.build
     let members = MemberTable(datacenter: "dc1")
     members.put(receiver)
-    return AttachmentTransfer(historyFile, members: members).toSend(request, content, to: id)
+    return AttachmentTransfer(historyFile, members: members).toSend(request, content, to: id, at: id)
   }
 
   func toStore(_ request: RaftRequest, _ content: (any SnapshotContent)?)

@@ -18,15 +18,22 @@ package struct AttachmentTransfer: Sendable {
   }
 
   package func toSend(
-    _ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID
+    _ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID, at address: ServerAddress
   ) -> (request: InstallSnapshotRequest, content: any SnapshotContent) {
-    guard let release = members.server(id: id)?.software.own, release >= Self.firstRelease,
+    guard let release = receiver(id, at: address)?.software.own, release >= Self.firstRelease,
       let attachment = file?.open(), let size = try? Int64(clamping: attachment.size())
     else { return (request, content) }
     var request = request
     request.attachmentSize = size
     request.size += size
     return (request, AttachedContent(attachment, before: content))
+  }
+
+  /// A server that has lost its data returns with a new ID, and gets the snapshot that is sent to its predecessor.
+  private func receiver(_ id: ServerID, at address: ServerAddress) -> ServerMember? {
+    let named = members.server(id: id)
+    if named?.status == .alive { return named }
+    return members.servers.first { $0.rpcAddress == address && $0.status == .alive } ?? named
   }
 
   /// The attachment replaces this server's file when the snapshot is first read.
@@ -37,10 +44,13 @@ package struct AttachmentTransfer: Sendable {
     let size = install.attachmentSize
     install.size -= size
     install.attachmentSize = 0
-    return (.installSnapshot(install), DetachedContent(content) { try store(size, from: content) })
+    let index = install.lastLogIndex
+    return (
+      .installSnapshot(install), DetachedContent(content) { try store(size, from: content, snapshotIndex: index) }
+    )
   }
 
-  private func store(_ size: Int64, from content: any SnapshotContent) throws {
+  private func store(_ size: Int64, from content: any SnapshotContent, snapshotIndex: UInt64) throws {
     var rest = size
     func next() throws -> [UInt8] {
       var piece = [UInt8](repeating: 0, count: Int(min(rest, 64 << 10)))
@@ -52,7 +62,11 @@ package struct AttachmentTransfer: Sendable {
       return Array(piece[..<count])
     }
     // Without an attachment the file goes, too: the snapshot may have another past.
-    if size == 0 { file?.remove() } else { file?.replace { append in while rest > 0 { try append(next()) } } }
+    if size == 0 {
+      file?.remove()
+    } else {
+      file?.replace(forSnapshotAt: snapshotIndex) { append in while rest > 0 { try append(next()) } }
+    }
     // What could not be stored still stands before the snapshot.
     while rest > 0 { _ = try next() }
   }

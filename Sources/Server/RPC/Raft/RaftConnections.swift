@@ -149,7 +149,7 @@ package final class RaftConnections: RaftTransport {
     completion: @escaping @Sendable (Result<RaftResponse, PeerFailure>) -> Void
   ) {
     guard let address = address(of: to) else { return completion(.failure(Self.noAddress(to))) }
-    let (request, content) = settings.attachment?.toSend(request, content, to: to.id) ?? (request, content)
+    let (request, content) = settings.attachment?.toSend(request, content, to: to.id, at: address) ?? (request, content)
     let connection = OutboundRaftConnection(to: address, on: group.next(), settings)
     connection.send(
       outgoing(.installSnapshot(request), from: from, to: to.id, at: address, content: content) { result in

@@ -16,7 +16,10 @@ import Testing
   private let log = LogLines()
   private let store = StateStore()
   private let file: AttachmentFile
+  private let keeper: any ServerTask
   private let rules = [RetentionRule(), RetentionRule(prefix: "k/1")]
+  private let request = InstallSnapshotRequest(
+    term: 1, lastLogIndex: 2000, lastLogTerm: 1, configuration: RaftConfiguration(), configurationIndex: 1, size: 3)
 
   /// 2,000 changes of ten keys.
   init() throws {
@@ -24,7 +27,7 @@ import Testing
     try FileManager.default.createDirectory(atPath: folder + "/raft", withIntermediateDirectories: true)
     var settings = Components()
     HistorySettings(rules: rules).add(to: &settings)
-    let keeper = try #require(
+    keeper = try #require(
       KeyHistorySubject.serverTasks(ServerTaskContext(store: store, settings: settings, attachment: file)).first)
     for index in UInt64(1)...2000 {
       var entry = KVEntry()
@@ -69,10 +72,9 @@ import Testing
   func itGoesWithASnapshotOnlyToServersThatTakeItOff(build: String, isAttached: Bool) throws {
     let members = MemberTable(datacenter: "dc1")
     members.put(.server("s1", tags: ["build": build]))
-    let request = InstallSnapshotRequest(
-      term: 1, lastLogIndex: 2000, lastLogTerm: 1, configuration: RaftConfiguration(), configurationIndex: 1, size: 3)
+
     let transfer = AttachmentTransfer(file, members: members)
-    let sent = transfer.toSend(request, SpoolFile([1, 2, 3]), to: "id-s1")
+    let sent = transfer.toSend(request, SpoolFile([1, 2, 3]), to: "id-s1", at: "10.0.0.1:8300")
     #expect((sent.request != request) == isAttached)
     try FileManager.default.removeItem(at: url)
     let stored = transfer.toStore(.installSnapshot(sent.request), sent.content)
@@ -80,6 +82,25 @@ import Testing
     #expect(try snapshot.withUnsafeMutableBytes { try stored.content?.read(into: $0) } == 3)
     #expect(stored.request == .installSnapshot(request) && snapshot == [1, 2, 3, 0])
     #expect(file.load(upTo: 2000).first?.changes.count == (isAttached ? 2000 : nil))
+  }
+
+  @Test(arguments: [("10.0.0.1:8300", true), ("10.0.0.2:8300", false)])
+  func itGoesToAServerThatHasReturnedWithANewID(address: String, isAttached: Bool) {
+    let members = MemberTable(datacenter: "dc1")
+    members.put(.server("s1", tags: ["build": Release.build]))
+    let sent = AttachmentTransfer(file, members: members).toSend(
+      request, SpoolFile([1, 2, 3]), to: "former", at: address)
+    #expect((sent.request.attachmentSize > 0) == isAttached)
+  }
+
+  @Test func aLaggingServerKeepsTheLeadersFileUntilItHasCaughtUp() throws {
+    let received = Array(try Data(contentsOf: url)) + [0]
+    file.replace(forSnapshotAt: 2500) { append in try append(received) }
+    keeper.snapshotWritten()
+    #expect(Array(try Data(contentsOf: url)) == received)
+    keeper.applied(through: 2500)
+    keeper.snapshotWritten()
+    #expect(file.load(upTo: 2500).first?.changes.count == 2000)
   }
 }
 

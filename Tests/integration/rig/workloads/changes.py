@@ -119,7 +119,7 @@ class Changes(Workload):
         for pair in falling_indexes((it for it in writes if it.is_answered), lambda it: it.result):
             yield Finding("fencing tokens grow", "the later write has no higher index", pair)
         if not history.restores:
-            for page in history.answered(cls.name, "page"):
+            for page in history.answered(cls.name, "page", "past"):
                 if not page.result and not history.during("damaged-file") and not history.during("full-disk"):
                     yield Finding(COMPLETE, "the reader is told of a gap, but nothing was restored or lost", [page])
 
