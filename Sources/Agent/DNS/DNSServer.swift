@@ -167,7 +167,7 @@ package final class DNSServer: Sendable {
 
   private func streams(on address: SocketAddress, _ engines: Engines) async throws -> any Channel {
     try await ServerBootstrap(group: group)
-      .serverChannelOption(.backlog, value: 256)
+      .serverChannelOption(.backlog, value: ConnectionGate.backlog)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .clients))
       .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

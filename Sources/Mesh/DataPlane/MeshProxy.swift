@@ -199,7 +199,7 @@ package final class MeshProxy: Sendable {
       }
       .withBoundSocket(socket.descriptor).get()
     // NIO uses a backlog of 128 for a socket that is already bound.
-    try? socket.listen(backlog: 4096)
+    try? socket.listen(backlog: ConnectionGate.backlog)
     state.withLock { $0.sockets[address] = (socket, channel) }
     logger.info("listening", metadata: ["address": "\(address)"])
   }

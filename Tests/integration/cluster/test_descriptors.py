@@ -4,15 +4,17 @@ One server on loopback may open few files. Clients with 200 blocking queries eac
 must not be busy with refusing, go on with those that are connected, and write. Then it may not open anything at all: writes that
 need a new file are refused with the reason, and taken again as soon as it may. Nothing that was acknowledged is lost.
 """
+import contextlib
 import os
 import re
 import resource
 import signal
 import socket
 import time
+from pathlib import Path
 
 import pytest
-from harness import Agent, wait_until
+from harness import DEADLINE, Agent, wait_until
 
 HARD, SOFT = 512, 256
 CLIENTS, QUERIES = 4, 200
@@ -174,3 +176,18 @@ def test_a_server_that_may_open_nothing_says_why_and_recovers(server, client):
     wait_until("new clients are served again", lambda: server.ask("/v1/status/leader"))
     wait_until("the check passes again", lambda: health(client)["Status"] == "passing")
     check_after_crash(server, written)
+
+
+@pytest.mark.parametrize("port", [8300, 8500, 8502, 8600])
+def test_a_burst_of_connections_waits_in_the_backlog(binary, port):
+    """A connection that finds the backlog full is dropped, and its client tries again only after a second."""
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    count = min(2000, int(Path("/proc/sys/net/core/somaxconn").read_text()))
+    with Agent(binary) as agent, contextlib.ExitStack() as connections:
+        agent.pause()
+        for _ in range(count):
+            connections.enter_context(socket.create_connection((agent.ip, port), timeout=DEADLINE))
+        agent.resume()
+        connections.close()
+        wait_until("the agent answers", lambda: agent.ask("/v1/status/leader"))

@@ -41,7 +41,7 @@ struct GRPCListeners: Sendable {
     var channels: [any Channel] = []
     for place in places {
       let bootstrap = ServerBootstrap(group: group)
-        .serverChannelOption(.backlog, value: 1024)
+        .serverChannelOption(.backlog, value: ConnectionGate.backlog)
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
         .serverChannelInitializer(ConnectionGate.install(for: .clients))
         .childChannelInitializer { channel in

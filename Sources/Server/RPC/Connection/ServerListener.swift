@@ -100,7 +100,7 @@ package final class ServerListener: Sendable {
   @discardableResult
   package func start(host: String, port: Int) async throws -> SocketAddress? {
     let listening = try await ServerBootstrap(group: group)
-      .serverChannelOption(.backlog, value: 1024)
+      .serverChannelOption(.backlog, value: ConnectionGate.backlog)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .agents))
       .childChannelOption(.socketOption(.so_keepalive), value: 1)

@@ -91,7 +91,7 @@ package final class HTTPServer: Sendable {
 
   private func bind(_ listener: HTTPListener) async throws -> any Channel {
     let bootstrap = ServerBootstrap(group: group)
-      .serverChannelOption(.backlog, value: 1024)
+      .serverChannelOption(.backlog, value: ConnectionGate.backlog)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .clients))
       .childChannelOption(.maxMessagesPerRead, value: 4)
