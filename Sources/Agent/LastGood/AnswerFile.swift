@@ -36,8 +36,7 @@ struct AnswerFile: Record {
     return bytes
   }
 
-  /// Passes the bytes on in small pieces. A buffer for all of them would double the memory of the answers, and glibc keeps such a
-  /// buffer at the end of a thread's heap after it is freed.
+  /// Passes the bytes on in small pieces. A buffer for all of them would double the memory of the answers.
   func write(to output: ([UInt8]) throws -> Void) rethrows {
     var hash = SHA256()
     func pass(_ bytes: [UInt8]) throws {

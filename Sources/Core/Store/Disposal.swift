@@ -25,7 +25,10 @@ package enum Disposal {
   }
 
   /// Returns free memory from now on, whatever has freed it: connections that closed, caches that expired. Call it once.
-  package static func returnMemoryRegularly() { returnMemoryRegularly(after: TrimPace.shortest) }
+  package static func returnMemoryRegularly() {
+    CurrentProcess.limitFreeHeap()
+    returnMemoryRegularly(after: TrimPace.shortest)
+  }
 
   private static func returnMemoryRegularly(after pause: Duration) {
     guard let trim = CurrentProcess.trimHeap else { return }

@@ -66,6 +66,19 @@ package enum CurrentProcess {
     let trim = unsafeBitCast(symbol, to: (@convention(c) (_ padding: Int) -> Int32).self)
     return { _ = trim(0) }
   }()
+
+  /// Fixes the two thresholds of glibc's allocator (mallopt(3)). Left alone, they rise with the largest block that was ever freed,
+  /// until the heap of each thread may keep 64 MiB free at its end, which `trimHeap` does not return.
+  package static func limitFreeHeap() {
+    guard SystemInterface.isLinux, let symbol = dlsym(nil, "mallopt") else { return }
+    let setOption = unsafeBitCast(symbol, to: (@convention(c) (_ option: Int32, _ value: Int32) -> Int32).self)
+    // M_TRIM_THRESHOLD and M_MMAP_THRESHOLD of <malloc.h>.
+    let trimThreshold: Int32 = -1
+    let mapThreshold: Int32 = -3
+    _ = setOption(trimThreshold, 2 << 20)
+    // Above the largest value of a key, so that ordinary requests cause no system calls.
+    _ = setOption(mapThreshold, 1 << 20)
+  }
 }
 
 private func systemExit(_ status: Int32) -> Never { exit(status) }
