@@ -552,7 +552,9 @@ let unitTests: [Target] = [
   tests(
     "ProconsulJWTTests", at: "Tests/Unit/Support/JWT",
     ["Basics", "Crypto", "ProconsulCodec", "ProconsulJWT", "ProconsulJWTTestSupport"]),
-  tests("ProconsulGRPCTests", at: "Tests/Unit/Support/GRPC", ["NIOCore", "NIOHPACK", "NIOPosix", "ProconsulGRPC"]),
+  tests(
+    "ProconsulGRPCTests", at: "Tests/Unit/Support/GRPC",
+    ["NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "NIOPosix", "ProconsulGRPC"]),
   tests("ModelTests", at: "Tests/Unit/Records", ["Model", "ProconsulCodec"]),
   tests(
     "ProconsulRaftTests", at: "Tests/Unit/Core/Raft",

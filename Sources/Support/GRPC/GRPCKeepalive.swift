@@ -16,6 +16,8 @@ final class GRPCKeepalive: ChannelInboundHandler {
   private var strikes: PingStrikes
   private var timer: Scheduled<Void>?
   private var isWaitingForAnswer = false
+  /// When the next ping is due, or the answer to the last one.
+  private var deadline = NIODeadline.distantFuture
   private var firstCallDeadline: Scheduled<Void>?
 
   init(_ settings: GRPCSettings, isServer: Bool) {
@@ -32,33 +34,44 @@ final class GRPCKeepalive: ChannelInboundHandler {
       let channel = context.channel
       firstCallDeadline = context.eventLoop.scheduleTask(in: settings.firstCallTimeout) { channel.close(promise: nil) }
     }
-    if context.channel.isActive { schedule(context, in: settings.pingInterval) }
+    if context.channel.isActive { start(context) }
   }
 
   func channelActive(context: ChannelHandlerContext) {
-    schedule(context, in: settings.pingInterval)
+    start(context)
     context.fireChannelActive()
   }
 
-  private func schedule(_ context: ChannelHandlerContext, in time: TimeAmount) {
-    timer?.cancel()
-    timer = context.eventLoop.assumeIsolated().scheduleTask(in: time) { [self] in timerFired(context) }
+  private func start(_ context: ChannelHandlerContext) {
+    guard timer == nil else { return }
+    deadline = context.eventLoop.now + settings.pingInterval
+    armTimer(context)
+  }
+
+  /// NIO searches all timers of a loop to cancel one, and a server has thousands. So an answer only moves the deadline, and the
+  /// timer fires no later than any deadline that an answer can set.
+  private func armTimer(_ context: ChannelHandlerContext) {
+    let next = min(deadline, context.eventLoop.now + settings.pingInterval)
+    timer = context.eventLoop.assumeIsolated().scheduleTask(deadline: next) { [self] in timerFired(context) }
   }
 
   private func timerFired(_ context: ChannelHandlerContext) {
     guard context.channel.isActive else { return }
+    let now = context.eventLoop.now
+    guard now >= deadline else { return armTimer(context) }
     if isWaitingForAnswer { return context.close(promise: nil) }
     isWaitingForAnswer = true
+    deadline = now + settings.pingTimeout
+    armTimer(context)
     let ping = HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(withInteger: 0x6b65_6570), ack: false))
     context.writeAndFlush(wrapOutboundOut(ping), promise: nil)
-    schedule(context, in: settings.pingTimeout)
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     switch unwrapInboundIn(data).payload {
     case .ping(_, let isAnswer) where isAnswer:
       isWaitingForAnswer = false
-      schedule(context, in: settings.pingInterval)
+      deadline = context.eventLoop.now + settings.pingInterval
     case .ping where isServer:
       if strikes.exceeds(now: .now()) { rejectFrequentPings(context) }
     case .goAway: context.fireUserInboundEventTriggered(GRPCGoAway())
@@ -88,7 +101,7 @@ final class GRPCKeepalive: ChannelInboundHandler {
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    timer?.cancel()
+    timer.take()?.cancel()
     context.fireChannelInactive()
   }
 
