@@ -3,7 +3,10 @@ import random
 
 import pytest
 from harness import Agent, wait_until
+from harness.secured import create_token, https_cluster
 
+from .calls import who
+from .mesh import Mesh
 from .simulated_envoy import CLUSTERS, ENDPOINTS, simulated_envoy
 
 SERVICES = 24
@@ -77,3 +80,39 @@ def test_a_connected_proxy_has_what_a_new_one_gets_after_each_change(binary, kin
                 wait_until(f"the proxy has followed change {variant}", is_like_a_new_one)
                 states.add(frozenset(connected.copy().items()))
             assert len(states) >= 6
+
+
+@pytest.mark.duration(20)
+def test_a_large_gateway_follows_each_change_on_a_client_agent_with_acls_and_tls(binary, tmp_path, kind):
+    with https_cluster(binary, tmp_path, "127.78") as cluster:
+        client = cluster.clients[0]
+        mesh = Mesh(client, kind)
+        datacenter = Datacenter(client, "api-gateway")
+        for number in range(SERVICES):
+            datacenter.add(f"service-{number}", 0)
+        mesh.service("web", 8081)
+        datacenter.configure("service-intentions", "web", Sources=[{"Name": "proxy", "Action": "allow"}])
+        token = create_token(client, """mesh = "read"
+                                        service "proxy" { policy = "write" }
+                                        service_prefix "" { policy = "read" }
+                                        node_prefix "" { policy = "read" }
+                                        agent_prefix "" { policy = "read" }""")
+        mesh.sidecars("web")
+        mesh.proxy("-gateway=api", "-register", "-service=proxy", f"-address={mesh.ip}:8888", f"-token={token}")
+
+        def route(hostname):
+            datacenter.configure("http-route", "web", Parents=[{"Kind": "api-gateway", "Name": "proxy"}], Hostnames=[hostname],
+                                 Rules=[{"Services": [{"Name": "web"}]}])
+
+        def answer(hostname):
+            return who(mesh.at(8080), headers={"Host": hostname})
+
+        route("old.test")
+        wait_until("a new route leads to its service", lambda: answer("old.test") == "web")
+        datacenter.remove("service-0", 0)
+        wait_until("a deleted route is gone", lambda: answer("service-0-0.test") == 404)
+        assert answer("old.test") == "web"
+        route("new.test")
+        wait_until("a changed route has only its new name", lambda: (answer("old.test"), answer("new.test")) == (404, "web"))
+        datacenter.configure("service-intentions", "web", Sources=[{"Name": "proxy", "Action": "deny"}])
+        wait_until("a denial holds", lambda: answer("new.test") == 403)
