@@ -21,6 +21,13 @@ address add 10.0.0.1/32 dev private0
 link set private0 up
 link set private1 up
 """
+# `until` looks for its text in the whole result, where these can match too early.
+EXACT_WAITS = {
+    # A random id or a time can contain it.
+    "404": '"status": 404',
+    # It means an event of that name, and is also the key of every JSON body.
+    '"json"': '"Name": "json"',
+}
 
 pytestmark = pytest.mark.shared("the recorded exchanges with Consul (Tests/conformance.txt)")
 
@@ -37,10 +44,9 @@ def may_retry(name):
     return re.search(r"\bsleep:", text) and not re.search(r"\bacl\b|intention", text, re.IGNORECASE)
 
 
-def awaiting_status(step):
-    """`until: '404'` looks for that text in the whole answer, where a random id or a time can contain it, too."""
-    if "http" in step and step.get("until") == "404":
-        return step | {"until": '"status": 404'}
+def with_exact_wait(step):
+    if "http" in step and step.get("until") in EXACT_WAITS:
+        return step | {"until": EXACT_WAITS[step["until"]]}
     return step
 
 
@@ -73,7 +79,7 @@ def test_answers_are_those_of_consul(name, conform, binary, tmp_path, monkeypatc
 
     class Run(conform.Run):
         def until(self, step, perform):
-            return super().until(awaiting_status(step), perform)
+            return super().until(with_exact_wait(step), perform)
 
     def failures():
         results = Run(binary, scenario, BLOCK).perform()
