@@ -228,7 +228,8 @@ let core: [Target] = [
   module("ProconsulRPCFraming", at: "Sources/Core/RPCFraming", ["Model", "NIOCore"]),
   module(
     "ProconsulSnapshotArchive", at: "Sources/Core/SnapshotArchive", ["Basics", "Crypto", "Model", "ProconsulZlib"]),
-  module("ProconsulAuthorization", at: "Sources/Core/Authorization", ["Basics", "Model", "ProconsulHCL"]),
+  module(
+    "ProconsulAuthorization", at: "Sources/Core/Authorization", ["Basics", "Model", "ProconsulHCL", "ProconsulSystem"]),
   module("ProconsulStore", at: "Sources/Core/Store", ["Basics", "Model", "ProconsulCodec", "ProconsulSystem"]),
   module(
     "ProconsulKernel", at: "Sources/Core/Kernel",
@@ -312,8 +313,9 @@ let subjects: [Target] = [
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthorization",
       "ProconsulBaseSubjects", "ProconsulCA", "ProconsulComparison", "ProconsulFederation", "ProconsulHTTPServer",
-      "ProconsulKernel", "ProconsulOperator", "ProconsulPeering", "ProconsulPlantedBugs", "ProconsulRaft",
-      "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSystem", "ProconsulTelemetry",
+      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulPeering", "ProconsulPlantedBugs",
+      "ProconsulRaft", "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSystem",
+      "ProconsulTelemetry",
     ]),
 ]
 
@@ -363,8 +365,8 @@ let mesh: [Target] = [
     "ProconsulControlPlane", at: "Sources/Mesh/ControlPlane",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "ProconsulAuthorization",
-      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulGRPC", "ProconsulKernel", "ProconsulProxyConfiguration",
-      "ProconsulProxySpec", "ProconsulTelemetry", "ProconsulXDS",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules",
+      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulTelemetry", "ProconsulXDS",
     ]),
   module(
     "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
@@ -433,11 +435,11 @@ let agent: [Target] = [
       "ProconsulCA", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
       "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulFileDescriptors", "ProconsulFiles",
       "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel",
-      "ProconsulLastGood",
-      "ProconsulLocalAgent", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses",
-      "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes",
-      "ProconsulServer", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem",
-      "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
+      "ProconsulLastGood", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound",
+      "ProconsulPeering", "ProconsulProcesses", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC",
+      "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore", "ProconsulSubjectAPI",
+      "ProconsulSubjects", "ProconsulSystem", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage",
+      "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -613,7 +615,8 @@ let unitTests: [Target] = [
     "ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities",
     ["Model", "ProconsulAuthorities", "ProconsulCA", "ProconsulMeshRules", "ProconsulOutbound"]),
   tests(
-    "ProconsulMeshRulesTests", at: "Tests/Unit/Core/MeshRules", ["Model", "ProconsulMeshRules", "ProconsulTestSupport"]),
+    "ProconsulMeshRulesTests", at: "Tests/Unit/Core/MeshRules",
+    ["Basics", "Model", "ProconsulMeshRules", "ProconsulTestSupport"]),
   tests(
     "ProconsulProxyConfigurationTests", at: "Tests/Unit/Mesh/ProxyConfiguration",
     [
@@ -675,9 +678,10 @@ let unitTests: [Target] = [
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulAuthorization",
       "ProconsulBaseSubjects", "ProconsulCA", "ProconsulChecks", "ProconsulCodec", "ProconsulHTTPAPI",
-      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulOperator", "ProconsulPeering",
-      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore",
-      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTelemetry", "ProconsulTestSupport", "ProconsulZlib",
+      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOperator",
+      "ProconsulPeering", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer",
+      "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTelemetry",
+      "ProconsulTestSupport", "ProconsulZlib",
     ]),
   tests(
     "ProconsulAgentTests", at: "Tests/Unit/Agent/Main",

@@ -29,7 +29,7 @@ package enum Subjects {
     SystemMetadataSubject.self,
     PeeringSubject.self,
     ResourceSubject.self,
-    ComparisonSubject.self, TenancySubject.self, ThrottleSubject.self,
+    ComparisonSubject.self, TenancySubject.self, ThrottleSubject.self, UsageSubject.self,
   ]
 
   package static let commands = CommandTable(all.flatMap { $0.commands })

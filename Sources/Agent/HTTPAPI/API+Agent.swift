@@ -1,3 +1,4 @@
+package import ProconsulMeshRules
 package import Logging
 import Model
 import NIOPosix
@@ -26,13 +27,16 @@ extension API {
   package convenience init(
     backend: any Backend, resolver: any AuthorizerResolver, control: any AgentControl, local: LocalAgent,
     settings: HTTPSettings, logger: Logger, cache: AgentCache? = nil, leaves: LeafCertificates? = nil,
-    audit: AuditLog? = nil, overload: Overload? = nil, throttles: ThrottleEnforcer? = nil, callers: CallerSamples? = nil
+    audit: AuditLog? = nil, overload: Overload? = nil, throttles: ThrottleEnforcer? = nil,
+    callers: CallerSamples? = nil, usage: UsageJournal? = nil, auditedCalls: AuditJournal? = nil
   ) {
     var components = Components()
     components[(any AgentControl).self] = control
     components[(any ACLServers).self] = control
     components[(any DatacenterDirectory).self] = control
     components[LocalAgent.self] = local
+    components[UsageJournal.self] = usage
+    components[AuditJournal.self] = auditedCalls
     components[LeafCertificates.self] =
       leaves ?? LeafCertificates(backend: backend, on: MultiThreadedEventLoopGroup.singleton.any(), logger: logger)
     self.init(

@@ -18,6 +18,8 @@ package protocol Authorizer: Sendable {
   /// Equal for authorizers with the same rules; nil if unknown.
   var identity: RulesIdentity? { get }
   func allows(_ permission: Permission) -> Bool
+  /// The same for a caller that only asks, so that no recording counts it as a use.
+  func wouldAllow(_ permission: Permission) -> Bool
   /// Whether all keys with this prefix may be read, or none; nil if it depends on the key or is unknown.
   func allowsReadingKeys(under prefix: String) -> Bool?
 
@@ -35,6 +37,7 @@ extension Authorizer {
   package var accessorID: String { "" }
   package var isUnlimited: Bool { false }
   package var identity: RulesIdentity? { nil }
+  package func wouldAllow(_ permission: Permission) -> Bool { isUnlimited || allows(permission) }
   package func allowsReadingKeys(under prefix: String) -> Bool? { isUnlimited ? true : nil }
   /// - Parameter scope: the namespace that this authorizer is for.
   package func isOutsider(in scope: Scope) -> Bool { namespaceAccess == .outsider && scope != ownScope }

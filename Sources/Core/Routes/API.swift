@@ -41,6 +41,8 @@ package final class API: Sendable {
   /// Both are nil on a client agent.
   package let throttles: ThrottleEnforcer?
   package let callers: CallerSamples?
+  /// Nil without ACLs.
+  package let usage: UsageJournal?
 
   package init(
     endpoints: [Endpoint], backend: any Backend, resolver: any AuthorizerResolver, nodeName: String,
@@ -50,6 +52,7 @@ package final class API: Sendable {
   ) {
     self.throttles = throttles
     self.callers = callers
+    usage = components[UsageJournal.self]
     router = Router(endpoints)
     self.backend = backend
     self.cache = cache

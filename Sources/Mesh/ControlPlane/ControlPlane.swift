@@ -1,3 +1,4 @@
+package import ProconsulMeshRules
 package import Logging
 package import Model
 package import NIOCore
@@ -49,6 +50,8 @@ package final class ControlPlane: Sendable {
     package var overload: Overload?
     /// Where proxies send spans.
     package var tracing: ProxyTracing?
+    /// Takes the audited calls that Envoys report.
+    package var auditedCalls = AuditJournal()
 
     package init() {}
 
@@ -100,6 +103,10 @@ package final class ControlPlane: Sendable {
 
   package func register(in server: inout GRPCServer) {
     proxyless.register(in: &server)
+    server.register(AuditStream.path) { [self] request, call in
+      let access = ProxyAccess(resolver: resolver, token: request.metadata.first(name: "x-consul-token") ?? "")
+      return AuditStream(call, access, journal: settings.auditedCalls)
+    }
     server.register(Self.path) { [self] request, call in
       guard settings.overload?.admitsProxy(beside: streams.withLock({ $0.count })) ?? true else {
         call.finish(ServerShare.exceeded)

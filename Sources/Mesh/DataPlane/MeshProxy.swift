@@ -1,3 +1,4 @@
+package import ProconsulMeshRules
 package import Logging
 import NIOCore
 import NIOPosix
@@ -105,6 +106,17 @@ package final class MeshProxy: Sendable {
   package func updateEndpoints(of clusters: [ProxyCluster]) async throws {
     let updated = state.withLock { $0.configuration?.setEndpoints(of: clusters) ?? [] }
     for worker in workers { try await worker.run { $0.updateEndpoints(of: updated) }.get() }
+  }
+
+  /// The calls since the last time, and the open ones, that a denial in audit mode would cut.
+  package func takeAuditedCalls() async -> [AuditedCall] {
+    let listeners = state.withLock { $0.configuration?.snapshot.listeners } ?? []
+    if listeners.flatMap(\.allChains).contains(where: { $0.callers?.auditedService != nil }) {
+      for worker in workers {
+        try? await worker.run { for connection in $0.downstreams.values { connection.auditOpenCalls() } }.get()
+      }
+    }
+    return shared.auditedCalls.withLock { exchange(&$0, with: AuditedCalls()) }.all
   }
 
   /// Returns when a successor has taken over the listeners, or the task is cancelled.

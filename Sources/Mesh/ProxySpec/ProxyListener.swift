@@ -134,6 +134,10 @@ package struct CallerPolicy: Record {
   package var peerPartitions = StringMap()
   /// The partition of the service, and the others that it is exported to. Empty on an agent without tenancy.
   package var partitions: [String] = []
+  /// Whether default deny is in audit mode.
+  package var auditsDefaultDeny = false
+  /// The destination, if any denial is in audit mode.
+  package var auditedService: ServiceName?
 
   package init() {}
 
@@ -143,6 +147,8 @@ package struct CallerPolicy: Record {
     $0.field("Peers", \.peers, .omitEmpty)
     $0.field("PeerPartitions", \.peerPartitions, .omitEmpty)
     $0.field("Partitions", \.partitions, .omitEmpty)
+    $0.field("AuditsDefaultDeny", \.auditsDefaultDeny, .omitEmpty)
+    $0.field("AuditedService", \.auditedService, .omitEmpty)
   }
 }
 

@@ -42,10 +42,10 @@ public struct ACLNodeIdentity: Record, Hashable {
   }
 }
 
-/// A built-in policy template and its variables.
+/// A policy template and its variables.
 public struct ACLTemplatedPolicy: Record, Hashable {
   public var templateID = ""
-  /// `builtin/service` and the like.
+  /// `builtin/service` and the like, or the name of a policy that is a template.
   public var templateName = ""
   public var templateVariables: ACLTemplatedPolicyVariables?
   /// The datacenters in which it applies; empty for all.

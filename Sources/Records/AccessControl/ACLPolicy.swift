@@ -14,6 +14,10 @@ public struct ACLPolicy: Record {
   public var syntax = 0
   /// Whether the `namespace` blocks in its rules count. They do not in a policy that was stored before namespaces were enabled.
   package var appliesNamespaceBlocks = false
+  /// The same for its `_glob` rules, which earlier releases stored as unknown words.
+  package var appliesGlobs = false
+  /// Whether it is a template: `{{.Name}}` in its rules is replaced for each token or role that has it as a templated policy.
+  public var isTemplate = false
   public var hash = Bytes()
   public var scope = Scope.default
   public var createIndex: UInt64 = 0
@@ -26,6 +30,8 @@ public struct ACLPolicy: Record {
     var hash = BLAKE2b()
     for text in [name, description, rules] + datacenters { hash.update(text) }
     if appliesNamespaceBlocks { hash.update("namespace blocks") }
+    if appliesGlobs { hash.update("globs") }
+    if isTemplate { hash.update("template") }
     return Bytes(hash.digest())
   }
 
@@ -38,6 +44,8 @@ public struct ACLPolicy: Record {
     $0.field("Description", \.description)
     $0.field("Rules", \.rules)
     $0.field("Datacenters", \.datacenters, .omitEmpty)
+    $0.field("Template", \.isTemplate, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("Globs", \.appliesGlobs, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("Syntax", \.syntax, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("NamespaceBlocks", \.appliesNamespaceBlocks, [.onlyOnWire, .optIn])
     $0.field("Hash", \.hash)
@@ -53,6 +61,7 @@ public struct ACLPolicyListStub: Record {
   public var name = ""
   public var description = ""
   public var datacenters: [String] = []
+  public var isTemplate = false
   public var hash = Bytes()
   public var scope = Scope.default
   public var createIndex: UInt64 = 0
@@ -64,6 +73,7 @@ public struct ACLPolicyListStub: Record {
     name = policy.name
     description = policy.description
     datacenters = policy.datacenters
+    isTemplate = policy.isTemplate
     hash = policy.hash
     scope = policy.scope
     createIndex = policy.createIndex
@@ -75,6 +85,7 @@ public struct ACLPolicyListStub: Record {
     $0.field("Name", \.name)
     $0.field("Description", \.description)
     $0.field("Datacenters", \.datacenters, .nullWhenEmpty)
+    $0.field("Template", \.isTemplate, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Hash", \.hash)
     $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)

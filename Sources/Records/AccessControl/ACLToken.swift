@@ -29,6 +29,10 @@ public struct ACLToken: Record {
   /// The requested lifetime. Only set in requests; servers convert it to `expirationTime`.
   public var expirationTTL = GoDuration.zero
   public var createTime = Timestamp()
+  /// A disabled token is refused like an unknown one. Nil in an update leaves that as it is. False is never stored.
+  public var disabled: Bool?
+  /// Set while agents record the permissions that it uses. Updates do not change it.
+  public var recording: ACLTokenRecording?
   /// Embedded rules, which only tokens of older releases have; see `replaceOwnRules`.
   public var ownRules = ""
   public var hash = Bytes()
@@ -37,6 +41,9 @@ public struct ACLToken: Record {
   public var modifyIndex: UInt64 = 0
 
   public init() {}
+
+  /// Whether it is refused although it exists.
+  public var isDisabled: Bool { disabled == true }
 
   /// Whether the token has expired at `now`.
   public func isExpired(at now: Timestamp) -> Bool { expirationTime.map { $0 <= now } ?? false }
@@ -50,6 +57,8 @@ public struct ACLToken: Record {
     for link in policies { hash.update(link.id) }
     for link in roles { hash.update(link.id) }
     hash.update(serviceIdentities, nodeIdentities, templatedPolicies)
+    if isDisabled { hash.update("disabled") }
+    if let recording { hash.update("recorded since \(recording.since)") }
     return Bytes(hash.digest())
   }
 
@@ -69,12 +78,24 @@ public struct ACLToken: Record {
     $0.field("ExpirationTime", \.expirationTime, .omitEmpty)
     $0.field("ExpirationTTL", \.expirationTTL, [.omitEmpty, .durationText])
     $0.field("CreateTime", \.createTime)
+    $0.field("Disabled", \.disabled, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("Recording", \.recording, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Rules", \.ownRules, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("Hash", \.hash)
     $0.scope(\.scope)
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }
+}
+
+/// A recording of the permissions that a token uses.
+public struct ACLTokenRecording: Record {
+  /// It also tells the recordings of one token apart.
+  public var since = Timestamp()
+
+  public init() {}
+
+  public static let schema = Schema<ACLTokenRecording>("ACLTokenRecording") { $0.field("Since", \.since) }
 }
 
 extension BLAKE2b {

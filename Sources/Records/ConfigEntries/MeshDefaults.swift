@@ -6,6 +6,8 @@ public struct MeshDefaults: ConfigEntryRecord {
   public var transparentProxy = TransparentProxyMeshConfig()
   public var allowEnablingPermissiveMutualTLS = false
   public var validateClusters = false
+  /// Whether proxies report the calls that only a default intention policy of allow lets pass.
+  public var auditsDefaultDeny = false
   public var tls: MeshTLSConfig?
   public var http: MeshHTTPConfig?
   public var peering: PeeringMeshConfig?
@@ -17,6 +19,7 @@ public struct MeshDefaults: ConfigEntryRecord {
     $0.field("TransparentProxy", \.transparentProxy)
     $0.field("AllowEnablingPermissiveMutualTLS", \.allowEnablingPermissiveMutualTLS, .omitEmpty)
     $0.field("ValidateClusters", \.validateClusters, .omitEmpty)
+    $0.field("AuditDefaultDeny", \.auditsDefaultDeny, [.omitEmpty, .omitEmptyOnWire])
     $0.field("TLS", \.tls, .omitEmpty)
     $0.field("HTTP", \.http, .omitEmpty)
     $0.field("Peering", \.peering, .omitEmpty)

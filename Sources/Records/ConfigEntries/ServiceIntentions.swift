@@ -33,6 +33,8 @@ public struct SourceIntention: Record {
   public var partition = ""
   /// `allow` or `deny`; "" where there are permissions.
   public var action = ""
+  /// Whether a denial is in audit mode: proxies report the calls that this intention allows, as those that the denial would cut.
+  public var auditsDenial = false
   public var permissions: [IntentionPermission] = []
   /// Higher for more specific sources and destinations. Intentions are evaluated in descending order.
   public var precedence = 0
@@ -53,6 +55,7 @@ public struct SourceIntention: Record {
     $0.field("Name", \.name)
     $0.reference(\.namespace, \.partition)
     $0.field("Action", \.action, .omitEmpty)
+    $0.field("AuditDeny", \.auditsDenial, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Permissions", \.permissions, .omitEmpty)
     $0.field("Precedence", \.precedence)
     $0.field("LegacyID", \.legacyID, .omitEmpty)
@@ -69,6 +72,8 @@ public struct SourceIntention: Record {
 /// Allows or denies matching requests.
 public struct IntentionPermission: Record {
   public var action = ""
+  /// See `SourceIntention.auditsDenial`.
+  public var auditsDenial = false
   public var http: IntentionHTTPPermission?
   public var jwt: IntentionJWTRequirement?
 
@@ -76,6 +81,7 @@ public struct IntentionPermission: Record {
 
   public static let schema = Schema<IntentionPermission>("structs.IntentionPermission") {
     $0.field("Action", \.action)
+    $0.field("AuditDeny", \.auditsDenial, [.omitEmpty, .omitEmptyOnWire])
     $0.field("HTTP", \.http, .omitEmpty)
     $0.field("JWT", \.jwt, .omitEmpty)
   }

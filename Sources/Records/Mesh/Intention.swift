@@ -16,6 +16,8 @@ public struct Intention: Record {
   public var destinationName = ""
   public var sourceType = ""
   public var action = ""
+  /// See `SourceIntention.auditsDenial`.
+  public var auditsDenial = false
   public var permissions: [IntentionPermission] = []
   public var jwt: IntentionJWTRequirement?
   public var defaultAddr = ""
@@ -68,6 +70,7 @@ public struct Intention: Record {
     $0.field("NamesNamespaces", \.namesNamespaces, [.onlyOnWire, .optIn])
     $0.field("SourceType", \.sourceType)
     $0.field("Action", \.action, .omitEmpty)
+    $0.field("AuditDeny", \.auditsDenial, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Permissions", \.permissions, .omitEmpty)
     $0.field("JWT", \.jwt, .omitEmpty)
     $0.field("DefaultAddr", \.defaultAddr, [.hiddenInJSON, .omitEmptyOnWire])

@@ -33,6 +33,12 @@ extension ServerNode: Backend {
       completion(.failure(.meshDisabled))
       return nil
     }
+    // A client agent looks up a token for a request that it authorizes itself.
+    if Query.self == TokenRead.self, query.isOpen, let tokens,
+      store.current.aclTokenRow(secret: Secret(options.token)) != nil
+    {
+      tokens.settings.usage?.noteResolved(options.token)
+    }
     if !query.isOpen, let access, !access.knows(options.token) {
       let handle = DeferredQuery()
       access.find(options.token, on: loop) { [self] in

@@ -148,7 +148,7 @@ package final class ServerNode: Sendable {
     let leaderTasks = LeaderTasks(
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
       holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters },
-      comparer: comparer)
+      comparer: comparer, releases: members.releases)
     let memberReconciler = MemberReconciler(settings: settings, store: store, members: members, loop: loop) {
       proposals.propose($0)
     }

@@ -13,7 +13,8 @@ package enum ACLSubject: Subject {
     AuthMethodList.self, BindingRuleRead.self, BindingRuleList.self,
   ]
   package static let writes: [any WriteRequest.Type] = [
-    ACLBootstrap.self, TokenSet.self, TokenClone.self, TokenDelete.self, PolicySet.self, PolicyDelete.self,
+    ACLBootstrap.self, TokenSet.self, TokenClone.self, TokenDelete.self, TokenRecord.self, PolicySet.self,
+    PolicyDelete.self,
     RoleSet.self, RoleDelete.self, AuthMethodSet.self, AuthMethodDelete.self, BindingRuleSet.self,
     BindingRuleDelete.self, Login.self, Logout.self, OIDCAuthURL.self, OIDCCallback.self,
   ]
@@ -23,15 +24,23 @@ package enum ACLSubject: Subject {
     SnapshotSection(SnapshotRecord.aclToken, of: ACLToken.self, feature: .aclTokens, indexes: [IndexName.aclTokens]) {
       tables, writer in
       try writer.add(rows: tables.aclTokens.rows.values)
+      if tables.aclTokens.rows.values.contains(where: \.value.isDisabled) { writer.keepFromOtherPrograms() }
     } restore: { record, transaction in
       transaction.store(record)
-    }.namespaced,
+    }
+    .withFeatures(ofRecord: \ACLToken.features) { Set($0.aclTokens.rows.values.lazy.flatMap(\.value.features)) }
+    .namespaced,
     SnapshotSection(SnapshotRecord.aclPolicy, of: ACLPolicy.self, feature: .aclTokens, indexes: [IndexName.aclPolicies])
     { tables, writer in
       try writer.add(rows: tables.aclPolicies.rows.values)
+      if tables.aclPolicies.rows.values.contains(where: { !$0.value.features.isEmpty }) {
+        writer.keepFromOtherPrograms()
+      }
     } restore: { record, transaction in
       transaction.store(record)
-    }.namespaced,
+    }
+    .withFeatures(ofRecord: \ACLPolicy.features) { Set($0.aclPolicies.rows.values.lazy.flatMap(\.value.features)) }
+    .namespaced,
     SnapshotSection(SnapshotRecord.aclRole, of: ACLRole.self, feature: .aclRoles, indexes: [IndexName.aclRoles]) {
       tables, writer in
       try writer.add(rows: tables.aclRoles.rows.values)

@@ -23,6 +23,7 @@ package struct AccessControlSettings: Sendable {
   package var listsKeysByPolicy = false
   /// Whether denials are only logged, not enforced.
   package var isDryRun = false
+  package var usage: UsageJournal?
 
   package init(nodeName: String) { self.nodeName = nodeName }
 }

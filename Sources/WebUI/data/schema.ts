@@ -51,6 +51,7 @@ export interface ACLPolicy {
   Description: string;
   Rules: string;
   Datacenters?: string[];
+  Template?: boolean;
   Hash: string | null;
   Namespace?: string;
   Partition?: string;
@@ -105,11 +106,17 @@ export interface ACLToken {
   ExpirationTime?: string;
   ExpirationTTL?: string;
   CreateTime: string;
+  Disabled?: boolean;
+  Recording?: ACLTokenRecording;
   Hash: string | null;
   Namespace?: string;
   Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
+}
+
+export interface ACLTokenRecording {
+  Since: string;
 }
 
 export interface AccessLogsConfig {
@@ -142,6 +149,27 @@ export interface AgentMember {
   DelegateMin: number;
   DelegateMax: number;
   DelegateCur: number;
+}
+
+export interface AuditReport {
+  AuditDefaultDeny: boolean;
+  Calls: AuditedCall[];
+  SilentAgents?: string[];
+  MissingDatacenters?: string[];
+}
+
+export interface AuditedCall {
+  SourceName: string;
+  SourceNS: string;
+  SourcePartition?: string;
+  SourcePeer?: string;
+  DestinationName: string;
+  DestinationNS: string;
+  DestinationPartition?: string;
+  Count: number;
+  First: string;
+  Last: string;
+  Requests?: Request[];
 }
 
 export interface CatalogChange {
@@ -274,6 +302,14 @@ export interface Defaults {
 export interface Diagnosis {
   Status: string;
   Findings: Finding[];
+}
+
+export interface Difference {
+  Rule: string;
+  Policy?: string;
+  Line?: number;
+  Used?: boolean;
+  ByDefault?: boolean;
 }
 
 export interface DiscoveryFailover {
@@ -479,6 +515,7 @@ export interface Intention {
   DestinationName: string;
   SourceType: string;
   Action?: string;
+  AuditDeny?: boolean;
   Permissions?: IntentionPermission[];
   JWT?: IntentionJWTRequirement;
   Meta?: Record<string, string>;
@@ -524,6 +561,7 @@ export interface IntentionJWTRequirement {
 
 export interface IntentionPermission {
   Action: string;
+  AuditDeny?: boolean;
   HTTP?: IntentionHTTPPermission;
   JWT?: IntentionJWTRequirement;
 }
@@ -547,6 +585,18 @@ export interface KVEntry {
   CreateIndex: number;
   ModifyIndex: number;
   ExpirationTime?: string;
+}
+
+export interface LeastPolicyReport {
+  AccessorID: string;
+  Since: string;
+  Recording: boolean;
+  Incomplete: boolean;
+  Rules: string;
+  Removed: Difference[];
+  Added: Difference[];
+  SilentAgents?: string[];
+  MissingDatacenters?: string[];
 }
 
 export interface LeastRequestConfig {
@@ -707,6 +757,11 @@ export interface RaftPeer {
   LastIndex: number;
 }
 
+export interface Request {
+  Method: string;
+  Path: string;
+}
+
 export interface ResolvedExportedService {
   Service: string;
   Namespace?: string;
@@ -723,6 +778,25 @@ export interface RollbackOutcome {
   Restored: string[];
   Deleted: string[];
   Skipped: string[];
+}
+
+export interface SamenessGroup {
+  Kind: string;
+  Name: string;
+  DefaultForFailover?: boolean;
+  IncludeLocal?: boolean;
+  Members: SamenessGroupMember[] | null;
+  Meta?: Record<string, string>;
+  Namespace?: string;
+  Partition?: string;
+  Hash?: number;
+  CreateIndex: number;
+  ModifyIndex: number;
+}
+
+export interface SamenessGroupMember {
+  Partition?: string;
+  Peer?: string;
 }
 
 export interface ServiceAddress {
@@ -922,6 +996,20 @@ export interface SessionServiceCheck {
 export interface TapFailure {
   Proxy: string;
   Error: string;
+}
+
+export interface TokenUse {
+  AccessorID: string;
+  LastUsed: string;
+  Agent: string;
+  Datacenter: string;
+}
+
+export interface TokenUses {
+  TrackedSince?: string;
+  Uses: TokenUse[];
+  SilentAgents?: string[];
+  MissingDatacenters?: string[];
 }
 
 export interface TransparentProxyConfig {

@@ -59,6 +59,11 @@ def test_the_guide_to_partitions_leads_to_an_agent_that_finds_an_exported_servic
         shell.follow(page)
 
 
+@pytest.mark.duration(40)
+def test_the_guide_to_default_deny_gets_there_without_a_failed_request(shell):
+    shell.follow("docs/guides/default-deny.md")
+
+
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("proxy", ["envoy", "builtin"])
 @pytest.mark.parametrize("name", ["peering", "partitions"])

@@ -73,6 +73,7 @@ BODIES: dict[str, Callable[[Team], object]] = {
     "/v1/acl/explain": lambda _: {"Resource": "key", "Segment": "app/config", "Access": "read"},
     "/v1/acl/token": lambda team: {"Description": team.name},
     "/v1/acl/token/:accessor": lambda team: {"Description": f"{team.name} again"},
+    "/v1/acl/recording/:accessor": nothing,
     "/v1/acl/policy": lambda _: {"Name": "another"},
     "/v1/acl/policy/:id": described,
     "/v1/acl/role": lambda _: {"Name": "another"},
@@ -90,6 +91,7 @@ BODIES: dict[str, Callable[[Team], object]] = {
     "/v1/connect/intentions": intention,
     "/v1/connect/intentions/exact": lambda team: {"Action": "deny", "Description": team.name},
     "/v1/connect/intentions/:id": intention,
+    "/v1/connect/intentions/audit": lambda _: {"SourceName": "gate", "DestinationName": "web"},
     "/v1/agent/force-leave/:node": nothing,
     "/v1/coordinate/update": Team.coordinate,
     "/v1/namespace": lambda team: {"Name": "another", "Description": team.name},
@@ -121,6 +123,8 @@ class Route(NamedTuple):
         def value(placeholder: re.Match[str]) -> str:
             if "templated-policy" in self.pattern:
                 return "builtin/service"
+            if placeholder[0] == ":accessor":
+                return team.ids["acl/token"]
             if placeholder[0] in PLACEHOLDERS:
                 return PLACEHOLDERS[placeholder[0]]
             return next(value for start, value in (LOCAL_IDS | team.ids).items() if self.pattern.startswith(f"/v1/{start}/"))

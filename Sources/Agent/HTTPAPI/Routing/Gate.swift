@@ -210,6 +210,7 @@ final class Gate: Sendable {
     for admitted: inout AdmittedRequest, _ response: ResponseWriter, _ resources: LoopResources
   ) throws(HTTPError) -> Exchange {
     let token = admitted.request.token ?? api.settings.defaultToken()
+    api.usage?.note(token)
     if api.hasTenancy { try chooseScope(of: &admitted, token: token) }
     let resolvedToken = resolvedToken(of: token, for: admitted)
     var isChecked = true

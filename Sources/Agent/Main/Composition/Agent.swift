@@ -1,3 +1,4 @@
+import ProconsulMeshRules
 import Logging
 import Model
 import NIOCore
@@ -46,6 +47,8 @@ package final class Agent: Sendable {
     var remoteExecutor: RemoteExecutor?
     /// Runs the checks of external nodes, if enabled.
     var externalChecks: ExternalChecks?
+    /// Reports the use of tokens and audited calls, once started.
+    var usage: UsageReports?
   }
 
   /// How the agent was asked to exit.
@@ -89,6 +92,9 @@ package final class Agent: Sendable {
   let access: (any AgentAccess)?
   /// Nil on client agents and in development mode.
   private let lastSeen: LastSeenFile?
+  /// Nil without ACLs.
+  let usage: UsageJournal?
+  let auditedCalls = AuditJournal()
   let tokenStore: AgentTokenStore
   let credentials: AgentCredentials
   let dns: DNSServer?
@@ -139,9 +145,12 @@ package final class Agent: Sendable {
     }
     let credentials = AgentCredentials(configuration.acl.tokens)
     self.credentials = credentials
+    let usage = configuration.acl.enabled ? UsageJournal() : nil
+    self.usage = usage
     cluster = try ClusterConnections(
       configuration, nodeID: nodeID, members: members, security: security, dataDirectory: dataDirectory,
-      keyrings: keyrings, automatic: automatic, credentials: credentials, overload: overload, audit: audit, loops: loops
+      keyrings: keyrings, automatic: automatic, credentials: credentials, overload: overload, audit: audit,
+      usage: usage, loops: loops
     )
     server = cluster.backend.server
     lastGood = .make(configuration, dataDirectory: dataDirectory, servers: cluster.backend, on: loop)
@@ -154,7 +163,9 @@ package final class Agent: Sendable {
       access = server.tokens
     } else {
       let servers = backend
-      access = RemoteTokenResolver.Settings(configuration).map { RemoteTokenResolver($0, backend: servers, on: loop) }
+      var settings = RemoteTokenResolver.Settings(configuration)
+      settings?.usage = usage
+      access = settings.map { RemoteTokenResolver($0, backend: servers, on: loop) }
     }
     access?.setRecoveryToken(Secret(configuration.acl.tokens.agentRecovery))
     var localSettings = LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory)
@@ -175,7 +186,7 @@ package final class Agent: Sendable {
       leaderElected: { [local] in local.serversAvailable() },
       shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
     dns = try DNSServer.make(
-      configuration, backend: backend, cache: cache, credentials: credentials, group: group)
+      configuration, backend: backend, cache: cache, credentials: credentials, usage: usage, group: group)
     api = Mutex(nil)
   }
 
@@ -203,7 +214,8 @@ package final class Agent: Sendable {
     let api = API(
       backend: backend, resolver: resolver, control: self, local: local,
       settings: httpSettings(configuration), logger: LogOutput.logger("agent.http"), cache: cache, leaves: leaves,
-      audit: audit, overload: overload, throttles: server?.throttles, callers: server?.callers)
+      audit: audit, overload: overload, throttles: server?.throttles, callers: server?.callers, usage: usage,
+      auditedCalls: auditedCalls)
     let http = HTTPServer(api: api, group: group, report: HandshakeLog.http().report)
     for port in configuration.portsWithoutCertificate(security) {
       logger.warning("refusing all TLS connections: no certificate configured", metadata: ["port": "\(port)"])
@@ -214,7 +226,7 @@ package final class Agent: Sendable {
     // Nothing is synced until all sockets are open. Clients that register something earlier wait for the catalog.
     local.pauseSync()
     local.start()
-    try await startProxies(configuration, resolver)
+    try await startProxies(configuration, usage.map { NotingResolver(resolver, in: $0) } ?? resolver)
     state.withLock { $0.proxies }?.plane.proxyless.start(defaultToken: { [credentials] in credentials.user })
     // HTTP comes last, so that whoever waits for it finds all other ports open.
     let listening = try await listen(http, configuration.httpListeners(security, permissions))
@@ -227,6 +239,7 @@ package final class Agent: Sendable {
     }
     local.resumeSync()
     cacheRoots(configuration)
+    startUsageReports(configuration)
     startExternalChecks(configuration.externalChecks)
     try watches.follow(configuration)
     automatic?.observe { [weak self] in self?.automaticSettingsChanged() }
@@ -285,6 +298,7 @@ package final class Agent: Sendable {
     await state.withLock { $0.http }?.stop()
     await state.withLock { $0.proxies }?.stop()
     await dns?.stop()
+    await state.withLock { $0.usage }?.stop()
     cache.shutdown()
     leaves.shutdown()
     state.withLock { $0.coordinates }?.cancel()

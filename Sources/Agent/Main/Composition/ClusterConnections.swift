@@ -1,3 +1,4 @@
+import ProconsulAuthorization
 import Basics
 import Model
 import NIOCore
@@ -47,7 +48,7 @@ struct ClusterConnections: Sendable {
   init(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, security: TransportSecurity,
     dataDirectory: String?, keyrings: KeyringStore, automatic: AutoConfiguration?,
-    credentials: AgentCredentials, overload: Overload?, audit: AuditLog?, loops: EventLoops
+    credentials: AgentCredentials, overload: Overload?, audit: AuditLog?, usage: UsageJournal?, loops: EventLoops
   ) throws(AgentError) {
     let group = loops.clients
     self.members = members
@@ -108,7 +109,8 @@ struct ClusterConnections: Sendable {
       attachment: attachment,
       autoConfiguration: try AutoConfigService(
         configuration, security: security, keyrings: keyrings, members: members),
-      overload: overload, peering: loops.peering.flatMap { PeeringSettings(configuration, on: $0.next()) },
+      overload: overload, usage: usage,
+      peering: loops.peering.flatMap { PeeringSettings(configuration, on: $0.next()) },
       transport: connections, loop: group.next())
     gateways?.dialer.read(from: server.store)
     backend = ClusterBackend(server, client: client, holdTimeout: hold)

@@ -22,6 +22,7 @@ enum ServerSetup {
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
     dataDirectory: String?, attachment: AttachmentFile?, autoConfiguration: AutoConfigService?, overload: Overload?,
+    usage: UsageJournal?,
     peering: PeeringSettings?,
     transport: any RaftTransport,
     loop: any EventLoop
@@ -48,6 +49,7 @@ enum ServerSetup {
     settings.coordinates.batchLimit = configuration.raft.coordinateUpdateMaxBatches
     settings.primary = PrimaryDatacenter(configuration)
     settings.accessControl = AccessControlSettings(configuration, dataDirectory: dataDirectory)
+    settings.accessControl?.usage = usage
     settings.providers = OutboundClient.shared
     settings.authority = AuthoritySettings(configuration)
     settings.autoConfiguration = autoConfiguration

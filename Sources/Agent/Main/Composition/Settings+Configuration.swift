@@ -199,7 +199,7 @@ extension DNSServer {
   /// Nil if DNS is disabled.
   static func make(
     _ configuration: RuntimeConfiguration, backend: any Backend, cache: AgentCache,
-    credentials: AgentCredentials, group: any EventLoopGroup
+    credentials: AgentCredentials, usage: UsageJournal?, group: any EventLoopGroup
   ) throws -> DNSServer? {
     let addresses = configuration.addresses.dns.compactMap { address -> String? in
       if case .ip(let ip, _) = address { ip.description } else { nil }
@@ -207,7 +207,11 @@ extension DNSServer {
     guard !addresses.isEmpty, configuration.ports.dns > 0 else { return nil }
     return try DNSServer(
       settings: DNSSettings(configuration), addresses: addresses, port: configuration.ports.dns,
-      catalog: BackendCatalog(backend: backend, cache: cache, nodeName: configuration.nodeName) { credentials.dns },
+      catalog: BackendCatalog(backend: backend, cache: cache, nodeName: configuration.nodeName) {
+        let token = credentials.dns
+        usage?.note(token)
+        return token
+      },
       group: group,
       observer: DNSMetrics(node: configuration.nodeName), logger: LogOutput.logger("agent.dns"))
   }

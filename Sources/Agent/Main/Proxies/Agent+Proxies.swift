@@ -24,6 +24,7 @@ extension Agent {
   func startProxies(_ configuration: RuntimeConfiguration, _ resolver: any AuthorizerResolver) async throws {
     var settings = ControlPlane.Settings(configuration)
     settings.overload = overload
+    settings.auditedCalls = auditedCalls
     if let server, configuration.performance.enableXDSLoadBalancing {
       settings.load = { [members] in
         let instances = server.store.current.usage().instancesByKind

@@ -223,13 +223,12 @@ enum ACLAuthMethodCommands {
     Command(
       usage: "Usage: consul acl auth-method delete -name NAME [options]",
       about: "Deletes an auth method with its binding rules and all tokens created by its logins.",
-      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [name.any]
+      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [name.any, LockoutFlag.flag.any]
     ) { invocation in
       let name = invocation[self.name]
       if name.isEmpty { throw CommandFailure("Missing -name") }
-      let client = try invocation.client()
-      try await explaining("Error deleting auth method \(name.goQuoted)") {
-        try await client.acl.deleteAuthMethod(name)
+      try await LockoutFlag.change("Error deleting auth method \(name.goQuoted)", invocation) {
+        try await $0.deleteAuthMethod(name)
       }
       invocation.console.out("Auth method \(name.goQuoted) deleted successfully")
       return 0

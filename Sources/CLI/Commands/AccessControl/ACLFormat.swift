@@ -80,6 +80,7 @@ enum ACLFormat: Sendable {
       "Datacenters:  \(policy.datacenters.joined(separator: ", "))",
     ]
     lines.insert(contentsOf: namespace(policy.scope), at: 2)
+    if policy.isTemplate { lines.append("Template:     true") }
     if showsMeta { lines += meta(policy.hash, policy.createIndex, policy.modifyIndex) }
     return Lines.block(lines) + "Rules:\n" + policy.rules
   }
@@ -99,6 +100,7 @@ enum ACLFormat: Sendable {
           "   Datacenters:  \(policy.datacenters.joined(separator: ", "))",
         ]
         lines.insert(contentsOf: namespace(policy.scope, indent: "   "), at: 2)
+        if policy.isTemplate { lines.append("   Template:     true") }
         if showsMeta { lines += meta(policy.hash, policy.createIndex, policy.modifyIndex, indent: "   ") }
         return lines
       })
@@ -153,6 +155,8 @@ enum ACLFormat: Sendable {
       lines.append("Auth Method:      \(token.authMethod) (Namespace: \(token.authMethodNamespace))")
     }
     lines.append("Create Time:      \(time(token.createTime))")
+    if token.isDisabled { lines.append("Disabled:         true") }
+    if let recording = token.recording { lines.append("Recorded Since:   \(time(recording.since))") }
     if let end = token.expirationTime { lines.append("Expiration Time:  \(time(end))") }
     return lines
   }

@@ -27,6 +27,8 @@ enum ACLPolicyCommands {
     "valid-datacenter", "Datacenter in which the policy is valid; may be given several times. By default all.")
   private static let rules = Flag.optional(
     "rules", placeholder: "string", "The rules; @PATH reads them from a file, - from standard input.")
+  private static let template = Flag.bool(
+    "template", "Create a template, with {{.Name}} in its rules, for -templated-policy.")
   private static let noMerge = Flag.bool(
     "no-merge", "Replace the existing policy instead of merging the flags into it.")
 
@@ -54,11 +56,12 @@ enum ACLPolicyCommands {
             $ consul acl policy create -name web -description "the web service" -rules @web.hcl
         """,
       clientFlags: ClientFlags.query,
-      flags: output + [name.any, description.any, datacenter.any, rules.any]
+      flags: output + [name.any, description.any, datacenter.any, rules.any, template.any]
     ) { invocation in
       guard !invocation[name].isEmpty else { throw CommandFailure("Missing required '-name' flag", showsHelp: true) }
       var policy = ACLPolicy()
       policy.name = invocation[name]
+      policy.isTemplate = invocation[template]
       policy.description = invocation[description] ?? ""
       policy.datacenters = invocation[datacenter]
       policy.rules = try load(invocation[rules] ?? "", invocation)
@@ -138,7 +141,7 @@ enum ACLPolicyCommands {
             $ consul acl policy update -name web -description "the web service and its workers"
         """,
       clientFlags: ClientFlags.query,
-      flags: output + [id.any, name.any, description.any, datacenter.any, rules.any, noMerge.any]
+      flags: output + [id.any, name.any, description.any, datacenter.any, rules.any, noMerge.any, LockoutFlag.flag.any]
     ) { invocation in
       let id = try await identify(invocation)
       let given = try invocation[rules].map { try load($0, invocation) }
@@ -152,7 +155,9 @@ enum ACLPolicyCommands {
       if let description = invocation[description] { policy.description = description }
       if let given { policy.rules = given }
       if !invocation[datacenter].isEmpty { policy.datacenters = invocation[datacenter] }
-      let changed = try await explaining("Error updating policy") { [policy] in try await client.acl.update(policy) }
+      let changed = try await LockoutFlag.change("Error updating policy", invocation) { [policy] in
+        try await $0.update(policy)
+      }
       try show(changed, invocation)
       return 0
     }

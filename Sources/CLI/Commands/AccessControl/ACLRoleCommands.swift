@@ -119,7 +119,8 @@ enum ACLRoleCommands {
     Command(
       usage: "Usage: consul acl role update [options]",
       about: "Updates a role. Policies and identities are added to the existing ones, unless -no-merge is given.",
-      clientFlags: ClientFlags.query, flags: output + contents + TemplateChange.flags + [id.any, name.any, noMerge.any]
+      clientFlags: ClientFlags.query,
+      flags: output + contents + TemplateChange.flags + [id.any, name.any, noMerge.any, LockoutFlag.flag.any]
     ) { invocation in
       guard !invocation[id].isEmpty else {
         throw CommandFailure("Missing -id: pass the id of the role to update")
@@ -135,8 +136,8 @@ enum ACLRoleCommands {
       try TemplateChange(invocation).apply(to: &role.templatedPolicies)
       role.id = id
       role.name = invocation[name].isEmpty ? current.name : invocation[name]
-      let changed = try await explaining("Error updating role \(id.goQuoted)") { [role] in
-        try await client.acl.update(role)
+      let changed = try await LockoutFlag.change("Error updating role \(id.goQuoted)", invocation) { [role] in
+        try await $0.update(role)
       }
       try show(changed, invocation)
       return 0
@@ -158,7 +159,7 @@ enum ACLRoleCommands {
   static var delete: Command {
     Command(
       usage: "Usage: consul acl role delete [options] -id ROLE", about: "Deletes a role by id or name.",
-      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [id.any, name.any]
+      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [id.any, name.any, LockoutFlag.flag.any]
     ) { invocation in
       let given = invocation[id]
       let name = invocation[self.name]
@@ -171,7 +172,7 @@ enum ACLRoleCommands {
         }
         return role.id
       }
-      try await explaining("Error deleting role \(id.goQuoted)") { try await client.acl.deleteRole(id) }
+      try await LockoutFlag.change("Error deleting role \(id.goQuoted)", invocation) { try await $0.deleteRole(id) }
       invocation.console.out("Role \(id.goQuoted) deleted successfully")
       return 0
     }

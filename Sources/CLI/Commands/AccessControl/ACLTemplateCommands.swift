@@ -7,7 +7,7 @@ enum ACLTemplateCommands {
   static let group = CommandGroup(
     usage: "Usage: consul acl templated-policy <subcommand> [options] [args]",
     about: """
-      Shows the built-in templated policies and the policies they generate.
+      Shows the templated policies and the policies they generate. `consul acl policy create -template` adds one.
 
           $ consul acl templated-policy list
           $ consul acl templated-policy preview -name builtin/service -var name:api
@@ -76,7 +76,8 @@ enum ACLTemplateCommands {
     switch template {
     case "builtin/node": "The node name."
     case "builtin/api-gateway": "The api gateway service name."
-    default: "The name of the service."
+    case "builtin/service": "The name of the service."
+    default: "Replaces {{.Name}} in the rules."
     }
   }
 

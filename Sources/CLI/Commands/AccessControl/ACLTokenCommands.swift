@@ -16,12 +16,18 @@ enum ACLTokenCommands {
       .command("clone", "Clones a token") { clone },
       .command("create", "Creates a token") { create },
       .command("delete", "Deletes a token") { delete },
+      .command("disable", "Disables a token without deleting it") { switching(isDisabled: true) },
+      .command("enable", "Enables a disabled token") { switching(isDisabled: false) },
+      .command("least-policy", "Shows the smallest policy for what a token has used") {
+        TokenUsageCommands.leastPolicy
+      },
       .command("list", "Lists the tokens") { list },
       .command("read", "Shows a token") { read },
+      .command("record", "Records the permissions that a token uses") { TokenUsageCommands.record },
       .command("update", "Updates a token") { update },
     ])
 
-  private static let accessor = Flag.string(
+  static let accessor = Flag.string(
     "accessor-id", "Accessor id of the token, a unique prefix of it, or anonymous.")
   private static let oldID = Flag.string("id", "Deprecated: use -accessor-id.")
   private static let ownAccessor = Flag.string("accessor", "Accessor id for the token; random by default.")
@@ -50,6 +56,15 @@ enum ACLTokenCommands {
   }
 
   private static let hint = "-id is deprecated: use -accessor-id"
+
+  /// The whole accessor id of the token that the flags name.
+  static func accessorID(_ invocation: Invocation) async throws -> String {
+    let word = accessorWord(invocation, warning: hint)
+    guard !word.isEmpty else {
+      throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
+    }
+    return try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
+  }
 
   // MARK: create
 
@@ -101,12 +116,7 @@ enum ACLTokenCommands {
       about: "Creates a token with the same permissions as another one and a new secret.",
       clientFlags: ClientFlags.query, flags: output + [accessor.any, oldID.any, description.any]
     ) { invocation in
-      let word = accessorWord(
-        invocation, warning: "-id is deprecated: use -accessor-id")
-      guard !word.isEmpty else {
-        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
-      }
-      let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
+      let id = try await accessorID(invocation)
       let client = try invocation.client()
       let text = invocation[description] ?? ""
       let copy = try await explaining("Error cloning token") {
@@ -137,11 +147,7 @@ enum ACLTokenCommands {
         try show(token, invocation)
         return 0
       }
-      let word = accessorWord(invocation, warning: hint)
-      guard !word.isEmpty else {
-        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
-      }
-      let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
+      let id = try await accessorID(invocation)
       let failure = "Error reading token \(id.goQuoted)"
       if invocation[expanded] {
         let json = try await explaining(failure) {
@@ -173,13 +179,21 @@ enum ACLTokenCommands {
 
   static var list: Command {
     Command(
-      usage: "Usage: consul acl token list [options]", about: "Lists the tokens.", clientFlags: ClientFlags.query,
-      flags: output
+      usage: "Usage: consul acl token list [options]",
+      about: """
+        Lists the tokens. With -last-use or -unused-for, it shows a table of when and through which agent each was last used.
+
+            $ consul acl token list -unused-for=30d
+        """, clientFlags: ClientFlags.query, flags: output + TokenUseTable.flags
     ) { invocation in
       let format = try ACLFormat(invocation)
       let client = try invocation.client()
       let tokens = try await explaining("Failed to retrieve the token list") {
         try await client.acl.tokens(invocation.queryOptions)
+      }
+      if let table = try await TokenUseTable(of: tokens, invocation) {
+        format.print(table.json, table.text, invocation.console)
+        return 0
       }
       format.print(
         ACLFormat.json(tokens), ACLFormat.text(tokens, showsMeta: invocation[ACLFormat.meta]), invocation.console)
@@ -190,16 +204,39 @@ enum ACLTokenCommands {
   static var delete: Command {
     Command(
       usage: "Usage: consul acl token delete [options] -accessor-id TOKEN", about: "Deletes a token.",
-      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [accessor.any, oldID.any]
+      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [accessor.any, oldID.any, LockoutFlag.flag.any]
     ) { invocation in
-      let word = accessorWord(invocation, warning: hint)
-      guard !word.isEmpty else {
-        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
-      }
-      let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
-      let client = try invocation.client()
-      try await explaining("Error deleting token \(id.goQuoted)") { try await client.acl.deleteToken(id) }
+      let id = try await accessorID(invocation)
+      try await LockoutFlag.change("Error deleting token \(id.goQuoted)", invocation) { try await $0.deleteToken(id) }
       invocation.console.out("Token \(id.goQuoted) deleted successfully")
+      return 0
+    }
+  }
+
+  private static func switching(isDisabled: Bool) -> Command {
+    let verb = isDisabled ? "disable" : "enable"
+    return Command(
+      usage: "Usage: consul acl token \(verb) [options] -accessor-id TOKEN",
+      about: isDisabled
+        ? "Disables a token: it is refused like an unknown one until it is enabled again."
+        : "Enables a disabled token.",
+      clientFlags: ClientFlags.query,
+      flags: ClientFlags.tenancy + [accessor.any] + (isDisabled ? [LockoutFlag.flag.any] : [])
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let id = try await accessorID(invocation)
+      let client = try invocation.client()
+      var token = try await explaining("Error reading token \(id.goQuoted)") {
+        try await client.acl.token(accessor: id)
+      }
+      token.disabled = isDisabled
+      let changed = try await LockoutFlag.change("Failed to \(verb) token \(id)", invocation) { [token] in
+        try await $0.update(token)
+      }
+      guard changed.isDisabled == isDisabled else {
+        throw CommandFailure("Failed to \(verb) token \(id): the servers run Consul, which cannot")
+      }
+      invocation.console.out("Token \(id.goQuoted) \(verb)d")
       return 0
     }
   }
@@ -228,22 +265,19 @@ enum ACLTokenCommands {
       clientFlags: ClientFlags.query,
       flags: output + contents + noMerge.map(\.any) + TemplateChange.flags + [
         accessor.any, oldID.any, appendPolicyID.any, appendPolicyName.any, appendRoleID.any, appendRoleName.any,
-        appendService.any, appendNode.any,
+        appendService.any, appendNode.any, LockoutFlag.flag.any,
       ]
     ) { invocation in
-      let word = accessorWord(invocation, warning: hint)
-      guard !word.isEmpty else {
-        throw CommandFailure("Missing -accessor-id: \"consul acl token list\" shows the accessor ids")
-      }
       try refuseReplacingWhileAppending(invocation)
-      let id = try await explaining("Error determining token ID") { try await ACLLookup.accessor(word, invocation) }
+      let id = try await accessorID(invocation)
       let client = try invocation.client()
       var token = try await explaining("Error when retrieving current token") {
         try await client.acl.token(accessor: id)
       }
       if let description = invocation[description] { token.description = description }
       try await change(&token, invocation)
-      let changed = try await explaining("Failed to update token \(id)") { [token] in try await client.acl.update(token)
+      let changed = try await LockoutFlag.change("Failed to update token \(id)", invocation) { [token] in
+        try await $0.update(token)
       }
       try show(changed, invocation)
       return 0

@@ -14,6 +14,7 @@ enum IntentionCommands {
           $ consul intention match db
       """,
     entries: [
+      .command("audit", "Lists the calls that denials in audit mode would cut") { IntentionAudit.command },
       .command("check", "Checks whether one service may connect to another") { check.offering(.services) },
       .command("create", "Creates intentions") { IntentionCreate.command.offering(.services) },
       .command("delete", "Deletes an intention") { delete.offering(.services) },
@@ -59,7 +60,7 @@ enum IntentionCommands {
       }
       if intentions.isEmpty { throw CommandFailure("There are no intentions.", code: 2) }
       let rows = intentions.map {
-        [$0.id, $0.shownEnds.source, $0.action, $0.shownEnds.destination, String($0.precedence)]
+        [$0.id, $0.shownEnds.source, $0.shownAction, $0.shownEnds.destination, String($0.precedence)]
       }
       invocation.console.out(Columns.render([["ID", "Source", "Action", "Destination", "Precedence"]] + rows))
       return 0
@@ -114,7 +115,7 @@ enum IntentionCommands {
 
   static func text(of intention: Intention) -> String {
     var rows = [["Source:", intention.shownEnds.source], ["Destination:", intention.shownEnds.destination]]
-    if !intention.action.isEmpty { rows.append(["Action:", intention.action]) }
+    if !intention.shownAction.isEmpty { rows.append(["Action:", intention.shownAction]) }
     if !intention.id.isEmpty { rows.append(["ID:", intention.id]) }
     if !intention.description.isEmpty { rows.append(["Description:", intention.description]) }
     for (key, value) in intention.meta.map({ ($0.key, $0.value) }) { rows.append(["Meta[\(key)]:", value]) }
@@ -191,10 +192,13 @@ extension Intention {
     )
   }
 
+  var shownAction: String { auditsDenial ? "deny in audit mode" : action }
+
   /// `web => db (allow)`
   var summary: String {
     let detail =
-      permissions.isEmpty ? action : "\(permissions.count) permission\(permissions.count == 1 ? "" : "s")"
+      permissions.isEmpty || auditsDenial
+      ? shownAction : "\(permissions.count) permission\(permissions.count == 1 ? "" : "s")"
     return "\(shownEnds.source) => \(shownEnds.destination) (\(detail))"
   }
 }

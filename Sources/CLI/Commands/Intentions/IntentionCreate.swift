@@ -1,3 +1,4 @@
+import ProconsulMeshRules
 import ConsulClient
 import Model
 
@@ -5,6 +6,8 @@ import Model
 enum IntentionCreate {
   private static let allow = Flag.bool("allow", "Allow the connections (default).")
   private static let deny = Flag.bool("deny", "Deny the connections.")
+  private static let audit = Flag.bool(
+    "audit", "With -deny: let the calls pass, and report them to `consul intention audit`.")
   private static let file = Flag.bool("file", "The arguments are JSON files with one intention each.")
   private static let replace = Flag.bool("replace", "Replace existing intentions.")
   private static let meta = Flag<[String: String]>.map("meta", "Metadata; may be given several times.")
@@ -19,14 +22,22 @@ enum IntentionCreate {
             $ consul intention create -deny web db
         """,
       clientFlags: ClientFlags.query,
-      flags: ClientFlags.tenancy + [allow.any, deny.any, file.any, replace.any, meta.any]
+      flags: ClientFlags.tenancy + [allow.any, deny.any, audit.any, file.any, replace.any, meta.any]
     ) { invocation in
       if invocation[allow], invocation[deny] {
         throw CommandFailure("-allow and -deny conflict: pass only one")
       }
+      if invocation[audit], !invocation[deny] || invocation[file] {
+        throw CommandFailure("-audit goes with -deny; in a file, set AuditDeny")
+      }
       let client = try invocation.client()
       let intentions = try await withNamespaces(intentions(invocation), client)
       for intention in intentions {
+        if invocation[audit] {
+          try await createAudited(intention, client)
+          invocation.console.out("Created: \(intention.summary)")
+          continue
+        }
         if invocation[replace], try await replaced(intention, client) { continue }
         _ = try await explaining("Error creating intention \(intention.summary.goQuoted)") {
           try await client.intentions.create(intention)
@@ -54,7 +65,8 @@ enum IntentionCreate {
     intention.sourceNS = ""
     intention.destinationNS = ""
     intention.sourceType = "consul"
-    intention.action = invocation[deny] ? Intention.deny : Intention.allow
+    intention.auditsDenial = invocation[audit]
+    intention.action = invocation[deny] && !invocation[audit] ? Intention.deny : Intention.allow
     intention.meta = StringMap(invocation[meta].map { (key: $0.key, value: $0.value) })
     return [intention]
   }
@@ -92,6 +104,34 @@ enum IntentionCreate {
       }
     } catch {
       throw CommandFailure("Error: \(describe(error))")
+    }
+  }
+
+  /// A denial in audit mode lets calls pass, so this refuses one that would take the place of an enforced denial.
+  private static func createAudited(_ intention: Intention, _ client: ConsulClient) async throws {
+    let (source, destination) = intention.shownEnds
+    try await explaining("Error creating intention \(intention.summary.goQuoted)") {
+      if var old = try await client.intentions.read(source: source, destination: destination), old.knownAction != .deny
+      {
+        old.auditsDenial = true
+        return old.id.isEmpty ? try await client.intentions.upsert(old) : try await client.intentions.update(old)
+      }
+      let precedence = SourceIntention.precedence(source: intention.source, destination: intention.destination)
+      func overlap(_ one: String, _ other: String) -> Bool {
+        one == anyService || other == anyService || one.isSameName(as: other)
+      }
+      let overrides = try await client.intentions.list().contains {
+        $0.knownAction != .allow && $0.precedence <= precedence && overlap($0.sourceName, intention.sourceName)
+          && overlap($0.destinationName, intention.destinationName)
+      }
+      let isWildcard = [intention.sourceName, intention.destinationName].contains(anyService)
+      guard try await client.intentions.check(source: source, destination: destination), !(isWildcard && overrides)
+      else {
+        throw CommandFailure("some of these calls are denied now, and audit mode would let them pass")
+      }
+      var new = intention
+      new.meta = StringMap()
+      try await client.intentions.upsert(new)
     }
   }
 

@@ -3,6 +3,22 @@ public import Model
 /// `/v1/acl`: tokens, policies, roles and templated policies.
 public struct AccessControlEndpoint: Sendable {
   let client: ConsulClient
+  private(set) var keepsManagement = false
+
+  /// The same endpoint, on which a change that takes away the last management token fails with status 409. Consul ignores this.
+  public var keepingManagement: AccessControlEndpoint {
+    var endpoint = self
+    endpoint.keepsManagement = true
+    return endpoint
+  }
+
+  /// Sends an update or a deletion.
+  @discardableResult
+  func change(_ request: APIRequest) async throws -> APIResponse {
+    var request = request
+    if keepsManagement { request.add("keep-management", "true") }
+    return try await client.perform(request)
+  }
 
   // MARK: tokens
 
@@ -39,7 +55,7 @@ public struct AccessControlEndpoint: Sendable {
   }
 
   public func update(_ token: ACLToken) async throws -> ACLToken {
-    try await client.perform(
+    try await change(
       APIRequest("PUT", "/v1/acl/token/" + token.accessorID, body: Array(token.json.utf8))
     ).record()
   }
@@ -51,7 +67,7 @@ public struct AccessControlEndpoint: Sendable {
   }
 
   public func deleteToken(_ accessor: String) async throws {
-    try await client.perform(APIRequest("DELETE", "/v1/acl/token/" + accessor))
+    try await change(APIRequest("DELETE", "/v1/acl/token/" + accessor))
   }
 
   // MARK: policies
@@ -75,7 +91,7 @@ public struct AccessControlEndpoint: Sendable {
   }
 
   public func update(_ policy: ACLPolicy) async throws -> ACLPolicy {
-    try await client.perform(
+    try await change(
       APIRequest("PUT", "/v1/acl/policy/" + policy.id, body: Array(policy.json.utf8))
     ).record()
   }
@@ -107,11 +123,11 @@ public struct AccessControlEndpoint: Sendable {
   }
 
   public func update(_ role: ACLRole) async throws -> ACLRole {
-    try await client.perform(APIRequest("PUT", "/v1/acl/role/" + role.id, body: Array(role.json.utf8))).record()
+    try await change(APIRequest("PUT", "/v1/acl/role/" + role.id, body: Array(role.json.utf8))).record()
   }
 
   public func deleteRole(_ id: String) async throws {
-    try await client.perform(APIRequest("DELETE", "/v1/acl/role/" + id))
+    try await change(APIRequest("DELETE", "/v1/acl/role/" + id))
   }
 
   // MARK: templated policies

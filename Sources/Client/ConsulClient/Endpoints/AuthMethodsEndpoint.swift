@@ -25,7 +25,7 @@ extension AccessControlEndpoint {
   }
 
   public func deleteAuthMethod(_ name: String) async throws {
-    try await client.perform(APIRequest("DELETE", "/v1/acl/auth-method/" + name))
+    try await change(APIRequest("DELETE", "/v1/acl/auth-method/" + name))
   }
 
   // MARK: binding rules

@@ -15,7 +15,7 @@ package final class CompiledRules: Sendable {
   package let fallback: Fallback
   /// Whether every permission is granted.
   package let isUnlimited: Bool
-  private let origins: [RuleOrigin]
+  let origins: [RuleOrigin]
   private let agents, events, identities, intentions, keys, nodes, queries, services, sessions: NamedRules
   private let acl, keyring, mesh, `operator`, peering: RuleTable.Outcome?
 
@@ -41,10 +41,14 @@ package final class CompiledRules: Sendable {
     func table(_ resource: RuleResource) -> NamedRules {
       let items = origins.enumerated().filter { $0.element.rule.resource == resource }.map { place, origin in
         let rule = origin.rule
-        return RuleTable.Item(
-          name: rule.name, isPrefix: rule.isPrefix,
-          outcome: .init(
-            level: rule.level, rule: place, specificity: rule.isPrefix ? rule.name.folded.utf8.count : .max))
+        var outcome = RuleTable.Outcome(level: rule.level, rule: place, layer: origin.layer, isGlob: rule.isGlob)
+        if rule.isPrefix {
+          outcome.specificity = rule.name.folded.utf8.count
+          outcome.length = rule.name.wireBytes.count
+        } else if rule.isGlob {
+          outcome.specificity = 0
+        }
+        return RuleTable.Item(name: rule.name, isPrefix: rule.isPrefix, outcome: outcome)
       }
       return NamedRules(items, foldsCase: resource.foldsCase, fallback: fallback == .allow ? .write : .deny)
     }
@@ -141,6 +145,9 @@ package final class CompiledRules: Sendable {
     keys.written.verdict(under: prefix) { grants($0, .read) }
   }
 
+  /// Whether the intentions of all destinations may be read.
+  var allowsReadingAllIntentions: Bool { grantsAll(intentions, under: "", .read) }
+
   private func grants(_ outcome: RuleTable.Outcome?, _ level: AccessLevel) -> Bool {
     outcome?.level.grants(level) ?? (fallback == .allow)
   }
@@ -151,13 +158,13 @@ package final class CompiledRules: Sendable {
 
   /// Whether the level is granted for all names with this prefix.
   private func grantsAll(_ rules: NamedRules, under prefix: String, _ level: AccessLevel) -> Bool {
-    grants(rules.written.prefixOutcome(covering: prefix), level)
+    grants(rules.written.outcome(covering: prefix), level)
       && rules.written.outcomes(under: prefix).allSatisfy { $0.level.grants(level) }
   }
 
   private func grantsAny(_ rules: NamedRules, _ level: AccessLevel) -> Bool {
     rules.written.outcomes(under: "").contains { $0.level.grants(level) }
-      || grants(rules.written.prefixOutcome(covering: ""), level)
+      || grants(rules.written.outcome(covering: ""), level)
   }
 
   // MARK: Explanations
@@ -171,7 +178,7 @@ package final class CompiledRules: Sendable {
   /// The first rule under `prefix` that does not grant `level`, or else the rule for the whole prefix.
   private func refusing(_ rules: NamedRules, under prefix: String, _ level: AccessLevel) -> RuleTable.Outcome? {
     rules.written.outcomes(under: prefix).first { !$0.level.grants(level) }
-      ?? rules.written.prefixOutcome(covering: prefix)
+      ?? rules.written.outcome(covering: prefix)
   }
 
   private func outcome(for permission: Permission) -> RuleTable.Outcome? {
@@ -201,40 +208,4 @@ package final class CompiledRules: Sendable {
       }
     }
   }
-}
-
-/// The permissions of a token with policies.
-package final class PolicyAuthorizer: Authorizer {
-  package let accessorID: String
-  package let rules: CompiledRules
-
-  package let ownScope: Scope
-  private let defaultRules: CompiledRules
-
-  /// - Parameters:
-  ///   - accessorID: the accessor ID of the token.
-  ///   - ownScope: its namespace.
-  package convenience init(accessorID: String, of ownScope: Scope = .default, rules: CompiledRules) {
-    self.init(accessorID, ownScope, rules, in: .default)
-  }
-
-  private init(_ accessorID: String, _ ownScope: Scope, _ defaultRules: CompiledRules, in scope: Scope) {
-    self.accessorID = accessorID
-    self.ownScope = ownScope
-    self.defaultRules = defaultRules
-    rules = defaultRules.in(scope)
-  }
-
-  package func `in`(_ scope: Scope) -> any Authorizer {
-    PolicyAuthorizer(accessorID, ownScope, defaultRules, in: scope)
-  }
-
-  func rules(in scope: Scope) -> CompiledRules { defaultRules.in(scope) }
-
-  package var isUnlimited: Bool { rules.isUnlimited }
-  package var identity: RulesIdentity? { defaultRules.identity }
-  package var namespaceAccess: NamespaceAccess { rules.namespaceAccess }
-  package var reachesPartition: Bool { rules.reachesPartition }
-  package func allows(_ permission: Permission) -> Bool { rules.allows(permission) }
-  package func allowsReadingKeys(under prefix: String) -> Bool? { rules.allowsReadingKeys(under: prefix) }
 }

@@ -68,7 +68,7 @@ private struct Remedy {
   private static func hasSameSubject(_ rule: Rule, _ permission: Permission) -> Bool {
     let target = permission.target
     if target.resource != rule.resource { return false }
-    return RuleResource.scalars.contains(rule.resource) || (!rule.isPrefix && rule.name == target.name)
+    return RuleResource.scalars.contains(rule.resource) || (!rule.isPrefix && !rule.isGlob && rule.name == target.name)
   }
 
   /// `_prefix "a"` or ` "a"`.

@@ -6,9 +6,9 @@ import Model
 /// they deny more, so that capital letters cannot circumvent a rule. This only restricts: nothing is granted that the rules do
 /// not grant for the name as written, and an equally specific rule in the exact case takes precedence.
 struct NamedRules: Sendable {
-  let written: RuleTable
+  let written: RuleSet
   /// The same rules by lower-case name; nil if names are case-sensitive or none has capitals.
-  private let folded: RuleTable?
+  private let folded: RuleSet?
   private let foldsCase: Bool
   private let fallback: AccessLevel
 
@@ -17,11 +17,11 @@ struct NamedRules: Sendable {
   ///   - foldsCase: whether names are case-insensitive.
   ///   - fallback: applies if no rule matches.
   init(_ items: [RuleTable.Item], foldsCase: Bool, fallback: AccessLevel) {
-    written = RuleTable(items)
+    written = RuleSet(items)
     self.foldsCase = foldsCase
     self.fallback = fallback
     let hasCapitals = items.contains { $0.name.folded != $0.name }
-    folded = foldsCase && hasCapitals ? RuleTable(Self.merged(items)) : nil
+    folded = foldsCase && hasCapitals ? RuleSet(Self.merged(items)) : nil
   }
 
   private struct Subject: Hashable {
@@ -31,13 +31,18 @@ struct NamedRules: Sendable {
 
   private static func merged(_ items: [RuleTable.Item]) -> [RuleTable.Item] {
     var bySubject: [Subject: RuleTable.Item] = [:]
+    var globs: [RuleTable.Item] = []
     for var item in items {
       item.name = item.name.folded
+      if item.outcome.isGlob {
+        globs.append(item)
+        continue
+      }
       let subject = Subject(name: Array(item.name.utf8), isPrefix: item.isPrefix)
       if let other = bySubject[subject], !item.outcome.level.takesPrecedence(over: other.outcome.level) { continue }
       bySubject[subject] = item
     }
-    return Array(bySubject.values)
+    return bySubject.values + globs
   }
 
   /// The rule that decides about a name; nil if none matches.
@@ -46,9 +51,10 @@ struct NamedRules: Sendable {
     if !foldsCase { return own }
     let small = name.folded
     if folded == nil, small == name { return own }
-    guard let other = (folded ?? written).outcome(for: small), other.specificity > own?.specificity ?? -1,
-      other.level.grantsLess(than: own?.level ?? fallback)
+    guard let other = (folded ?? written).outcome(for: small), other.level.grantsLess(than: own?.level ?? fallback)
     else { return own }
-    return other
+    // How far a glob reaches depends on the name, so capitals could change its rank.
+    let involvesGlob = own?.isGlob == true || (other.isGlob && own?.specificity != .max)
+    return involvesGlob || other.specificity > own?.specificity ?? -1 ? other : own
   }
 }

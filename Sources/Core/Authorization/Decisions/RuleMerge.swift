@@ -26,6 +26,8 @@ package struct RuleOrigin: Sendable, Equatable {
   package var policyID: String
   package var policyName: String
   package var rule: Rule
+  /// Lower for the layers that `ScopedRules` asks first.
+  var layer = 0
 }
 
 /// Merges the rules of several policies into one per resource and name. Of several rules for the same name, deny wins,
@@ -34,12 +36,14 @@ struct RuleMerge {
   private struct Subject: Hashable {
     var resource: RuleResource
     var isPrefix: Bool
+    var isGlob: Bool
     /// Canonically equivalent Unicode strings are different names.
     var name: [UInt8]
 
     init(_ resource: RuleResource, _ rule: Rule) {
       self.resource = resource
       isPrefix = rule.isPrefix
+      isGlob = rule.isGlob
       name = rule.name.wireBytes
     }
   }

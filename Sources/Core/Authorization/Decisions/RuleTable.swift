@@ -27,6 +27,11 @@ struct RuleTable: Sendable {
     var rule: Int
     /// The length of the rule's prefix in bytes, or the maximum for an exact rule.
     var specificity = Int.max
+    /// The same for the prefix as it is written. `specificity` counts it in lower case.
+    var length = Int.max
+    /// See `ScopedRules`.
+    var layer = 0
+    var isGlob = false
   }
 
   /// One rule to add.
@@ -129,22 +134,19 @@ struct RuleTable: Sendable {
 
   // MARK: Prefixes
 
-  /// The decision for all names with this prefix, if it is the same for all of them; otherwise nil.
-  ///
-  /// - Parameter grants: the decision of a rule, or without one.
-  func verdict(under prefix: String, _ grants: (Outcome?) -> Bool) -> Bool? {
-    let verdict = grants(prefixOutcome(covering: prefix))
-    return prefix.withWireBytes { name in
+  /// Whether all of `outcomes(under:)` meet a condition.
+  func allSatisfy(under prefix: String, _ condition: (Outcome) -> Bool) -> Bool {
+    prefix.withWireBytes { name in
       bytes.withUnsafeBufferPointer { bytes in
         // Entries with the prefix are adjacent, starting with the prefix itself.
         var place = max(firstAbove(name, bytes) - 1, 0)
         if place < entries.count, !Self.begins(entries[place], with: name, bytes) { place += 1 }
         while place < entries.count, Self.begins(entries[place], with: name, bytes) {
           let entry = entries[place]
-          for rule in [entry.exact, entry.prefix] where rule >= 0 && grants(outcomes[rule]) != verdict { return nil }
+          for rule in [entry.exact, entry.prefix] where rule >= 0 && !condition(outcomes[rule]) { return false }
           place += 1
         }
-        return verdict
+        return true
       }
     }
   }

@@ -45,17 +45,24 @@ struct ScopedRules {
   }
 
   /// A rule that no earlier one covers is less specific than each earlier rule that overlaps with it, so those still win.
+  /// That does not hold for globs, which are all kept and ranked by their layer.
   private mutating func add(_ layer: [RuleOrigin]) {
     if origins.isEmpty { return origins = layer }
-    let earlier = Dictionary(grouping: origins.map(\.rule), by: \.resource).mapValues { rules in
+    let earlier = Dictionary(grouping: origins.map(\.rule).filter { !$0.isGlob }, by: \.resource).mapValues { rules in
       RuleTable(rules.map { .init(name: $0.name, isPrefix: $0.isPrefix, outcome: .init(level: $0.level, rule: 0)) })
     }
-    origins += layer.filter { origin in
+    let number = (origins.last?.layer ?? 0) + 1
+    let uncovered = layer.filter { origin in
       let rule = origin.rule
+      if rule.isGlob { return true }
       // Without rules of their own, these follow that for the operator.
       if rule.resource == .mesh || rule.resource == .peering, earlier[.operator] != nil { return false }
       let table = earlier[rule.resource]
       return (rule.isPrefix ? table?.prefixOutcome(covering: rule.name) : table?.outcome(for: rule.name)) == nil
+    }
+    for var origin in uncovered {
+      origin.layer = number
+      origins.append(origin)
     }
   }
 }

@@ -1,7 +1,7 @@
 import Basics
 package import Model
 
-/// A built-in policy template.
+/// A policy template: a built-in one, or a stored policy that is marked as one.
 package struct PolicyTemplate: Sendable {
   package let id: String
   /// Such as `builtin/service`.
@@ -11,6 +11,10 @@ package struct PolicyTemplate: Sendable {
   package let template: String
   /// Whether a name is required.
   package let needsName: Bool
+  /// Nil for a built-in one.
+  private(set) var stored: ACLPolicy?
+
+  package static let variable = "{{.Name}}"
 
   /// The JSON schema of the variables; "" for a template without variables.
   package var schema: String { needsName ? Self.nameSchema : "" }
@@ -23,11 +27,20 @@ package struct PolicyTemplate: Sendable {
 
   /// The rules for these variables.
   package func render(_ variables: ACLTemplatedPolicyVariables?) -> String {
-    template.replacing("{{.Name}}", with: variables?.name ?? "")
+    template.replacing(Self.variable, with: variables?.name ?? "")
   }
 
   /// The synthetic policy for these variables.
   package func policy(_ variables: ACLTemplatedPolicyVariables?, datacenters: [String]) -> ACLPolicy {
+    if var policy = stored {
+      policy.id += ":\(variables?.name ?? "")"
+      policy.name += ":\(variables?.name ?? "")"
+      policy.rules = render(variables)
+      policy.isTemplate = false
+      policy.datacenters = datacenters
+      policy.hash = policy.contentHash
+      return policy
+    }
     let rules = render(variables)
     var policy = ACLPolicy()
     policy.id = Hexadecimal.text(rules.utf8) + Self.idSuffix
@@ -100,6 +113,16 @@ package struct PolicyTemplate: Sendable {
   package static let all = [service, node, dns, nomadServer, apiGateway, nomadClient]
 }
 
+extension PolicyTemplate {
+  /// Nil for a policy that is no template.
+  package init?(_ policy: ACLPolicy) {
+    guard policy.isTemplate else { return nil }
+    self.init(
+      id: policy.id, name: policy.name, description: policy.description, template: policy.rules, needsName: true,
+      stored: policy)
+  }
+}
+
 extension ACLServiceIdentity {
   /// The synthetic policy of this identity.
   package var policy: ACLPolicy {
@@ -114,7 +137,10 @@ extension ACLNodeIdentity {
 }
 
 extension ACLTemplatedPolicy {
-  /// Nil for an unknown template.
+  /// Whether it names a built-in template rather than a stored one.
+  package var isBuiltin: Bool { PolicyTemplate.identified(templateID) != nil || templateName.hasPrefix("builtin/") }
+
+  /// Nil unless the template is built in.
   package var policy: ACLPolicy? {
     let template = PolicyTemplate.identified(templateID) ?? PolicyTemplate.named(templateName)
     return template?.policy(templateVariables, datacenters: datacenters)
@@ -124,7 +150,8 @@ extension ACLTemplatedPolicy {
 extension PolicySource {
   /// - Throws: if the policy's rules do not parse.
   package init(_ policy: ACLPolicy) throws(RuleError) {
-    let parsed = try PolicyRules(policy.rules, readsBlocks: policy.appliesNamespaceBlocks)
+    let parsed = try PolicyRules(
+      policy.rules, readsBlocks: policy.appliesNamespaceBlocks, readsGlobs: policy.appliesGlobs)
     self.init(id: policy.id, name: policy.name, rules: parsed.rules)
     blocks = parsed.blocks
     scope = policy.scope

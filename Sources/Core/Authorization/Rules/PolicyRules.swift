@@ -6,6 +6,8 @@ package struct Rule: Sendable, Equatable {
   package var resource: RuleResource
   /// Whether it applies to all names with the prefix `name`.
   package var isPrefix = false
+  /// Whether it applies to the names that match `name` as a `Glob`.
+  package var isGlob = false
   /// "" for resources without names.
   package var name = ""
   package var level: AccessLevel
@@ -21,6 +23,16 @@ package struct Rule: Sendable, Equatable {
   package init(_ resource: RuleResource, _ level: AccessLevel) {
     self.resource = resource
     self.level = level
+  }
+
+  /// The word that begins it, such as `key_prefix`.
+  package var keyword: String { resource.rawValue + (isPrefix ? "_prefix" : isGlob ? "_glob" : "") }
+
+  /// In HCL, on one line and without the blocks around it.
+  package var text: String {
+    if RuleResource.scalars.contains(resource) { return "\(keyword) = \"\(level.rawValue)\"" }
+    let aboutIntentions = intentions.map { ", intentions = \"\($0.rawValue)\"" } ?? ""
+    return "\(keyword) \(name.hclQuoted) { policy = \"\(level.rawValue)\"\(aboutIntentions) }"
   }
 }
 
@@ -69,9 +81,11 @@ package struct PolicyRules: Sendable, Equatable {
   ///
   /// For the wrapped form (`Name = "…"`, `Rules = <<EOF … EOF`), parses the rules inside.
   ///
-  /// - Parameter readsBlocks: if not, `namespace` and `partition` blocks grant nothing, like any unknown word.
-  package init(_ text: String, readsBlocks: Bool = false) throws(RuleError) {
-    var parser = RuleParser(readsBlocks: readsBlocks)
+  /// - Parameters:
+  ///   - readsBlocks: if not, `namespace` and `partition` blocks grant nothing, like any unknown word.
+  ///   - readsGlobs: the same for `_glob` rules.
+  package init(_ text: String, readsBlocks: Bool = false, readsGlobs: Bool = true) throws(RuleError) {
+    var parser = RuleParser(readsBlocks: readsBlocks, readsGlobs: readsGlobs)
     try parser.parse(text)
     rules = parser.rules
     warnings = parser.warnings
@@ -98,4 +112,22 @@ package struct PolicyRules: Sendable, Equatable {
 extension Rule {
   /// Whether a `namespace` block, or a policy in another namespace than the default, may have it.
   var fitsInNamespace: Bool { resource.isNamespaced || (resource == .node && level != .write) }
+}
+
+extension String {
+  /// As a string of HCL, in which `${` would keep the quote after it from ending the string.
+  var hclQuoted: String {
+    var text = "\""
+    for scalar in unicodeScalars {
+      let digits = String(scalar.value, radix: 16)
+      switch scalar {
+      case "\"", "\\": text += "\\\(scalar)"
+      case "{" where text.utf8.last == UInt8(ascii: "$"): text += "\\x7b"
+      case " "..."~": text.unicodeScalars.append(scalar)
+      case _ where scalar.properties.isAlphabetic: text.unicodeScalars.append(scalar)
+      default: text += "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
+      }
+    }
+    return text + "\""
+  }
 }

@@ -14,6 +14,8 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
   case level(kind: String, name: String, found: String, HCLPosition)
   case intentions(kind: String, name: String, found: String, HCLPosition)
   case tooManyRules(limit: Int)
+  case glob(kind: String, name: String, HCLPosition)
+  case tooManyGlobs(limit: Int)
   /// A rule about the whole datacenter, where only those about one namespace may be.
   case beyondNamespace(Rule)
   case otherNamespace(String, own: Scope)
@@ -34,6 +36,9 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
     case .intentions(let kind, let name, let found, let position):
       "Invalid \(kind) intentions policy at \(position), of \"\(name)\": \"\(found)\" is none of read, write, deny"
     case .tooManyRules(let limit): "Failed to parse ACL rules: more than \(limit) rules"
+    case .glob(let kind, let name, let position):
+      "Invalid \(kind) at \(position): \(name.goQuoted) may have one * between two slashes, and ** only at its end"
+    case .tooManyGlobs(let limit): "Failed to parse ACL rules: more than \(limit) glob rules"
     case .beyondNamespace(let rule):
       "Invalid \(rule.resource.rawValue) policy at \(rule.position): it reaches beyond one namespace. "
         + "Put it into a policy of the default namespace, outside any namespace block"

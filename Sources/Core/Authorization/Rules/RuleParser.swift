@@ -6,6 +6,8 @@ struct RuleParser {
   /// Limits for the bytes and rules of a policy.
   static let sizeMax = 512 * 1024
   static let ruleMax = 16_384
+  /// Each decision tries all globs of its resource.
+  static let globMax = 256
   private static let depthMax = 32
 
   private(set) var rules: [Rule] = []
@@ -14,15 +16,20 @@ struct RuleParser {
   private var lineOffset = 0
   private(set) var blocks: [NamespaceBlock: AccessLevel?] = [:]
   private let readsBlocks: Bool
+  private let readsGlobs: Bool
+  private var globCount = 0
   /// The block that is being read.
   private var block: NamespaceBlock?
   private var partition: PartitionBlock?
 
-  init(readsBlocks: Bool) { self.readsBlocks = readsBlocks }
+  init(readsBlocks: Bool, readsGlobs: Bool) {
+    self.readsBlocks = readsBlocks
+    self.readsGlobs = readsGlobs
+  }
 
   mutating func parse(_ text: String) throws(RuleError) {
     guard let document = try document(text) else { return }
-    if let inner = Self.wrappedRules(document) {
+    if let inner = wrappedRules(document) {
       lineOffset = inner.line
       guard let wrapped = try self.document(inner.text) else { return }
       return try read(wrapped)
@@ -48,7 +55,7 @@ struct RuleParser {
   }
 
   /// The text in `Rules`, if the document has the wrapped form and no rules of its own.
-  private static func wrappedRules(_ document: HCLObject) -> (text: String, line: Int)? {
+  private func wrappedRules(_ document: HCLObject) -> (text: String, line: Int)? {
     guard let entry = document.entries.last(where: { $0.key.lowercased() == "rules" }), entry.labels.isEmpty,
       case .string(let text) = entry.value.kind, !document.entries.contains(where: { kind(of: $0.key) != nil })
     else { return nil }
@@ -66,17 +73,23 @@ struct RuleParser {
     for resource in RuleResource.named {
       kinds[resource.rawValue] = .named(resource, isPrefix: false)
       kinds[resource.rawValue + "_prefix"] = .named(resource, isPrefix: true)
+      kinds[resource.rawValue + globSuffix] = .named(resource, isPrefix: false)
     }
     return kinds
   }()
 
-  private static func kind(of key: String) -> Kind? { kinds[key.lowercased()] }
+  private static let globSuffix = "_glob"
+
+  private func kind(of key: String) -> Kind? {
+    let key = key.lowercased()
+    return readsGlobs || !key.hasSuffix(Self.globSuffix) ? Self.kinds[key] : nil
+  }
 
   private mutating func read(_ document: HCLObject) throws(RuleError) {
     var seen: Set<String> = []
     for entry in document.entries {
       let key = entry.key.lowercased()
-      switch Self.kinds[key] {
+      switch kind(of: key) {
       case .scalar(let resource):
         guard seen.insert(key).inserted else { throw .repeated(name: entry.key, place(entry.position)) }
         try readScalar(resource, entry)
@@ -230,13 +243,19 @@ struct RuleParser {
     rule.isPrefix = isPrefix
     rule.name = name
     rule.position = place(position)
+    if kind.hasSuffix(Self.globSuffix) {
+      guard Glob(name) != nil else { throw .glob(kind: kind, name: name, rule.position) }
+      guard globCount < Self.globMax else { throw .tooManyGlobs(limit: Self.globMax) }
+      globCount += 1
+      rule.isGlob = true
+    }
     if !intentions.isEmpty {
       guard let level = AccessLevel(word: intentions), level != .list else {
         throw .intentions(kind: kind, name: name, found: intentions, place(position))
       }
       rule.intentions = level
     }
-    if name.isEmpty, !isPrefix {
+    if name.isEmpty, !isPrefix, !rule.isGlob {
       warnings.append(
         "At \(rule.position): \(kind) \"\" matches nothing; \(kind)_prefix \"\" would match every name")
     }

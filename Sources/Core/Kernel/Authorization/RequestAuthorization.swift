@@ -124,6 +124,9 @@ package struct Reader: Sendable {
 
   package func allows(_ permission: Permission) -> Bool { isUnlimited || authorizer.allows(permission) }
 
+  /// See `Authorizer.wouldAllow`.
+  package func wouldAllow(_ permission: Permission) -> Bool { authorizer.wouldAllow(permission) }
+
   /// The same for nodes and services that may be imported from a peer. Imported ones are visible all or none,
   /// regardless of their names (Consul documentation, "Establish cluster peering connections").
   ///

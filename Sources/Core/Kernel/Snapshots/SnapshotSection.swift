@@ -21,7 +21,9 @@ package struct SnapshotSection: Sendable {
   package let feature: LogFeature?
   /// The rows of the index table that count towards the snapshot's `LastIndex`.
   package let indexes: [String]
-  package let write: Write
+  package private(set) var write: Write
+  /// Writes only the records that all servers must agree on; nil if those are all.
+  private var writeCompared: Write?
   package let read: Read
   /// Whether a leader recreates such records, so that a snapshot for an older server may leave them out.
   package var isRenewable = false
@@ -61,6 +63,20 @@ package struct SnapshotSection: Sendable {
   ) -> Self {
     var section = self
     section.recordFeatures = RecordFeatures(ofRecord: { try ofRecord(Value(from: &$0)) }, inState: inState)
+    return section
+  }
+
+  /// The same section, for a table of which only some records are compared between servers.
+  package func comparing(_ write: @escaping Write) -> Self {
+    var section = self
+    section.writeCompared = write
+    return section
+  }
+
+  /// The section as it is hashed for a comparison.
+  package var compared: Self {
+    var section = self
+    section.write = writeCompared ?? write
     return section
   }
 

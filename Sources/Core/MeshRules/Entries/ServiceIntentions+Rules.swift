@@ -49,6 +49,8 @@ private struct SourcePlace: CustomStringConvertible {
   var description: String { "Sources[\(index)]" }
 }
 
+private let auditedDenial =
+  "AuditDeny reports calls that still pass; set Action to allow until the denial is to be enforced"
 private let partialWildcard = "Name: '*' cannot be part of a name; use it alone, or name one service"
 
 extension String {
@@ -75,6 +77,7 @@ extension SourceIntention {
       !peer.utf8.contains(UInt8(ascii: "*")), "\(place).Peer: wildcards are not supported; add a source for each peer")
     try require(description.utf8.count <= 512, "\(place).Description is too long; shorten it to 512 bytes")
     try require(type == "consul", "\(place).Type is unknown; use consul, or omit it")
+    try require(!auditsDenial || knownAction != .deny, "\(place).\(auditedDenial)")
     if permissions.isEmpty {
       try require(knownAction != nil, "\(place).Action is missing or unknown; use allow or deny")
       return
@@ -90,6 +93,7 @@ extension SourceIntention {
 extension IntentionPermission {
   fileprivate func check(_ place: String) throws(ConfigEntryError) {
     try require(knownAction != nil, "\(place).Action is missing or unknown; use allow or deny")
+    try require(!auditsDenial || knownAction != .deny, "\(place).\(auditedDenial)")
     guard let http else {
       throw ConfigEntryError("\(place).HTTP is missing; describe the requests that the permission applies to")
     }

@@ -16,6 +16,7 @@ extension SourceIntention {
     peer = intention.sourcePeer
     samenessGroup = intention.sourceSamenessGroup
     action = intention.action
+    auditsDenial = intention.auditsDenial
     permissions = intention.permissions
     type = intention.sourceType.isEmpty ? "consul" : intention.sourceType
     description = intention.description
@@ -28,7 +29,7 @@ extension SourceIntention {
   }
 
   /// Whether both have the same source.
-  func isSameSource(as other: SourceIntention) -> Bool {
+  package func isSameSource(as other: SourceIntention) -> Bool {
     name == other.name && namespace == other.namespace && partition == other.partition && peer == other.peer
       && samenessGroup == other.samenessGroup
   }
@@ -75,6 +76,7 @@ extension Intention {
     destination = entry.service
     sourceType = source.type
     action = source.action
+    auditsDenial = source.auditsDenial
     permissions = source.permissions
     jwt = entry.jwt
     meta = source.legacyID.isEmpty ? entry.meta : source.legacyMeta

@@ -16,7 +16,7 @@ package struct SampleRequest: Record {
     }
   }
 
-  private func matches(_ conditions: IntentionHTTPPermission, isDenial: Bool) -> Bool {
+  func matches(_ conditions: IntentionHTTPPermission, isDenial: Bool) -> Bool {
     let path = String(path.prefix { $0 != "?" && $0 != "#" })
     return (conditions.methods.isEmpty || conditions.methods.contains(method))
       && (conditions.pathExact.isEmpty || path.utf8.elementsEqual(conditions.pathExact.utf8))

@@ -111,7 +111,8 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   }
 
   private func begin(_ node: EnvoyNode) {
-    let abilities = EnvoyAbilities(extensions: node.extensions.map(\.name))
+    var abilities = EnvoyAbilities(extensions: node.extensions.map(\.name))
+    abilities.token = access.token
     var node = node
     // The list has hundreds of names and is no longer needed.
     node.extensions = []
@@ -123,7 +124,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       shared.status.envoyVersion = node.build?.version.description ?? ""
       shared.status.connectedAt = WallClock.now()
     }
-    access.check(nil, on: call.loop) { [self, node] refusal in
+    access.check(nil, on: call.loop) { [self, node, abilities] refusal in
       if let refusal { return call.finish(refusal) }
       if call.isOpen { follow(node, abilities: abilities) }
     }

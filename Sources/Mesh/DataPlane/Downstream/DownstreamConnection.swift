@@ -229,6 +229,7 @@ final class DownstreamConnection {
   private func startTCPProxy(_ chain: FilterChain, from caller: any TunnelEnd) {
     let info = StreamInfo(connection: connectionInfo, start: worker.loop.now)
     tunnel = info
+    if let call = policy?.auditedCall(nil, isNew: true) { worker.shared.note(call) }
     caller.onClose.append { [self] in
       info.end = worker.loop.now
       streamEnded(info)
@@ -284,6 +285,17 @@ final class DownstreamConnection {
     case .proxying: true
     case .upgraded(_, let request): policy.stillAllows(request)
     case .accepted, .handshaking, .tapping: false
+    }
+  }
+
+  /// Reports the tunnel or the requests that are open, if a denial in audit mode would cut them.
+  func auditOpenCalls() {
+    guard let policy else { return }
+    if tunnel != nil, let call = policy.auditedCall(nil, isNew: false) { worker.shared.note(call) }
+    var streams = authorizedRequests.values.map(\.info)
+    if case .upgraded(_, let request) = state { streams.append(request) }
+    for (head, claims) in streams.compactMap(\.authorizedRequest) {
+      if let call = policy.auditedCall(head, claims: claims, isNew: false) { worker.shared.note(call) }
     }
   }
 

@@ -77,7 +77,7 @@ final class FilterChain {
   private func compiled(_ intentions: CallerPolicy, for peer: PeerIdentity) -> RBACPolicy {
     if let cached = policies[peer.uri] { return cached }
     do throws(Pattern.Invalid) {
-      let policy = try RBACPolicy(intentions, for: peer, trustDomain: worker.configuration.snapshot.trustDomain)
+      let policy = try RBACPolicy.audited(intentions, for: peer, trustDomain: worker.configuration.snapshot.trustDomain)
       if policies.count >= Self.policiesMax { policies.removeAll() }
       policies[peer.uri] = policy
       return policy

@@ -9,6 +9,7 @@ struct RBACFilter: HTTPFilter {
       worker.countRejection(.denied)
       return .stop(.reject(.denied))
     }
+    if let call = policy.auditedCall(request, claims: context.claims, isNew: true) { worker.shared.note(call) }
     context.info.authorized = (request.authority, context.claims)
     return .next
   }

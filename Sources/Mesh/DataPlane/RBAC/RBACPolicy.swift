@@ -1,3 +1,5 @@
+import ProconsulMeshRules
+import Basics
 import Model
 import ProconsulProxySpec
 
@@ -21,6 +23,8 @@ final class RBACPolicy {
   private let allowsByDefault: Bool
   /// For a mesh gateway: the policy of the caller that a request names.
   private var ofCaller: ((PeerIdentity) -> RBACPolicy)?
+  /// The policy once the denials in audit mode are enforced; nil without any.
+  private var audit: (policy: RBACPolicy, destination: AuditedDestination, caller: String)?
 
   private init(allowsByDefault: Bool, jwt: IntentionJWTRequirement? = nil, permissions: [Permission] = []) {
     self.allowsByDefault = allowsByDefault
@@ -53,6 +57,32 @@ final class RBACPolicy {
     self.init(allowsByDefault: allowsByDefault, jwt: intention.jwt, permissions: permissions)
   }
 
+  /// The same with the denials in audit mode.
+  static func audited(_ rules: CallerPolicy, for peer: PeerIdentity, trustDomain: String) throws(Pattern.Invalid)
+    -> RBACPolicy
+  {
+    let policy = try RBACPolicy(rules, for: peer, trustDomain: trustDomain)
+    if let (enforced, destination) = rules.audit {
+      policy.audit = (try RBACPolicy(enforced, for: peer, trustDomain: trustDomain), destination, peer.uri)
+    }
+    return policy
+  }
+
+  /// The report of a call that this policy has allowed, if a denial in audit mode would cut it.
+  ///
+  /// - Parameter request: nil for a TCP connection.
+  func auditedCall(_ request: Head?, claims: VerifiedClaims = [:], isNew: Bool) -> AuditedCall? {
+    if let ofCaller {
+      let caller = request?.headers[ForwardedHeadersFilter.callerHeader].flatMap(PeerIdentity.init(forwardedIn:))
+      return caller.flatMap { ofCaller($0).auditedCall(request, claims: claims, isNew: isNew) }
+    }
+    guard let audit, !(request.map { audit.policy.allows($0, claims: claims) } ?? audit.policy.allowsTCP) else {
+      return nil
+    }
+    return audit.destination.call(
+      from: audit.caller, request: request.map { ($0.method, $0.target) }, isNew: isNew, at: WallClock.now())
+  }
+
   /// Permissions and tokens cannot be checked on a TCP connection, so an intention that has any denies it.
   var allowsTCP: Bool { allowsByDefault && permissions.isEmpty && jwt == nil }
   var deniesEverything: Bool { !allowsByDefault && permissions.isEmpty }
@@ -72,11 +102,18 @@ final class RBACPolicy {
 
   /// Whether a request in flight, which an earlier policy allowed, is allowed by this one.
   func stillAllows(_ info: StreamInfo) -> Bool {
-    guard let request = info.request, let authorized = info.authorized else { return false }
+    info.authorizedRequest.map { allows($0.head, claims: $0.claims) } ?? false
+  }
+}
+
+extension StreamInfo {
+  /// The request as the intentions saw it, before a route changed it.
+  var authorizedRequest: (head: Head, claims: VerifiedClaims)? {
+    guard let request, let authorized else { return nil }
     let original = Head(request.method, request.target, authority: authorized.authority, request.headers)
     original.contentLength = request.contentLength
     original.isUpgrade = request.isUpgrade
-    return allows(original, claims: authorized.claims)
+    return (original, authorized.claims)
   }
 }
 

@@ -1,3 +1,4 @@
+import ProconsulMeshRules
 import NIOCore
 import Synchronization
 
@@ -9,12 +10,15 @@ final class SharedState: Sendable {
   let startedAt = ContinuousClock.now
   /// The number of parts of the configuration that are closed because they cannot be enforced.
   let closedParts = Atomic(0)
+  let auditedCalls = Mutex(AuditedCalls())
   private let workers = Mutex<[WorkerHandle]>([])
 
   init(keySets: JWKSCache, probedPorts: [Int] = []) {
     self.keySets = keySets
     self.probedPorts = probedPorts
   }
+
+  func note(_ call: AuditedCall) { auditedCalls.withLock { $0.add(call) } }
 
   func register(_ worker: WorkerHandle) { workers.withLock { $0.append(worker) } }
 

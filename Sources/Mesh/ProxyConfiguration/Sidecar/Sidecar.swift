@@ -87,6 +87,10 @@ extension CallerPolicy {
   init(of service: ServiceName, _ registration: ProxyRegistration, from inputs: inout some ProxyInputs) {
     self.init(
       of: service, allowsByDefault: registration.allowsByDefault, hasTenancy: registration.hasTenancy, from: &inputs)
+    auditsDefaultDeny =
+      allowsByDefault
+      && inputs.entry(MeshDefaults.self, ServiceName("mesh", in: registration.service.scope))?.auditsDefaultDeny == true
+    if auditsDefaultDeny || intentions.contains(where: \.isAudited) { auditedService = service }
   }
 
   package init(of service: ServiceName, allowsByDefault: Bool, hasTenancy: Bool, from inputs: inout some ProxyInputs) {

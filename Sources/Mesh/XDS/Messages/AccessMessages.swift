@@ -46,7 +46,7 @@ extension Translation {
   private static let requestRulesType = "filters.http.rbac.v3.RBAC"
 
   /// - Parameter deniesStrangers: whether a deny list also has the callers that no intention could name.
-  private func rules(_ callers: CallerPolicy, readsRequests: Bool, deniesStrangers: Bool = false) -> Dynamic {
+  func rules(_ callers: CallerPolicy, readsRequests: Bool, deniesStrangers: Bool = false) -> Dynamic {
     let exception: IntentionAction = callers.allowsByDefault ? .deny : .allow
     var policies = DynamicObject()
     var connections: [Dynamic] = []

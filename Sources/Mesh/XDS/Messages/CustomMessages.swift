@@ -45,7 +45,7 @@ extension Translation {
     if let limit = rules.connectionLimit { filters.insert(limit, at: 0) }
     return
       chain
-      .replacing("filters", .list(filters))
+      .replacing("filters", .list(auditing(filters, of: rules)))
       .replacing("transportSocket", rules.tls.map { message($0, for: manager == nil ? nil : rules.http) })
   }
 }

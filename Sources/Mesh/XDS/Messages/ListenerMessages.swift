@@ -44,7 +44,7 @@ extension Translation {
   func message(_ chain: ListenerChain) -> Dynamic {
     .message([
       "filterChainMatch": chain.match.message,
-      "filters": .array(filters(of: chain)),
+      "filters": .array(auditing(filters(of: chain), of: chain)),
       "transportSocket": chain.tls.map { message($0, for: chain.http) },
     ])
   }

@@ -36,7 +36,9 @@ final class CatchUpTokenResolver: AuthorizerResolver {
 
   func authorizer(for token: String) throws(AccessControlError) -> any Authorizer {
     do {
-      return try resolver.authorizer(for: token)
+      let authorizer = try resolver.authorizer(for: token)
+      own.settings.usage?.noteResolved(token)
+      return authorizer
     } catch {
       // Programs give up on a token that is denied, and try again after other errors.
       throw catchUp.isWaitingForState ? .unavailable : error

@@ -1,5 +1,5 @@
 package import Model
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulStore
 import ProconsulSubjects
 import Synchronization
@@ -236,6 +236,26 @@ package final class MemberTable: Sendable {
 
   func outdatedPeers(for features: [LogFeature]) -> OutdatedServers? {
     OutdatedServers(features, among: outdatedPeers)
+  }
+
+  /// Whether there are servers, and all that are alive support a feature.
+  package func allServersKnow(_ feature: LogFeature) -> Bool {
+    let alive = servers.filter { $0.status == .alive }
+    return !alive.isEmpty && alive.allSatisfy { feature.isKnown(to: $0.software) }
+  }
+
+  var releases: AgentReleases {
+    @Sendable func builds(of members: [ClusterMember]) -> [(name: String, build: String)] {
+      // A renamed agent remains in gossip for a while under its old name, as failed.
+      let alive = Set(members.filter { $0.status == .alive }.map(\.nodeID))
+      return members.filter { $0.status == .alive || ($0.status != .left && !alive.contains($0.nodeID)) }
+        .map { ($0.name, $0.tags["build"] ?? "") }.sorted { bytewiseLess($0.0, $1.0) }
+    }
+    return AgentReleases { [self] in
+      builds(of: state.withLock { $0.lan.members + $0.partitions.values.flatMap(\.members) })
+    } remote: { [self] in
+      builds(of: state.withLock { $0.wan.members }.filter { $0.datacenter != datacenter })
+    }
   }
 
   /// Whether a server of this datacenter runs Consul.

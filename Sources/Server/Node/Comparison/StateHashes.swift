@@ -39,7 +39,7 @@ extension StateSnapshot {
     var hashes: [String: UInt64] = [:]
     for section in Subjects.snapshotFormat.sections where section.type != SnapshotRecord.index {
       var hash = HMAC<SHA256>(key: SymmetricKey(data: key + [section.type]))
-      try write(section) { hash.update(data: $0) }
+      try write(section.compared) { hash.update(data: $0) }
       hashes[SnapshotRecordReader.name(ofType: section.type)] = hash.finalize().prefix(8).reduce(0) {
         $0 << 8 | UInt64($1)
       }

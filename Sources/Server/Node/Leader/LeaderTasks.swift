@@ -32,7 +32,7 @@ final class LeaderTasks: Sendable {
     loop: any EventLoop, now: @escaping @Sendable () -> UInt64 = MonotonicClock.now,
     wallClock: @escaping @Sendable () -> Timestamp = WallClock.now,
     holdsLease: @escaping @Sendable () -> Bool = { true }, datacenters: FederatedDatacenters? = nil,
-    comparer: (any StateComparing)? = nil
+    comparer: (any StateComparing)? = nil, releases: AgentReleases? = nil
   ) {
     var context = LeaderContext(
       datacenter: settings.datacenter, store: store, proposals: proposals, secondary: secondary, loop: loop,
@@ -40,6 +40,7 @@ final class LeaderTasks: Sendable {
     context.wallClock = wallClock
     context.components[FederatedDatacenters.self] = datacenters
     context.components[(any StateComparing).self] = comparer
+    context.components[AgentReleases.self] = releases
     for subject in Subjects.all {
       subject.addLeaderTasks(to: &context)
       subject.addNamespaceTasks(to: &context)

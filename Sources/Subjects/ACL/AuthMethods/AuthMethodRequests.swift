@@ -104,10 +104,11 @@ package struct AuthMethodSet: DescribedWrite, NamespacedWrite {
 }
 
 /// Deletes an auth method with its binding rules and its tokens. Returns false if it does not exist.
-package struct AuthMethodDelete: DescribedWrite, NamespacedWrite {
+package struct AuthMethodDelete: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.AuthMethodDelete"
   package static let duration = RequestMetrics.duration("acl.authmethod.delete")
   package var name = ""
+  var keepsManagement = false
 
   package init() {}
   package init(name: String) { self.name = name }
@@ -116,13 +117,15 @@ package struct AuthMethodDelete: DescribedWrite, NamespacedWrite {
     try context.require(.aclWrite)
     _ = try context.requireLogins()
     guard context.state.aclAuthMethod(name).value != nil else { return .immediate(false) }
-    return .committing(
-      .deleteAuthMethods(ACLAuthMethodBatchDeleteRequest([name])), orFailWith: "the auth method was not deleted"
-    ) { true }
+    let command = AccessControlCommand.deleteAuthMethods(ACLAuthMethodBatchDeleteRequest([name]))
+    return try checkingLockout(.committing(command, orFailWith: "the auth method was not deleted") { true }, context)
   }
 
   package static let arguments = describe("structs.ACLAuthMethodDeleteRequest") {
+
     $0.field("AuthMethodName", \.write.name)
+    $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
+
   }
   package typealias Response = Bool
 }

@@ -78,7 +78,7 @@ package struct BindingRuleSet: DescribedWrite, NamespacedWrite {
     }
     let method = try logins.method(rule.authMethod, context.state).known.method
     do throws(AuthenticationError) {
-      try BindingRules.check(rule, method.template)
+      try BindingRules.check(rule, method.template, templates: context.state.policyTemplate(named:))
     } catch {
       throw ServerError(error)
     }

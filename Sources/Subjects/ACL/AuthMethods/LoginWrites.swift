@@ -116,7 +116,7 @@ struct LoginToken {
   private func bind(_ token: inout ACLToken, by rules: [ACLBindingRule], _ context: WriteContext) throws(ServerError) {
     let bindings: [Binding]
     do throws(AuthenticationError) {
-      bindings = try BindingRules.bindings(of: identity, by: rules)
+      bindings = try BindingRules.bindings(of: identity, by: rules, templates: context.state.policyTemplate(named:))
     } catch {
       throw ServerError(error)
     }
@@ -135,7 +135,7 @@ struct LoginToken {
       case .role(let name):
         if let role = context.state.aclRole(name: name).value { token.roles.append(ACLLink(id: role.id, name: name)) }
       case .policy(let name):
-        if let policy = context.state.aclPolicy(name: name).value?.value {
+        if let policy = context.state.aclPolicy(name: name).value?.value, !policy.isTemplate {
           token.policies.append(ACLLink(id: policy.id, name: name))
         }
       case .template(let policy): token.templatedPolicies.append(policy)
@@ -163,7 +163,8 @@ package struct Logout: DescribedWrite {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
     let logins = try context.requireLogins()
     if token.isEmpty { throw .accessObjectNotFound("no token was given") }
-    guard let found = context.state.aclToken(secret: token).value, !found.isExpired(at: context.now) else {
+    guard let found = context.state.aclToken(secret: token).value, !found.isExpired(at: context.now), !found.isDisabled
+    else {
       throw .tokenNotFound
     }
     if found.authMethod.isEmpty { throw .permissionDenied(MatchedPhrase.Recorded.notALoginToken) }

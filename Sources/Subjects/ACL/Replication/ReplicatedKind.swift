@@ -69,7 +69,7 @@ enum ReplicatedRoles: ReplicatedKind {
   static func stubs(_ state: StateSnapshot) -> [ReplicationStub] { stubs(state.aclRoles().value) }
 
   static func areComplete(_ items: [ACLRole], _ state: StateSnapshot) -> Bool {
-    items.allSatisfy { $0.policies.allSatisfy { state.aclPolicy(id: $0.id).value != nil } }
+    items.allSatisfy { $0.policyLinks.allSatisfy { state.aclPolicy(id: $0.id).value != nil } }
   }
 
   /// Linked policies may have been deleted meanwhile.
@@ -113,7 +113,7 @@ enum ReplicatedTokens: ReplicatedKind {
 
   static func areComplete(_ items: [ACLToken], _ state: StateSnapshot) -> Bool {
     items.allSatisfy { token in
-      token.policies.allSatisfy { state.aclPolicy(id: $0.id).value != nil }
+      token.policyLinks.allSatisfy { state.aclPolicy(id: $0.id).value != nil }
         && token.roles.allSatisfy { state.aclRole(id: $0.id).value != nil }
     }
   }

@@ -57,7 +57,7 @@ package struct RemoteACLAuthorizationRequest: RPCReadRequest {
       let permission = try question.permission()
       var decision = ACLAuthorizationResponse()
       decision.question = question
-      decision.allow = reader?.in(question.scope).allows(permission) ?? true
+      decision.allow = reader?.in(question.scope).wouldAllow(permission) ?? true
       decisions.append(decision)
     }
     return decisions

@@ -17,6 +17,9 @@ struct IdentityRules {
     for link in links {
       let policy = (link.id.isEmpty ? state.aclPolicy(name: link.name) : state.aclPolicy(id: link.id)).value?.value
       guard let policy else { throw .invalid(Self.missing("policy", link)) }
+      if policy.isTemplate {
+        throw .invalid("\(policy.name.goQuoted) is a template: give it to the \(holder) as a templated policy")
+      }
       if !found.contains(where: { $0.id == policy.id }) { found.append(ACLLink(id: policy.id, name: policy.name)) }
     }
     return found
@@ -94,7 +97,7 @@ struct IdentityRules {
       }
       let template =
         policy.templateName.isEmpty
-        ? PolicyTemplate.identified(policy.templateID) : PolicyTemplate.named(policy.templateName)
+        ? state.policyTemplate(id: policy.templateID) : state.policyTemplate(named: policy.templateName)
       guard let template else {
         throw .invalid("unknown template \(policy.templateName.goQuoted): GET /v1/acl/templated-policies lists them")
       }

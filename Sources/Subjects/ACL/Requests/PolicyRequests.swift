@@ -53,9 +53,21 @@ package struct PolicyBatchRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.PolicyBatchRead"
   package static var isReplicated: Bool { true }
   package var ids: [String] = []
+  /// See `ServerError.outdatedReader`.
+  private var enforcesExtensions = false
 
   package init() {}
-  package init(_ ids: [String]) { self.ids = ids }
+
+  package init(_ ids: [String]) {
+    self.ids = ids
+    enforcesExtensions = true
+  }
+
+  package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<[ACLPolicy]> {
+    let result = evaluate(state)
+    if !enforcesExtensions, let feature = result.value.flatMap(\.features).first { throw .outdatedReader(of: feature) }
+    return LimitedResult(result)
+  }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ACLPolicy]> {
     QueryResult(
@@ -63,7 +75,10 @@ package struct PolicyBatchRead: DescribedQuery, ACLQuery {
       watch: state.aclPolicies().watch)
   }
 
-  package static let arguments = describe("structs.ACLPolicyBatchGetRequest") { $0.field("PolicyIDs", \.query.ids) }
+  package static let arguments = describe("structs.ACLPolicyBatchGetRequest") {
+    $0.field("PolicyIDs", \.query.ids)
+    $0.field("EnforcesExtensions", \.query.enforcesExtensions, .omitEmptyOnWire)
+  }
   package typealias Response = IndexedReply<PoliciesContent>
 }
 
@@ -93,10 +108,11 @@ package enum PoliciesContent: IndexedContent {
 }
 
 /// Creates a policy, or changes the one with its id.
-package struct PolicySet: DescribedWrite, NamespacedWrite {
+package struct PolicySet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.PolicySet"
   package static let duration = RequestMetrics.duration("acl.policy.upsert")
   package var policy = ACLPolicy()
+  var keepsManagement = false
 
   package init() {}
 
@@ -113,11 +129,21 @@ package struct PolicySet: DescribedWrite, NamespacedWrite {
         policy.rules, readsBlocks: context.hasTenancy || context.state.usesNamespaces(policy.id))
       try rules.requireConfined(to: context.state.scope)
       policy.appliesNamespaceBlocks = !rules.blocks.isEmpty
-    } catch { throw .invalid(error.description) }
-    policy.hash = policy.contentHash
-    return .committing(.setPolicies(ACLPolicyBatchSetRequest([policy])), orFailWith: "the policy was not saved") {
-      [policy] in context.current().aclPolicy(id: policy.id).value?.value ?? policy
+      policy.appliesGlobs = rules.rules.contains(where: \.isGlob)
+    } catch {
+      throw .invalid(error.description)
     }
+    if policy.isTemplate, let problem = TemplateRules.problem(ofTemplate: policy) {
+      throw .invalid("Invalid Policy: \(problem)")
+    }
+    try context.requireAllAgents(toSupport: policy.features)
+    policy.hash = policy.contentHash
+    let write = PreparedWrite.committing(
+      .setPolicies(ACLPolicyBatchSetRequest([policy])), orFailWith: "the policy was not saved"
+    ) { [policy] in
+      context.current().aclPolicy(id: policy.id).value?.value ?? policy
+    }
+    return self.policy.id.isEmpty ? write : try checkingLockout(write, context)
   }
 
   private func begin(_ policy: inout ACLPolicy, _ state: StateSnapshot) throws(ServerError) {
@@ -134,6 +160,9 @@ package struct PolicySet: DescribedWrite, NamespacedWrite {
       throw .invalid(MatchedPhrase.Recorded.unknownPolicy(policy.id))
     }
     policy.id = old.id
+    if policy.isTemplate, !old.isTemplate { throw .invalid("a policy cannot become a template: create a new one") }
+    // Programs written for Consul do not send the field back.
+    policy.isTemplate = old.isTemplate
     if policy.name != old.name {
       if let problem = ACLNames.problem(ofPolicy: policy.name) { throw .invalid("Invalid Policy: \(problem)") }
       if let other = state.aclPolicy(name: policy.name).value?.value, other.id != old.id {
@@ -149,7 +178,10 @@ package struct PolicySet: DescribedWrite, NamespacedWrite {
     }
   }
 
-  package static let arguments = describe("structs.ACLPolicySetRequest") { $0.field("Policy", \.write.policy) }
+  package static let arguments = describe("structs.ACLPolicySetRequest") {
+    $0.field("Policy", \.write.policy)
+    $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
+  }
 }
 
 /// Deletes a policy. Returns its name, or "" if it does not exist.
@@ -186,7 +218,7 @@ extension StateSnapshot {
 extension ACLPolicy {
   /// Whether it has `namespace` or `partition` blocks that grant nothing, because it was stored without namespaces.
   package var hasDormantBlocks: Bool {
-    guard !appliesNamespaceBlocks, (try? PolicyRules(rules)) != nil else { return false }
-    return (try? PolicyRules(rules, readsBlocks: true))?.blocks.isEmpty != true
+    guard !appliesNamespaceBlocks, (try? PolicyRules(rules, readsGlobs: appliesGlobs)) != nil else { return false }
+    return (try? PolicyRules(rules, readsBlocks: true, readsGlobs: appliesGlobs))?.blocks.isEmpty != true
   }
 }

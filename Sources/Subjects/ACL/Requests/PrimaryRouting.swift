@@ -21,6 +21,10 @@ extension TokenClone {
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { !here.isLocalToken(accessor: accessor) }
 }
 
+extension TokenRecord {
+  package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { !here.isLocalToken(accessor: accessor) }
+}
+
 extension TokenDelete {
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { !here.isLocalToken(accessor: accessor) }
 }

@@ -95,10 +95,11 @@ package enum RolesContent: IndexedContent {
 }
 
 /// Creates a role, or changes the one with its id.
-package struct RoleSet: DescribedWrite, NamespacedWrite {
+package struct RoleSet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.RoleSet"
   package static let duration = RequestMetrics.duration("acl.role.upsert")
   package var role = ACLRole()
+  var keepsManagement = false
 
   package init() {}
 
@@ -128,9 +129,12 @@ package struct RoleSet: DescribedWrite, NamespacedWrite {
       }
     }
     try complete(&role, state)
-    return .committing(.setRoles(ACLRoleBatchSetRequest([role])), orFailWith: "the role was not saved") { [role] in
+    let write = PreparedWrite.committing(
+      .setRoles(ACLRoleBatchSetRequest([role])), orFailWith: "the role was not saved"
+    ) { [role] in
       context.current().aclRole(id: role.id).value ?? role
     }
+    return try checkingLockout(write, context)
   }
 
   private func complete(_ role: inout ACLRole, _ state: StateSnapshot) throws(ServerError) {
@@ -142,14 +146,18 @@ package struct RoleSet: DescribedWrite, NamespacedWrite {
     role.hash = role.contentHash
   }
 
-  package static let arguments = describe("structs.ACLRoleSetRequest") { $0.field("Role", \.write.role) }
+  package static let arguments = describe("structs.ACLRoleSetRequest") {
+    $0.field("Role", \.write.role)
+    $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
+  }
 }
 
 /// Deletes a role. Returns its name, or "" if it does not exist.
-package struct RoleDelete: DescribedWrite, NamespacedWrite {
+package struct RoleDelete: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.RoleDelete"
   package static let duration = RequestMetrics.duration("acl.role.delete")
   package var id = ""
+  var keepsManagement = false
 
   package init() {}
   package init(id: String) { self.id = id }
@@ -158,10 +166,12 @@ package struct RoleDelete: DescribedWrite, NamespacedWrite {
     try context.require(.aclWrite)
     if let problem = ACLIdentifiers.problem(id, table: "role") { throw .invalid(problem) }
     guard let role = context.state.aclRole(id: id).value else { return .immediate("") }
-    return .committing(.deleteRoles(ACLRoleBatchDeleteRequest([role.id])), orFailWith: "the role was not deleted") {
-      role.name
-    }
+    let command = AccessControlCommand.deleteRoles(ACLRoleBatchDeleteRequest([role.id]))
+    return try checkingLockout(.committing(command, orFailWith: "the role was not deleted") { role.name }, context)
   }
 
-  package static let arguments = describe("structs.ACLRoleDeleteRequest") { $0.field("RoleID", \.write.id) }
+  package static let arguments = describe("structs.ACLRoleDeleteRequest") {
+    $0.field("RoleID", \.write.id)
+    $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
+  }
 }

@@ -31,9 +31,13 @@ package struct TokenPolicies {
       if let policy = snapshot.aclPolicy(id: link.id).value?.value { add(policy) }
     }
     for policy in Self.implied(by: token, roles) { add(policy) }
+    for link in token.templatedPolicies + roles.flatMap(\.templatedPolicies) where !link.isBuiltin {
+      guard let template = snapshot.policyTemplate(id: link.templateID) else { continue }
+      add(template.policy(link.templateVariables, datacenters: link.datacenters))
+    }
   }
 
-  /// The synthetic policies of the identities and templates of a token and its roles.
+  /// The synthetic policies of the identities and built-in templates of a token and its roles.
   package static func implied(by token: ACLToken, _ roles: [ACLRole]) -> [ACLPolicy] {
     var policies = (token.serviceIdentities + roles.flatMap(\.serviceIdentities)).map(\.policy)
     policies += (token.nodeIdentities + roles.flatMap(\.nodeIdentities)).map(\.policy)
@@ -42,9 +46,17 @@ package struct TokenPolicies {
     return policies
   }
 
+  package func authorizer(of token: ACLToken, fallback: CompiledRules.Fallback) -> PolicyAuthorizer {
+    let rules = CompiledRules.compile(policies, defaults: defaults, of: token.scope, fallback: fallback)
+    return PolicyAuthorizer(accessorID: token.accessorID, of: token.scope, rules: rules)
+  }
+
   private mutating func add(_ policy: ACLPolicy) {
     let isValid = datacenter.map { policy.isValid(in: $0) } ?? true
-    if isValid, seen.insert(policy.id).inserted { policies.append(policy) }
+    // A template may be linked twice, for different datacenters.
+    if isValid, seen.insert(datacenter == nil ? "\(policy.id) \(policy.datacenters)" : policy.id).inserted {
+      policies.append(policy)
+    }
   }
 }
 
@@ -77,9 +89,12 @@ extension CompiledRules {
     return CompiledRules(sources, of: scope, fallback: fallback)
   }
 
-  /// Equal for tokens that have the same rules.
-  static func version(of policies: [ACLPolicy], defaults: [ACLPolicy], in scope: Scope) -> [String] {
-    let own = policies.map(\.version)
+  /// Equal for tokens that have the same rules. A recorded token shares them with none, so that everything that follows its
+  /// permissions is checked again when the recording begins.
+  static func version(of policies: [ACLPolicy], defaults: [ACLPolicy], for token: ACLToken?) -> [String] {
+    let scope = token?.scope ?? .default
+    var own = policies.map(\.version)
+    if let token, let recording = token.recording { own.append("\(token.accessorID) since \(recording.since)") }
     return scope.isDefault && defaults.isEmpty ? own : own + ["in \(scope)"] + defaults.map(\.version)
   }
 }

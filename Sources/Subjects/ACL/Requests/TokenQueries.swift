@@ -34,12 +34,15 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
     /// - Parameters:
     ///   - fallback: the default policy.
     ///   - datacenter: policies that are limited to other datacenters are ignored.
-    package func authorizer(fallback: CompiledRules.Fallback, in datacenter: String) -> PolicyAuthorizer {
+    package func authorizer(
+      fallback: CompiledRules.Fallback, in datacenter: String, recorder: PermissionRecorder? = nil
+    ) -> PolicyAuthorizer {
       let valid = policies.filter { $0.isValid(in: datacenter) }
       let defaults = defaults.filter { $0.isValid(in: datacenter) }
       return PolicyAuthorizer(
         accessorID: token.accessorID, of: token.scope,
-        rules: CompiledRules.compile(valid, defaults: defaults, of: token.scope, fallback: fallback))
+        rules: CompiledRules.compile(valid, defaults: defaults, of: token.scope, fallback: fallback), recorder: recorder
+      )
     }
   }
 
@@ -49,6 +52,8 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
   private var sourceDatacenter = ""
   /// An agent without namespaces can do without defaults that only grant more than its default policy. Servers still apply them.
   private var callerKnowsNamespaces = true
+  /// See `ServerError.outdatedReader`.
+  private var callerEnforcesExtensions = true
 
   package init(_ name: Name, datacenter: String) {
     self.name = name
@@ -73,6 +78,12 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
       // A caller that resolves a secret may use it in another datacenter, and filters the policies itself.
       let place: String? = if case .accessor = name { datacenter } else { nil }
       let all = TokenPolicies(token, in: state, datacenter: place)
+      // An error would make the caller fall back on its down policy.
+      if isOpen,
+        token.isDisabled || (!callerEnforcesExtensions && (all.policies + all.defaults).contains(where: \.appliesGlobs))
+      {
+        return nil
+      }
       var found = Found(token: token, policies: all.policies, roles: all.roles, sourceDatacenter: sourceDatacenter)
       if callerKnowsNamespaces || all.defaults.contains(where: \.deniesAnything),
         let links = state.tables.record(of: token.scope)?.defaults
@@ -97,6 +108,7 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
     var request = ACLTokenGetRequest()
     request.datacenter = datacenter
     request.expanded = true
+    request.enforcesExtensions = true
     switch name {
     case .accessor(let id):
       request.tokenID = Secret(id)
@@ -113,6 +125,7 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
       request.tokenIDType == "accessor" ? .accessor(request.tokenID.revealed) : .secret(request.tokenID),
       datacenter: request.datacenter)
     callerKnowsNamespaces = request.options.knowsNamespaces
+    callerEnforcesExtensions = request.enforcesExtensions
   }
 
   package static func response(_ reply: Found?) -> ACLTokenResponse {
@@ -147,6 +160,8 @@ package struct ACLTokenGetRequest: RPCReadRequest {
   package var tokenIDType = ""
   /// Whether to include the token's policies and roles.
   package var expanded = false
+  /// See `ServerError.outdatedReader`.
+  package var enforcesExtensions = false
   package var datacenter = ""
   package var options = RPCQueryOptions()
 
@@ -156,6 +171,7 @@ package struct ACLTokenGetRequest: RPCReadRequest {
     $0.field("TokenID", \.tokenID)
     $0.field("TokenIDType", \.tokenIDType)
     $0.field("Expanded", \.expanded)
+    $0.field("EnforcesExtensions", \.enforcesExtensions, .omitEmptyOnWire)
     $0.field("Datacenter", \.datacenter)
     $0.embed(\.options)
   }
@@ -262,6 +278,8 @@ package struct TokenBatchRead: DescribedQuery, NamespacedQuery {
   package static let method = "ACL.TokenBatchRead"
   package static var isReplicated: Bool { true }
   package var accessors: [String] = []
+  /// See `ServerError.outdatedReader`.
+  private var enforcesExtensions = false
 
   package struct Found: RPCReply {
     package var tokens: [ACLToken] = []
@@ -282,7 +300,10 @@ package struct TokenBatchRead: DescribedQuery, NamespacedQuery {
   }
 
   package init() {}
-  package init(_ accessors: [String]) { self.accessors = accessors }
+  package init(_ accessors: [String]) {
+    self.accessors = accessors
+    enforcesExtensions = true
+  }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Found> {
     let now = WallClock.now()
@@ -299,8 +320,18 @@ package struct TokenBatchRead: DescribedQuery, NamespacedQuery {
     return false
   }
 
+  package func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<Found> {
+    var result = evaluate(state)
+    if !enforcesExtensions, result.value.tokens.contains(where: \.isDisabled) {
+      throw .outdatedReader(of: .disabledTokens)
+    }
+    _ = limit(&result.value, to: reader)
+    return LimitedResult(result)
+  }
+
   package static let arguments = describe("structs.ACLTokenBatchGetRequest") {
     $0.field("AccessorIDs", \.query.accessors)
+    $0.field("EnforcesExtensions", \.query.enforcesExtensions, .omitEmptyOnWire)
   }
 }
 

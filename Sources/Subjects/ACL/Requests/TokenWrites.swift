@@ -6,13 +6,14 @@ package import ProconsulStore
 package import ProconsulTelemetry
 
 /// Creates or updates a token and returns it.
-package struct TokenSet: DescribedWrite, NamespacedWrite {
+package struct TokenSet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.TokenSet"
   package static let duration = RequestMetrics.duration("acl.token.upsert")
 
   package var token = ACLToken()
   /// Whether the token must not exist yet; otherwise it has to.
   package var creates = false
+  var keepsManagement = false
 
   package init() {}
   package init(_ token: ACLToken, creates: Bool) {
@@ -26,17 +27,28 @@ package struct TokenSet: DescribedWrite, NamespacedWrite {
     var token = token
     if creates { try Self.begin(&token, context) } else { try Self.adopt(&token, context.state) }
     try Self.complete(&token, context.state)
-    return Self.command(token, context)
+    if token.isDisabled, context.state.aclToken(accessor: token.accessorID).value?.isDisabled != true {
+      if token.accessorID == ACLToken.anonymousAccessor {
+        throw .invalid("the anonymous token cannot be disabled: remove its policies instead")
+      }
+      try context.requireAllAgents(toSupport: [.disabledTokens])
+    }
+    let write = Self.command(token, context)
+    return creates ? write : try checkingLockout(write, context)
   }
 
   package static let arguments = describe("structs.ACLTokenSetRequest") {
     $0.field("ACLToken", \.write.token)
+
     $0.field("Create", \.write.creates)
+    $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
+
   }
 
   /// The log command; its response is the stored token.
   package static func command(_ token: ACLToken, _ context: WriteContext) -> PreparedWrite<ACLToken> {
     var token = token
+    if !token.isDisabled { token.disabled = nil }
     token.hash = token.contentHash
     var request = ACLTokenBatchSetRequest()
     request.tokens = [token]
@@ -69,6 +81,7 @@ package struct TokenSet: DescribedWrite, NamespacedWrite {
       }
     }
     token.createTime = context.now
+    token.recording = nil
     try setExpiration(&token, context)
   }
 
@@ -123,6 +136,8 @@ package struct TokenSet: DescribedWrite, NamespacedWrite {
     token.accessorID = old.accessorID
     token.expirationTime = old.expirationTime
     token.createTime = old.createTime
+    token.disabled = token.disabled ?? old.disabled
+    token.recording = old.recording
     token.authMethodNamespace = old.authMethodNamespace
   }
 
@@ -159,6 +174,7 @@ package struct TokenClone: NamespacedWrite {
     copy.accessorID = ""
     copy.secretID = Secret()
     copy.createIndex = 0
+    copy.disabled = nil
     if !description.isEmpty { copy.description = description }
     // The expiration time is kept, even if it is nearer than the minimum TTL.
     let expiration = copy.expirationTime
@@ -186,12 +202,13 @@ package struct TokenClone: NamespacedWrite {
 }
 
 /// Deletes a token. Returns false if it does not exist.
-package struct TokenDelete: DescribedWrite, NamespacedWrite {
+package struct TokenDelete: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.TokenDelete"
   package static let duration = RequestMetrics.duration("acl.token.delete")
   package var accessor = ""
   /// The secret that the request carries: a token cannot delete itself.
   package var requester = Secret()
+  var keepsManagement = false
 
   package init() {}
   package init(accessor: String, requester: Secret) {
@@ -209,21 +226,63 @@ package struct TokenDelete: DescribedWrite, NamespacedWrite {
     if token.secretID == requester {
       throw .invalid("a token cannot delete itself: send the request with another token")
     }
-    return .command(Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest([token.accessorID])))) {
-      (result) throws(ServerError) in
+    let command = Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest([token.accessorID])))
+    let write = PreparedWrite.command(command) { (result) throws(ServerError) in
       try result.success(prefix: "the token was not deleted: ")
     }
+    return try checkingLockout(write, context)
   }
 
-  package static let arguments = describe("structs.ACLTokenDeleteRequest") { $0.field("TokenID", \.write.accessor) }
+  package static let arguments = describe("structs.ACLTokenDeleteRequest") {
+    $0.field("TokenID", \.write.accessor)
+    $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
+  }
 
   package init(request: WriteArguments<Self>) {
-    self.init(accessor: request.write.accessor, requester: Secret(request.token))
+    self = request.write
+    requester = Secret(request.token)
   }
 
   /// On the wire, the response is the accessor of the deleted token; "" if there was none.
   package func response(_ reply: Bool) -> String { reply ? accessor : "" }
   package func reply(_ response: String) -> Bool { !response.isEmpty }
+}
+
+/// Begins a new recording of the permissions that a token uses, or ends it. Returns false if the token does not exist.
+package struct TokenRecord: DescribedWrite, NamespacedWrite {
+  package static let method = "ACL.TokenRecord"
+
+  var accessor = ""
+  var ends = false
+
+  package init() {}
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    try context.require(.aclWrite)
+    if let problem = ACLIdentifiers.problem(accessor, table: "token") { throw .invalid(problem) }
+    guard var token = context.state.aclToken(accessor: accessor).value else { return .immediate(false) }
+    token.recording = ends ? nil : ACLTokenRecording()
+    token.recording?.since = context.now
+    token.hash = token.contentHash
+    var request = ACLTokenBatchSetRequest()
+    request.tokens = [token]
+    // A concurrent change or deletion of the token must not be undone.
+    request.cas = true
+    return .command(Command(AccessControlCommand.setTokens(request))) { [token] (result) throws(ServerError) in
+      _ = try result.success(prefix: "the token was not saved: ")
+      guard context.current().aclToken(accessor: accessor).value?.recording == token.recording else {
+        throw .rejected("the token was changed at the same time: try again")
+      }
+      return true
+    }
+  }
+
+  package static let arguments = describe("ACLTokenRecordRequest") {
+    $0.field("AccessorID", \.write.accessor)
+    $0.field("End", \.write.ends)
+  }
+
+  package typealias Response = Bool
 }
 
 extension Timestamp {

@@ -20,6 +20,7 @@ package final class FederatedTokenResolver: AuthorizerResolver {
     self.secondary = secondary
     var settings = RemoteTokenResolver.Settings(nodeName: own.settings.nodeName)
     settings.fallback = own.settings.fallback
+    settings.usage = own.settings.usage
     settings.downPolicy = secondary.primary.downPolicy
     settings.tokenTTL = secondary.primary.tokenTTL
     settings.policyTTL = secondary.primary.tokenTTL

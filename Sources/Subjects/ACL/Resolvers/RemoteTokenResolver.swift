@@ -26,6 +26,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     package var tokenTTL = GoDuration.seconds(30)
     package var policyTTL = GoDuration.seconds(30)
     package var roleTTL = GoDuration.seconds(30)
+    package var usage: UsageJournal?
 
     package init(nodeName: String) { self.nodeName = nodeName }
   }
@@ -175,7 +176,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
   }
 
   private func store(_ found: TokenRead.Found?, _ secret: Secret) {
-    let policies = found.map { CompiledRules.version(of: $0.policies, defaults: $0.defaults, in: $0.token.scope) } ?? []
+    let policies = found.map { CompiledRules.version(of: $0.policies, defaults: $0.defaults, for: $0.token) } ?? []
     let before = cache.withLock { $0.known[secret] }
     var authorizer: PolicyAuthorizer?
     if let found {
@@ -183,7 +184,8 @@ package final class RemoteTokenResolver: AuthorizerResolver {
       if let old = before?.authorizer, before?.policies == policies, old.accessorID == found.token.accessorID {
         authorizer = old
       } else {
-        authorizer = found.authorizer(fallback: settings.fallback, in: datacenter)
+        authorizer = found.authorizer(
+          fallback: settings.fallback, in: datacenter, recorder: settings.usage?.recorder(for: found.token))
       }
     } else if secret == ACLToken.anonymousSecret {
       // A new cluster has no anonymous token yet.

@@ -129,7 +129,7 @@ package final class TokenResolver: AuthorizerResolver {
     throws(AccessControlError) -> CachedToken
   {
     let start = MetricClock.now
-    let row = snapshot.aclTokenRow(secret: secret)
+    let row = snapshot.aclTokenRow(secret: secret).flatMap { $0.value.isDisabled ? nil : $0 }
     let found: CachedToken
     if let known, let row, Self.isUnchanged(known, row, in: snapshot) {
       TokenMetrics.cacheHit.increment()
@@ -164,12 +164,14 @@ package final class TokenResolver: AuthorizerResolver {
     let scope = row?.value.scope ?? .default
     let policies = all?.policies ?? []
     let defaults = all?.defaults ?? []
-    let key = CompiledRules.version(of: policies, defaults: defaults, in: scope)
+    let key = CompiledRules.version(of: policies, defaults: defaults, for: row?.value)
     let rules = rules(for: key) {
       CompiledRules.compile(policies, defaults: defaults, of: scope, fallback: settings.fallback)
     }
     let accessor = row?.value.accessorID ?? ACLToken.anonymousAccessor
-    return CachedToken(row, PolicyAuthorizer(accessorID: accessor, of: scope, rules: rules), rulesKey: key)
+    let recorder = row.flatMap { settings.usage?.recorder(for: $0.value) }
+    return CachedToken(
+      row, PolicyAuthorizer(accessorID: accessor, of: scope, rules: rules, recorder: recorder), rulesKey: key)
   }
 
   private func rules(for key: [String], compile: () -> CompiledRules) -> CompiledRules {

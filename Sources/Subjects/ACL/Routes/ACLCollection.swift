@@ -80,7 +80,7 @@ extension ACLCollection {
     try ACL.requireEnabled(api)
     let item = try ACL.decode(Item.self, request, what: bodyName)
     if let presetKeyError, !key(of: item).isEmpty { throw presetKeyError }
-    write(item, request.datacenter, exchange)
+    write(item, request, exchange)
   }
 
   static func update(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -90,19 +90,19 @@ extension ACLCollection {
     let given = self.key(of: item)
     if !given.isEmpty, given != key { throw mismatch }
     setKey(key, of: &item)
-    write(item, request.datacenter, exchange)
+    write(item, request, exchange)
   }
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
-    exchange.write(deletion(try key(request)), datacenter: request.datacenter) { reply in
+    ACL.write(deletion(try key(request)), request, exchange) { reply in
       guard isDeleted(reply) else { return exchange.fail(nothingToDelete) }
       exchange.bool(true)
     }
   }
 
-  private static func write(_ item: Item, _ datacenter: String, _ exchange: Exchange) {
-    exchange.write(change(item), datacenter: datacenter) { stored in
+  private static func write(_ item: Item, _ request: borrowing Request, _ exchange: Exchange) {
+    ACL.write(change(item), request, exchange) { stored in
       exchange.json { stored.encodeJSON(&$0) }
     }
   }

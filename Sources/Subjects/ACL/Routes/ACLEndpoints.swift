@@ -3,7 +3,7 @@ import NIOCore
 import ProconsulAuthorization
 import ProconsulHTTPServer
 import ProconsulKernel
-import ProconsulRoutes
+package import ProconsulRoutes
 
 /// `/v1/acl/`: tokens, policies, roles and what belongs to them.
 extension Endpoints {
@@ -67,10 +67,23 @@ extension Endpoints {
       Route(
         .put, write, in: .namespace, ACLTokens.update,
         doc: .init(
-          "Updates a token, or copies it if the path ends in `/clone`.", suffix: ":accessor", needs: "acl:write")),
+          "Updates a token, or copies it if the path ends in `/clone`.", suffix: ":accessor", needs: "acl:write",
+          parameters: [ACL.keepManagement])),
       Route(
         .delete, write, in: .namespace, unknownToken: ACLTokens.nothingToDelete, ACLTokens.delete,
-        doc: .init("Deletes a token.", suffix: ":accessor", needs: "acl:write"))),
+        doc: .init("Deletes a token.", suffix: ":accessor", needs: "acl:write", parameters: [ACL.keepManagement]))),
+    Endpoint(
+      "/v1/acl/recording/", [],
+      Route(
+        .put, write, in: .namespace, ACLTokens.record,
+        doc: .init(
+          "Begins a new recording of the permissions that a token uses.", suffix: ":accessor", needs: "acl:write",
+          isAddition: true)),
+      Route(
+        .delete, write, in: .namespace, ACLTokens.record,
+        doc: .init(
+          "Ends the recording of a token, and keeps its result.", suffix: ":accessor", needs: "acl:write",
+          isAddition: true))),
   ]
 
   private static let policies =
@@ -107,11 +120,13 @@ extension Endpoints {
         Route(
           .put, write, in: .namespace, Items.update,
           doc: .init(
-            "Updates \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write")),
+            "Updates \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write",
+            parameters: Items.Change.self is any LockoutCheckedWrite.Type ? [ACL.keepManagement] : [])),
         Route(
           .delete, write, in: .namespace, unknownToken: Items.nothingToDelete, Items.delete,
           doc: .init(
-            "Deletes \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write"))),
+            "Deletes \(Items.article) \(Items.noun).", suffix: ":\(Items.keyName.lowercased())", needs: "acl:write",
+            parameters: Items.Deletion.self is any LockoutCheckedWrite.Type ? [ACL.keepManagement] : []))),
     ]
   }
 
@@ -167,7 +182,7 @@ extension Endpoints {
 
 package enum ACL {
   /// All of `/v1/acl/` requires ACLs to be enabled.
-  static func requireEnabled(_ api: API) throws(HTTPError) {
+  package static func requireEnabled(_ api: API) throws(HTTPError) {
     if !api.settings.aclEnabled { throw HTTPError(.unauthorized, MatchedPhrase.aclDisabled) }
   }
 

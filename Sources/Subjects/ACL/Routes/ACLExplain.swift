@@ -155,7 +155,7 @@ extension Explanation {
       writer.string("rule")
       for (name, value) in [
         ("PolicyID", origin.policyID), ("PolicyName", origin.policyName),
-        ("Rule", origin.rule.resource.rawValue + (origin.rule.isPrefix ? "_prefix" : "")),
+        ("Rule", origin.rule.keyword),
         ("RuleSegment", origin.rule.name), ("RulePolicy", origin.rule.level.rawValue),
       ] {
         writer.member(name)

@@ -4,44 +4,64 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulRoutes
 
-/// `/v1/acl/templated-polic…`: the templates that every cluster has.
+/// `/v1/acl/templated-polic…`: the built-in templates, and the policies that are templates.
 enum ACLTemplates {
   static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
-    exchange.json { writer in
-      writer.beginObject()
-      for template in PolicyTemplate.all.sorted(by: { bytewiseLess($0.name, $1.name) }) {
-        writer.member(template.name)
-        template.encodeJSON(&writer)
+    let options = request.readOptions(exchange)
+    @Sendable func show(_ stored: [ACLPolicy]) {
+      exchange.json { writer in
+        writer.beginObject()
+        for template in (PolicyTemplate.all + stored.compactMap(PolicyTemplate.init)).sorted(by: {
+          bytewiseLess($0.name, $1.name)
+        }) {
+          writer.member(template.name)
+          template.encodeJSON(&writer)
+        }
+        writer.endObject()
       }
-      writer.endObject()
+    }
+    exchange.read(PolicyList(), options) { policies in
+      let ids = policies.value.filter(\.isTemplate).map(\.id)
+      if ids.isEmpty { return show([]) }
+      // The exchange follows one call at a time, and is done with the first only when this closure has returned.
+      exchange.loop.execute { exchange.read(PolicyBatchRead(ids), options) { show($0.value) } }
     }
   }
 
   static func readByName(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    try ACL.requireEnabled(api)
-    let name = request.suffix
-    if name.isEmpty { throw .badRequest("The path names no template; see /v1/acl/templated-policies") }
-    guard let template = PolicyTemplate.named(name) else {
-      throw .badRequest("There is no template \(name.goQuoted); see /v1/acl/templated-policies")
-    }
-    exchange.json { template.encodeJSON(&$0) }
+    try find(try name(in: request, api), request, exchange) { template in exchange.json { template.encodeJSON(&$0) } }
   }
 
   static func preview(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let name = try name(in: request, api)
+    let variables = try ACL.decode(ACLTemplatedPolicyVariables.self, request, what: "Failed to decode request body")
+    try find(name, request, exchange) { template in
+      if let problem = TemplateRules.nameProblem(template, variables) {
+        return exchange.fail(.badRequest("The variables do not fit template \(name.goQuoted): \(problem)"))
+      }
+      let policy = template.policy(variables, datacenters: [])
+      exchange.json { policy.encodeJSON(&$0) }
+    }
+  }
+
+  private static func name(in request: borrowing Request, _ api: API) throws(HTTPError) -> String {
     try ACL.requireEnabled(api)
-    let name = request.suffix
-    if name.isEmpty { throw .badRequest("The path names no template; see /v1/acl/templated-policies") }
-    let variables = try ACL.decode(
-      ACLTemplatedPolicyVariables.self, request, what: "Failed to decode request body")
-    guard let template = PolicyTemplate.named(name) else {
-      throw .badRequest("There is no template \(name.goQuoted); see /v1/acl/templated-policies")
+    if request.suffix.isEmpty { throw .badRequest("The path names no template; see /v1/acl/templated-policies") }
+    return request.suffix
+  }
+
+  private static func find(
+    _ name: String, _ request: borrowing Request, _ exchange: Exchange,
+    _ show: @escaping @Sendable (PolicyTemplate) -> Void
+  ) throws(HTTPError) {
+    if let template = PolicyTemplate.named(name) { return show(template) }
+    let unknown = HTTPError.badRequest("There is no template \(name.goQuoted); see /v1/acl/templated-policies")
+    guard ACLNames.problem(ofPolicy: name) == nil else { throw unknown }
+    exchange.read(PolicyRead(name: name), request.readOptions(exchange)) { answer in
+      guard let template = answer.value.flatMap({ PolicyTemplate($0.value) }) else { return exchange.fail(unknown) }
+      show(template)
     }
-    if let problem = TemplateRules.nameProblem(template, variables) {
-      throw .badRequest("The variables do not fit template \(name.goQuoted): \(problem)")
-    }
-    let policy = template.policy(variables, datacenters: [])
-    exchange.json { policy.encodeJSON(&$0) }
   }
 }
 
@@ -85,7 +105,7 @@ enum ACLAuthorize {
       do throws(PermissionError) {
         let permission = try Permission(
           resource: question.resource, access: question.access, name: question.segment)
-        answers.append((question, permissions.in(question.scope(in: exchange)).allows(permission)))
+        answers.append((question, permissions.in(question.scope(in: exchange)).authorizer.wouldAllow(permission)))
       } catch {
         throw .badRequest(error.description)
       }

@@ -113,7 +113,7 @@ enum ACLTokens {
       throw .badRequest("The body's AccessorID differs from the one in the path; omit it from the body")
     }
     token.accessorID = suffix
-    exchange.write(TokenSet(token, creates: false), datacenter: request.datacenter) { token in
+    ACL.write(TokenSet(token, creates: false), request, exchange) { token in
       exchange.json { token.encodeJSON(&$0) }
     }
   }
@@ -129,10 +129,22 @@ enum ACLTokens {
     }
   }
 
+  /// PUT begins a recording, and DELETE ends it.
+  static func record(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try ACL.requireEnabled(api)
+    var change = TokenRecord()
+    change.accessor = try accessor(request)
+    change.ends = request.method == .delete
+    exchange.write(change, datacenter: request.datacenter) { found in
+      guard found else { return exchange.fail(missing) }
+      exchange.bool(true)
+    }
+  }
+
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     let removal = TokenDelete(accessor: try accessor(request), requester: Secret(exchange.token))
-    exchange.write(removal, datacenter: request.datacenter) { found in
+    ACL.write(removal, request, exchange) { found in
       guard found else { return exchange.fail(nothingToDelete) }
       exchange.bool(true)
     }

@@ -90,10 +90,22 @@ package enum AccessControlCommand: LogCommand {
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] { [RequiredPermission(.aclWrite)] }
 
-  /// These two take permissions away from a client that causes an overload.
+  package var requiredFeatures: [LogFeature] {
+    let ofType = commandType.feature.map { [$0] } ?? []
+    return switch self {
+    case .setTokens(let request): ofType + request.tokens.flatMap(\.features)
+    case .setPolicies(let request): ofType + request.policies.flatMap(\.features)
+    default: ofType
+    }
+  }
+
+  package static var contentFeatures: [LogFeature] { [.globRules, .storedTemplates, .disabledTokens, .recordedTokens] }
+
+  /// These take permissions away from a client that causes an overload.
   package var isEssential: Bool {
     switch self {
     case .deleteTokens, .setPolicies: true
+    case .setTokens(let request): request.tokens.allSatisfy(\.isDisabled)
     default: false
     }
   }

@@ -1,3 +1,4 @@
+import ProconsulAuthorization
 package import Model
 import ProconsulKernel
 package import ProconsulStore
@@ -28,6 +29,15 @@ extension StateSnapshot {
   }
 
   private static let tokenWatch: [WatchPoint] = [.index(IndexName.aclTokens)]
+
+  /// Whether any namespace has a token with this accessor.
+  package func hasToken(accessor: String) -> Bool {
+    tables[shared: Schemas.aclTokens][.of(accessor)] != nil
+      || tables.namespaceTokens.rows.values(prefix: .of(accessor, closed: true)).contains { _ in true }
+  }
+
+  /// Those of this namespace.
+  package var tokenAccessors: [String] { tables.aclTokens.rows.values.map(\.value.accessorID) }
 
   /// The token as stored.
   package func aclTokenRow(secret: Secret) -> Row<ACLToken>? { tables.aclToken(secret) }
@@ -90,9 +100,10 @@ extension StateSnapshot {
 
   /// The token with current names in its links and without links to deleted objects.
   private func withCurrentLinks(_ token: ACLToken) -> ACLToken {
-    if token.policies.isEmpty, token.roles.isEmpty { return token }
+    if token.policies.isEmpty, token.roles.isEmpty, token.templatedPolicies.isEmpty { return token }
     var token = token
     token.policies = currentPolicies(token.policies)
+    token.templatedPolicies = currentTemplates(token.templatedPolicies)
     token.roles = token.roles.compactMap { link in
       tables.aclRoles[.of(link.id)].map { ACLLink(id: $0.value.id, name: $0.value.name) }
     }
@@ -102,6 +113,16 @@ extension StateSnapshot {
   private func currentPolicies(_ links: [ACLLink]) -> [ACLLink] {
     links.compactMap { link in
       tables.aclPolicies[.of(link.id)].map { ACLLink(id: $0.value.id, name: $0.value.name) }
+    }
+  }
+
+  private func currentTemplates(_ links: [ACLTemplatedPolicy]) -> [ACLTemplatedPolicy] {
+    links.compactMap { link in
+      if link.isBuiltin { return link }
+      guard let stored = tables.aclPolicies[.of(link.templateID)] else { return nil }
+      var link = link
+      link.templateName = stored.value.name
+      return link
     }
   }
 
@@ -124,6 +145,15 @@ extension StateSnapshot {
       index: tables.index(of: IndexName.aclPolicies),
       value: Array(tables.aclPolicies.index(Schemas.ACLNameIndex.name).values),
       watch: [.index(IndexName.aclPolicies)])
+  }
+
+  /// A built-in template, or one of this namespace.
+  func policyTemplate(named name: String) -> PolicyTemplate? {
+    PolicyTemplate.named(name) ?? aclPolicy(name: name).value.flatMap { PolicyTemplate($0.value) }
+  }
+
+  func policyTemplate(id: String) -> PolicyTemplate? {
+    PolicyTemplate.identified(id) ?? aclPolicy(id: id).value.flatMap { PolicyTemplate($0.value) }
   }
 
   // MARK: Roles
@@ -156,9 +186,10 @@ extension StateSnapshot {
   }
 
   private func withCurrentLinks(_ role: ACLRole) -> ACLRole {
-    if role.policies.isEmpty { return role }
+    if role.policies.isEmpty, role.templatedPolicies.isEmpty { return role }
     var role = role
     role.policies = currentPolicies(role.policies)
+    role.templatedPolicies = currentTemplates(role.templatedPolicies)
     return role
   }
 
@@ -233,4 +264,19 @@ extension Tables {
       ?? namespaceTokens.index(Schemas.NamespaceTokenIndex.secret).values(prefix: key).first { _ in true }
     return row.flatMap { $0.value.secretID == secret ? $0 : nil }
   }
+}
+
+extension [ACLTemplatedPolicy] {
+  /// The links to those of the templates that are stored as policies.
+  var storedLinks: [ACLLink] { filter { !$0.isBuiltin }.map { ACLLink(id: $0.templateID) } }
+}
+
+extension ACLToken {
+  /// To its policies and its stored templates.
+  var policyLinks: [ACLLink] { policies + templatedPolicies.storedLinks }
+}
+
+extension ACLRole {
+  /// To its policies and its stored templates.
+  var policyLinks: [ACLLink] { policies + templatedPolicies.storedLinks }
 }

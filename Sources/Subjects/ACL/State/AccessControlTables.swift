@@ -48,7 +48,7 @@ extension Schemas {
     primary: { .of($0.value.accessorID) },
     indexes: [
       .init { [secretKey($0.value.secretID)] },
-      .init { token in token.value.policies.map { .of($0.id, token.value.accessorID) } },
+      .init { token in token.value.policyLinks.map { .of($0.id, token.value.accessorID) } },
       .init { token in token.value.roles.map { .of($0.id, token.value.accessorID) } },
       .init { $0.value.authMethod.isEmpty ? [] : [.of($0.value.authMethod, $0.value.accessorID)] },
       .init { token in token.value.expirationTime.map { [timeKey($0) + Key.of(token.value.accessorID)] } ?? [] },
@@ -94,7 +94,7 @@ extension Schemas {
     primary: { .of($0.value.id) },
     indexes: [
       .init { [.of($0.value.name)] },
-      .init { role in role.value.policies.map { .of($0.id, role.value.id) } },
+      .init { role in role.value.policyLinks.map { .of($0.id, role.value.id) } },
     ])
 
   enum ACLBindingRuleIndex { static let authMethod = 0 }

@@ -25,7 +25,7 @@ extension StateSnapshot {
   private func watch(of row: Row<ACLToken>) -> [WatchPoint] {
     let secret = row.value.secretID
     let roles = row.value.roles
-    let policies = row.value.policies + roles.flatMap { tables.aclRoles[.of($0.id)]?.value.policies ?? [] }
+    let policies = row.value.policyLinks + roles.flatMap { tables.aclRoles[.of($0.id)]?.value.policyLinks ?? [] }
     if roles.count + policies.count > Self.linkMax {
       return [.aclToken(secret), .index(IndexName.aclPolicies), .index(IndexName.aclRoles)]
     }
@@ -64,7 +64,9 @@ extension StateSnapshot {
     let lastOfRoles = tables.index(of: IndexName.aclRoles)
     let lastOfPolicies = tables.index(of: IndexName.aclPolicies)
     let roles = token.roles.map { tables.aclRoles[.of($0.id)]?.value }
-    let policies = (token.policies + roles.flatMap { $0?.policies ?? [] }).map { tables.aclPolicies[.of($0.id)]?.value }
+    let policies = (token.policyLinks + roles.flatMap { $0?.policyLinks ?? [] }).map {
+      tables.aclPolicies[.of($0.id)]?.value
+    }
     return token.modifyIndex > earlier
       || roles.contains { $0?.modifyIndex ?? lastOfRoles > earlier }
       || policies.contains { $0?.modifyIndex ?? lastOfPolicies > earlier }

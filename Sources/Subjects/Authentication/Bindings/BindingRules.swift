@@ -1,5 +1,5 @@
 package import Model
-import ProconsulAuthorization
+package import ProconsulAuthorization
 
 /// What a binding rule grants to a matching identity.
 package enum Binding: Sendable, Equatable {
@@ -16,12 +16,12 @@ package enum BindingRules {
   ///
   /// - Throws: `AuthenticationError.rule` for a matching rule whose name is invalid for this identity.
   package static func bindings(
-    of identity: Identity, by rules: [ACLBindingRule]
+    of identity: Identity, by rules: [ACLBindingRule], templates: (String) -> PolicyTemplate? = PolicyTemplate.named
   ) throws(AuthenticationError) -> [Binding] {
     let variables = identity.variables
     var bindings: [Binding] = []
     for rule in rules where (try? identity.matches(rule.selector)) ?? false {
-      bindings.append(try binding(rule, variables))
+      bindings.append(try binding(rule, variables, templates))
     }
     return bindings
   }
@@ -30,7 +30,9 @@ package enum BindingRules {
   ///
   /// - Parameter template: an example identity of the rule's auth method.
   /// - Throws: `AuthenticationError.rule`
-  package static func check(_ rule: ACLBindingRule, _ template: Identity) throws(AuthenticationError) {
+  package static func check(
+    _ rule: ACLBindingRule, _ template: Identity, templates: (String) -> PolicyTemplate? = PolicyTemplate.named
+  ) throws(AuthenticationError) {
     do throws(FilterError) {
       _ = try template.matches(rule.selector)
     } catch {
@@ -46,16 +48,16 @@ package enum BindingRules {
       throw .rule(prefix + "invalid Binding Rule: unknown BindType \(rule.bindType.goQuoted)")
     }
     do throws(AuthenticationError) {
-      _ = try binding(rule, template.variables.mapValues { _ in "fake" })
+      _ = try binding(rule, template.variables.mapValues { _ in "fake" }, templates)
     } catch {
       throw .rule(prefix + "failed to validate bindType \(rule.bindType.goQuoted): \(error)")
     }
   }
 
   private static func binding(
-    _ rule: ACLBindingRule, _ variables: [String: String]
+    _ rule: ACLBindingRule, _ variables: [String: String], _ templates: (String) -> PolicyTemplate?
   ) throws(AuthenticationError) -> Binding {
-    if rule.bindType == "templated-policy" { return .template(try templatedPolicy(rule, variables)) }
+    if rule.bindType == "templated-policy" { return .template(try templatedPolicy(rule, variables, templates)) }
     let name: String
     do throws(Interpolation.Problem) {
       name = try interpolate(rule.bindName, variables)
@@ -78,9 +80,9 @@ package enum BindingRules {
   }
 
   private static func templatedPolicy(
-    _ rule: ACLBindingRule, _ variables: [String: String]
+    _ rule: ACLBindingRule, _ variables: [String: String], _ templates: (String) -> PolicyTemplate?
   ) throws(AuthenticationError) -> ACLTemplatedPolicy {
-    guard let template = PolicyTemplate.named(rule.bindName) else {
+    guard let template = templates(rule.bindName) else {
       throw .rule(
         "BindName is none of the templates in `consul acl templated-policy list`: \(rule.bindName)")
     }

@@ -29,10 +29,10 @@ extension StateTransaction {
 }
 
 extension StateSnapshot {
-  /// The entries of the system metadata whose keys have this prefix. The table is small.
+  /// The entries of the system metadata whose keys have this prefix.
   package func systemMetadata(prefix: String) -> QueryResult<[Row<SystemMetadataEntry>]> {
     QueryResult(
-      index: systemMetadataIndex, value: tables.systemMetadata.rows.values.filter { $0.value.key.hasPrefix(prefix) },
+      index: systemMetadataIndex, value: Array(tables.systemMetadata.rows.values(prefix: .of(prefix))),
       watch: [.index(IndexName.systemMetadata)])
   }
 

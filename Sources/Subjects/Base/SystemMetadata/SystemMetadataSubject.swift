@@ -7,7 +7,7 @@ package import ProconsulTelemetry
 
 /// Keys and values in which servers record facts about the cluster itself.
 package enum SystemMetadataSubject: Subject {
-  package static let commands: [any LogCommand.Type] = [SystemMetadataRequest.self]
+  package static let commands: [any LogCommand.Type] = [SystemMetadataRequest.self, ObservationUpdate.self]
 
   package static let snapshotSections = [
     SnapshotSection(
@@ -20,6 +20,10 @@ package enum SystemMetadataSubject: Subject {
     }
     .withFeatures(ofRecord: \SystemMetadataEntry.features) {
       Set($0.systemMetadata.rows.values.lazy.flatMap(\.value.features))
+    }
+    .comparing { tables, writer in
+      try writer.add(
+        rows: tables.systemMetadata.rows.values.lazy.filter { !$0.value.key.hasPrefix(ObservationUpdate.keyPrefix) })
     }
     .renewable
   ]

@@ -19,7 +19,8 @@ import Testing
     ACLToken.self, ACLPolicy.self, ACLRole.self, ACLAuthMethod.self, ACLBindingRule.self, Peering.self,
     ResolvedExportedService.self, RaftPeer.self, AgentMember.self, Diagnosis.self, HealthProblem.self,
     UIServiceListing.self, UITopology.self, InstanceMatch.self, MeshCaller.self, ParsedDraft.self, PermissionMatch.self,
-    TapFailure.self, CatalogChange.self, Namespace.self, Partition.self,
+    TapFailure.self, CatalogChange.self, Namespace.self, Partition.self, TokenUses.self, LeastPolicyReport.self,
+    AuditReport.self, SamenessGroup.self,
   ]
 
   @Test func typesMatchTheSchemas() throws {

@@ -1,7 +1,9 @@
+import ProconsulTestSupport
 import Model
 import ProconsulAuthorization
 import ProconsulChecks
 import ProconsulLocalAgent
+import ProconsulMeshRules
 import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
@@ -62,13 +64,15 @@ import Testing
     "PUT /v1/operator/autopilot/configuration", "POST /v1/operator/keyring", "PUT /v1/operator/keyring",
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
     "PUT /v1/operator/feature/", "PUT /v1/operator/state/compare", "PUT /v1/operator/throttles",
-    "DELETE /v1/operator/throttles", "PUT /v1/operator/state/repair",
+    "DELETE /v1/operator/throttles", "PUT /v1/operator/state/repair", "PUT /v1/connect/intentions/audit",
+    "POST /v1/agent/connect/audit",
     "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/", "PUT /v1/partition", "PUT /v1/partition/",
     "DELETE /v1/partition/",
   ]
 
   /// Routes that need no permission of their own.
   private static let open: [Case] = []
+  private static let auditedCall = #"{"SourceName":"any","DestinationName":"secret"}"#
 
   private static let session = "aaaaaaaa-0000-0000-0000-000000000001"
   private static let query = "aaaaaaaa-0000-0000-0000-000000000002"
@@ -424,6 +428,13 @@ import Testing
       Case(path: token + "/clone", body: "{}", needs: [.aclWrite]),
     ],
     "DELETE /v1/acl/token/": [Case(path: token, needs: [.aclWrite])],
+    "GET /v1/acl/token-uses": aclRead,
+    "PUT /v1/acl/recording/": [Case(path: token, needs: [.aclWrite])],
+    "DELETE /v1/acl/recording/": [Case(path: token, needs: [.aclWrite])],
+    "GET /v1/acl/least-policy/": [Case(path: token, needs: [.aclRead], success: 404)],
+    "GET /v1/connect/intentions/audit": [Case(needs: [.intentionRead("secret")], refusal: .hidden)],
+    "PUT /v1/connect/intentions/audit": [Case(body: auditedCall, needs: [.intentionWrite("secret")])],
+    "POST /v1/agent/connect/audit": [Case(body: "[\(auditedCall)]", needs: [.serviceWrite("secret")])],
     "GET /v1/acl/policies": aclRead,
     "PUT /v1/acl/policy": [Case(body: #"{"Name":"new"}"#, needs: [.aclWrite])],
     "GET /v1/acl/policy/name/": [Case(path: "secret", needs: [.aclRead])],
@@ -565,6 +576,11 @@ import Testing
     var source = SourceIntention()
     (source.name, source.action, source.type, source.precedence) = ("any", Intention.allow, "consul", 9)
     source.legacyID = Self.intention
+    source.auditsDenial = true
+    var observations = ObservationDraft(backend.store.current)
+    let call = AuditedCall(from: ServiceName("any"), to: ServiceName("secret"))
+    observations[AuditedCall.self, call.key] = call
+    if let command = observations.command { backend.apply(command) }
     intentions.sources = [source]
     backend.apply(.configEntry(ConfigEntryRequest(.upsert, ConfigEntry(intentions))))
     var (node, gateway, instance) = (Node(), NodeService(), CheckServiceNode())

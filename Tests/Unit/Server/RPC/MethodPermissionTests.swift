@@ -57,7 +57,8 @@ import Testing
     "ACL.AuthMethodSet", "ACL.AuthMethodDelete", "ACL.BindingRuleSet", "ACL.BindingRuleDelete",
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
     "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
-    "Operator.AutopilotSetConfiguration", "Operator.ThrottleApply", "Internal.AssignManualServiceVIPs",
+    "Operator.AutopilotSetConfiguration", "Operator.ThrottleApply", "ACL.TokenRecord", "Intention.AuditReport",
+    "Intention.AuditAllow", "Internal.AssignManualServiceVIPs",
     "FederationState.Apply",
     "Operator.CompareStates", "Namespace.Write", "Namespace.Delete", "Partition.Write", "Partition.Delete",
   ]
@@ -308,6 +309,21 @@ import Testing
     write([.operatorWrite]) { _ in AutopilotSetConfiguration(AutopilotConfiguration()) },
     write([.operatorWrite]) { _ in CompareStates() },
     read([.operatorRead], .denied, secret: "") { _ in ThrottleList() },
+    // Whoever knows a secret may say that it was used. `RoutePermissionTests` has the filtering of audited calls.
+    open("ACL.TokenUseReport"), open("ACL.RecordingReport"), open("Intention.AuditList"),
+    read([.aclRead], .denied, secret: "") { _ in TokenUseList() },
+    read([.aclRead], .denied, secret: "") { RecordingRead(accessor: $0.token) },
+    write([.aclWrite]) { world in
+      var write = TokenRecord()
+      write.accessor = world.token
+      return write
+    },
+    write([.serviceWrite("secret")]) { _ in
+      AuditedCallReport(calls: [AuditedCall(from: ServiceName("a"), to: ServiceName("secret"))])
+    },
+    write([.intentionWrite("secret")]) { _ in
+      AuditedCallAllow(call: AuditedCall(from: ServiceName("a"), to: ServiceName("secret")))
+    },
     write([.operatorWrite]) { _ in
       var write = ThrottleApply()
       write.throttle.address = "192.0.2.1"

@@ -123,6 +123,7 @@ enum ProxyCommand {
           defer { tasks.cancelAll() }
           tasks.addTask { try await source.feed(proxy) }
           tasks.addTask { await proxy.waitUntilReplaced() }
+          tasks.addTask { try await AuditReports(proxy: proxy, client: source.client).run() }
           if let parent {
             tasks.addTask { while CurrentProcess.parentID == parent { try await Task.sleep(for: .milliseconds(250)) } }
           }
@@ -135,6 +136,7 @@ enum ProxyCommand {
     }
     source.logger.info("draining connections")
     await proxy.stop()
+    await AuditReports(proxy: proxy, client: source.client).send()
   }
 }
 

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProconsulAuthorization
 import ProconsulHTTPServer
@@ -297,12 +298,34 @@ enum Intentions {
         let decision = IntentionDecision(
           source: source, among: answer.value.first ?? [], allowsByDefault: allowsByDefault)
         respond(decision.isAllowed, decision.reason)
+        guard decision.isAllowed else { return }
+        audit(AuditedCall(from: source, to: ServiceName(asked.target, in: options.scope)), decision, options, exchange)
       }
     }
     if source.scope.isInSamePartition(as: request.scope) { return decide() }
     exchange.readCached(ImportingPartitions(service: asked.target), options) { answer in
       if answer.value.contains(source.partition) { return decide() }
       respond(false, "The service is not exported to partition \(source.partition)")
+    }
+  }
+
+  /// Notes an allowed connection if a denial in audit mode would cut it.
+  private static func audit(
+    _ call: AuditedCall, _ decision: IntentionDecision, _ options: QueryOptions, _ exchange: Exchange
+  ) {
+    guard let journal = exchange.api.components[AuditJournal.self] else { return }
+    var call = call
+    call.count = 1
+    call.first = WallClock.now()
+    call.last = call.first
+    if let intention = decision.intention {
+      if intention.auditsDenial { journal.note(call, token: options.token) }
+      return
+    }
+    exchange.api.cache.query(ConfigEntryGet(.mesh, "mesh"), options, on: exchange.loop) { [call] result in
+      if (try? result.get())?.answer.value?.as(MeshDefaults.self)?.auditsDefaultDeny == true {
+        journal.note(call, token: options.token)
+      }
     }
   }
 }

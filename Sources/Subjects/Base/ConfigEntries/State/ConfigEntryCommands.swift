@@ -63,7 +63,7 @@ extension IntentionRequest: RecordCommand {
     return [.intentions] + (mutation?.value?.features ?? []).compactMap { $0 }
   }
 
-  package static var contentFeatures: [LogFeature] { [.tokenOfCaller, .sourceOfPeer, .sourceOfGroup] }
+  package static var contentFeatures: [LogFeature] { [.tokenOfCaller, .sourceOfPeer, .sourceOfGroup, .auditedDenials] }
 
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {
     state.resultIfEntriesStay(Command(self))

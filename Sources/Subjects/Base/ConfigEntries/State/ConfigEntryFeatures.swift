@@ -12,6 +12,8 @@ extension LogFeature {
   static let sourceOfPeer = LogFeature(name: "an intention for a service of a peer", consul: ReleaseNumber(1, 14))
   static let sourceOfGroup = LogFeature(name: "an intention for a sameness group", consul: ReleaseNumber(1, 16))
 
+  /// Consul would drop the field, and earlier releases stop at it.
+  static let auditedDenials = LogFeature(name: "a denial in audit mode", consul: nil, own: ReleaseNumber(0, 4))
   /// The community edition knows the kind, but refuses it.
   static let samenessGroups = LogFeature(name: "a sameness group", consul: nil, own: ReleaseNumber(0, 4))
 
@@ -45,6 +47,7 @@ extension ConfigEntry {
   }
 
   private var contentFeatures: [LogFeature] {
+    if self.as(MeshDefaults.self)?.auditsDefaultDeny == true { return fieldFeatures + [.auditedDenials] }
     guard let intentions = self.as(ServiceIntentions.self) else { return fieldFeatures }
     let own = intentions.jwt == nil ? nil : LogFeature.tokenOfCaller
     return ([own] + intentions.sources.flatMap { $0.features }).compactMap { $0 }
@@ -56,6 +59,7 @@ extension SourceIntention {
     [
       permissions.contains { $0.jwt != nil } ? LogFeature.tokenOfCaller : nil,
       peer.isEmpty ? nil : LogFeature.sourceOfPeer, samenessGroup.isEmpty ? nil : LogFeature.sourceOfGroup,
+      auditsDenial || permissions.contains(where: \.auditsDenial) ? LogFeature.auditedDenials : nil,
     ]
   }
 }

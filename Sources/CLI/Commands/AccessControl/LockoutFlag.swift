@@ -1,0 +1,19 @@
+import ConsulClient
+
+/// The flag without which no command takes away the last management token.
+enum LockoutFlag {
+  static let flag = Flag.bool("allow-lockout", "Make the change even if no lasting management token is left after it.")
+
+  /// Runs a change that the servers refuse, unless the flag is given, if it would lock the operators out.
+  static func change<Result>(
+    _ failure: String, _ invocation: Invocation, _ work: (AccessControlEndpoint) async throws -> Result
+  ) async throws -> Result {
+    let acl = try invocation.client().acl
+    return try await explaining(failure) {
+      try await work(invocation[flag] ? acl : acl.keepingManagement)
+    } unless: { error in
+      guard case ClientError.unexpectedStatus(409, let reason) = error else { return nil }
+      return CommandFailure("\(failure): \(reason), or pass -\(flag.name)")
+    }
+  }
+}

@@ -1,0 +1,77 @@
+import ConsulClient
+import Model
+import ProconsulAuthorization
+import ProconsulSubjects
+
+/// `consul acl token record` and `least-policy`.
+enum TokenUsageCommands {
+  private static let stop = Flag.bool("stop", "End the recording, and keep its result.")
+  private static let keyDepth = Flag.optional(
+    "key-depth", placeholder: "int", "Name folders of this depth instead of the keys in them: 2 turns a/b/c into a/b/.")
+  private static let allNodes = Flag.bool(
+    "all-nodes", "Read all nodes instead of those seen so far, as discovery needs it.")
+  private static let difference = Flag.bool(
+    "diff", "Show how the policy differs from the token's rules, instead of the policy.")
+
+  static var record: Command {
+    Command(
+      usage: "Usage: consul acl token record [options] -accessor-id TOKEN",
+      about: """
+        Begins to record the permissions that a token uses, at all agents. An earlier recording of it is discarded.
+        `consul acl token least-policy` shows the result at any time.
+        """,
+      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [ACLTokenCommands.accessor.any, stop.any]
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let id = try await ACLTokenCommands.accessorID(invocation)
+      let client = try invocation.client()
+      try await explaining("Error changing the recording") {
+        _ = try await client.perform(APIRequest(invocation[stop] ? "DELETE" : "PUT", "/v1/acl/recording/" + id))
+      }
+      invocation.console.out("Token \(id.goQuoted) is \(invocation[stop] ? "no longer" : "being") recorded")
+      return 0
+    }
+  }
+
+  static var leastPolicy: Command {
+    Command(
+      usage: "Usage: consul acl token least-policy [options] -accessor-id TOKEN",
+      about: """
+        Prints the smallest policy that allows what a token has used since `consul acl token record`. It never grants more than the token has.
+        The exit code is 2 if the policy may lack something, because a part of the datacenters or of the recording is missing.
+
+            $ consul acl token least-policy -accessor-id 986193 -diff
+            $ consul acl token least-policy -accessor-id 986193 -key-depth 2 -all-nodes > web.hcl
+        """,
+      clientFlags: ClientFlags.query,
+      flags: ClientFlags.tenancy + [
+        ACLTokenCommands.accessor.any, keyDepth.any, allNodes.any, difference.any, ACLFormat.flag.any,
+      ]
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let format = try ACLFormat(invocation)
+      let id = try await ACLTokenCommands.accessorID(invocation)
+      var request = APIRequest("GET", "/v1/acl/least-policy/" + id, invocation.queryOptions)
+      if let depth = invocation[keyDepth] { request.add("key-depth", depth) }
+      if invocation[allNodes] { request.add("all-nodes", "true") }
+      let report = try await invocation.record(
+        LeastPolicyReport.self, request, orFail: "Error reading the least policy")
+      let head = "# What token \(id) has used since \(report.since)\n"
+      let text = head + (invocation[difference] ? differences(report.policy) : report.policy.rules)
+      format.print(ACLFormat.json(report), text.trimmed, invocation.console)
+      report.gaps.warn(on: invocation.console)
+      if report.isIncomplete { invocation.console.warn("The token has used more than a recording can hold") }
+      return report.isIncomplete || !report.gaps.isEmptyValue ? 2 : 0
+    }
+  }
+
+  private static func differences(_ policy: LeastPolicy) -> String {
+    let removed = policy.removed.map {
+      "- \($0.rule)  # \($0.isUsed ? "wider than needed" : "unused"), line \($0.line) of \($0.policy.shortened(to: 40))"
+    }
+    let added = policy.added.map {
+      "+ \($0.rule)" + ($0.isByDefault ? "  # only the default policy allows this now" : "")
+    }
+    return removed.isEmpty && added.isEmpty ? "The token needs each of its rules." : Lines.join(removed + added)
+  }
+}

@@ -1,0 +1,53 @@
+import Basics
+import ConsulClient
+import Model
+import ProconsulSubjects
+
+/// The last uses in `consul acl token list`.
+struct TokenUseTable {
+  private static let lastUse = Flag.bool("last-use", "Show when and through which agent each token was last used.")
+  private static let unusedFor = Flag.age(
+    "unused-for", "List only the tokens that are known not to have been used for this long, such as 30d.")
+  static let flags = [lastUse.any, unusedFor.any]
+
+  private var rows: [(token: ACLToken, use: TokenUse?)]
+
+  /// Nil unless a flag asks for it.
+  init?(of tokens: [ACLToken], _ invocation: Invocation) async throws {
+    guard invocation[Self.lastUse] || invocation[Self.unusedFor] != nil else { return nil }
+    let request = APIRequest("GET", "/v1/acl/token-uses", invocation.queryOptions)
+    let all = try await invocation.record(TokenUses.self, request, orFail: "Failed to retrieve the last uses")
+    all.gaps.warn(on: invocation.console)
+    let uses = Dictionary(all.uses.map { ($0.accessorID, $0) }) { first, _ in first }
+    rows = tokens.map { ($0, uses[$0.accessorID]) }.sorted { $0.1?.hour ?? Timestamp() < $1.1?.hour ?? Timestamp() }
+    guard let age = invocation[Self.unusedFor] else { return }
+    let now = WallClock.now()
+    if all.trackedSince.isUnset {
+      invocation.console.warn("No token is known to be unused until all datacenters have reported")
+    } else if now.since(all.trackedSince) < age {
+      invocation.console.warn(
+        "No token is known to be unused for that long: uses are tracked since \(all.trackedSince)")
+    }
+    rows.removeAll { token, use in all.unusedSince(token, last: use).map { now.since($0) < age } ?? true }
+  }
+
+  var text: String {
+    let lines = rows.map { token, use in
+      let agent = use.map { "\($0.agent.isEmpty ? "unknown" : $0.agent) (\($0.datacenter))" }
+      return [
+        token.accessorID, use?.hour.description ?? "-", agent ?? "-", token.isDisabled ? "disabled" : "enabled",
+        token.description,
+      ]
+    }
+    return Columns.render([["AccessorID", "Last used", "Agent", "State", "Description"]] + lines)
+  }
+
+  var json: Dynamic {
+    .array(
+      rows.map { token, use in
+        var members = ACLFormat.json(token).object ?? DynamicObject()
+        members["LastUse"] = use.map { ACLFormat.json($0) } ?? .null
+        return .object(members)
+      })
+  }
+}

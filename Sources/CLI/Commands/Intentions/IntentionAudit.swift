@@ -1,0 +1,101 @@
+import Basics
+import ConsulClient
+import Model
+import ProconsulMeshRules
+import ProconsulSubjects
+
+/// `consul intention audit`
+enum IntentionAudit {
+  private static let path = "/v1/connect/intentions/audit"
+  private static let start = Flag.bool("start", "Put default deny into audit mode.")
+  private static let stop = Flag.bool("stop", "End the audit mode of default deny.")
+  private static let write = Flag.bool(
+    "write", "Write the intentions that the listed calls need. They allow nothing that is denied now.")
+  private static let since = Flag.age(
+    "since", "Leave out the calls that were not seen for this long, such as 1h or 7d.")
+
+  static var command: Command {
+    Command(
+      usage: "Usage: consul intention audit [options]",
+      about: """
+        Lists the calls that the denials in audit mode would cut. Proxies let those calls pass, and report them.
+
+            $ consul intention audit -start
+            $ consul intention create -deny -audit web db
+            $ consul intention audit
+            $ consul intention audit -write
+        """,
+      clientFlags: ClientFlags.query,
+      flags: ClientFlags.tenancy + [start.any, stop.any, write.any, since.any, ReportFormat.flag.any]
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let isJSON = try ReportFormat.isJSON(invocation)
+      guard [start, stop, write].count(where: { invocation[$0] }) < 2 else {
+        throw CommandFailure("-start, -stop and -write conflict: pass only one")
+      }
+      if invocation[start] || invocation[stop] {
+        try await explaining("Error changing the mesh entry") {
+          try await auditDefaultDeny(invocation[start], invocation.client())
+        }
+        invocation.console.out("Default deny is \(invocation[start] ? "in" : "not in") audit mode.")
+        return 0
+      }
+      var report = try await invocation.record(
+        AuditReport.self, APIRequest("GET", path, invocation.queryOptions), orFail: "Error listing the audited calls")
+      report.gaps.warn(on: invocation.console)
+      if let age = invocation[since] { report.calls.removeAll { WallClock.now().since($0.last) > age } }
+      if invocation[write] { return try await allow(report.calls, invocation) }
+      invocation.console.out(isJSON ? ACLFormat.json(report).prettyText : text(of: report))
+      return 0
+    }
+  }
+
+  private static func auditDefaultDeny(_ isOn: Bool, _ client: ConsulClient) async throws {
+    let response = try await client.perform(APIRequest("GET", "/v1/config/mesh/mesh"), orStatus: 404)
+    var entry =
+      response.status == 404 ? DynamicObject([("Kind", "mesh")]) : try response.json().object ?? DynamicObject()
+    guard (entry["AuditDefaultDeny"]?.bool ?? false) != isOn else { return }
+    entry["AuditDefaultDeny"] = isOn ? true : nil
+    var request = APIRequest("PUT", "/v1/config", body: Array(Dynamic.object(entry).json.utf8))
+    request.add("cas", String(entry["ModifyIndex"]?.int ?? 0))
+    guard try await client.perform(request).json().bool == true else {
+      throw CommandFailure("it was changed at the same time, or this is not the primary datacenter")
+    }
+  }
+
+  /// Goes on after a call that no intention can be written for.
+  private static func allow(_ calls: [AuditedCall], _ invocation: Invocation) async throws -> Int32 {
+    let client = try invocation.client()
+    var hasFailed = false
+    for call in calls {
+      do {
+        let answer = try await client.perform(APIRequest("PUT", path, body: Array(call.json.utf8))).json()
+        if answer["Written"]?.bool == true {
+          invocation.console.out("Allowed: \(call.shownSource) => \(call.destination.label)")
+        }
+      } catch let error as ClientError {
+        invocation.console.err("Error allowing \(call.shownSource) => \(call.destination.label): \(describe(error))")
+        hasFailed = true
+      }
+    }
+    if calls.isEmpty { invocation.console.out("No intention is needed.") }
+    return hasFailed ? 1 : 0
+  }
+
+  private static func text(of report: AuditReport) -> String {
+    if report.calls.isEmpty {
+      return "No reported call would be cut." + (report.auditsDefaultDeny ? "" : " Default deny is not in audit mode.")
+    }
+    let rows = report.calls.flatMap { call in
+      let requests = call.requests.map { $0.path.isEmpty ? "(further paths)" : "\($0.method) \($0.path)".trimmed }
+      let last = Timestamp(seconds: call.last.seconds).description
+      return [[call.shownSource, call.destination.label, String(max(call.count, 1)), last, requests.first ?? "all"]]
+        + requests.dropFirst().map { ["", "", "", "", $0] }
+    }
+    return Columns.render([["Source", "Destination", "Calls", "Last seen", "Would be cut"]] + rows)
+  }
+}
+
+extension AuditedCall {
+  fileprivate var shownSource: String { sourcePeer.isEmpty ? source.label : "peer:\(sourcePeer)/\(source.label)" }
+}

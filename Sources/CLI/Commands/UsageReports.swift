@@ -1,0 +1,39 @@
+import ConsulClient
+import Model
+import ProconsulSubjects
+
+extension ReportGaps {
+  /// Says on standard error what the report may lack.
+  func warn(on console: Console) {
+    if !silentAgents.isEmpty {
+      console.warn(
+        "Some agents report nothing, because they run an earlier release: \(silentAgents.joined(separator: ", "))")
+    }
+    if !missingDatacenters.isEmpty {
+      console.warn("Some datacenters gave no answer: \(missingDatacenters.joined(separator: ", "))")
+    }
+  }
+}
+
+extension Flag where Value == GoDuration? {
+  /// A positive duration, which may also be given in days: `30d`.
+  static func age(_ name: String, _ help: String) -> Flag {
+    Flag(name: name, placeholder: "duration", help: help, defaultValue: nil, shownDefault: nil) {
+      text, value throws(FlagValueError) in
+      let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { GoDuration.hours(24 * Int($0)) } : nil
+      guard let parsed = days ?? GoDuration(text) else { throw .syntax }
+      guard parsed > .zero else { throw .range }
+      value = parsed
+    }
+  }
+}
+
+extension Invocation {
+  /// Sends a request, and decodes the record in its answer.
+  func record<Value: Record>(_ type: Value.Type, _ request: APIRequest, orFail failure: String) async throws -> Value {
+    let client = try client()
+    return try await explaining(failure) {
+      try Value(from: await client.perform(request).json(), DecodingContext(.api))
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import Model
+
+/// The exact, prefix and glob rules for one type of named resource.
+///
+/// Of the rules that match a name, that of the earliest layer decides. Within a layer, an exact rule comes first, then the one that
+/// reaches furthest into the name, then the one with more literal bytes. If that leaves several, they merge like those of policies.
+struct RuleSet: Sendable {
+  private let table: RuleTable
+  private let globs: [(glob: Glob, outcome: RuleTable.Outcome)]
+
+  /// - Parameter items: at most one exact and one prefix rule per name.
+  init(_ items: [RuleTable.Item]) {
+    table = RuleTable(items.filter { !$0.outcome.isGlob })
+    globs = items.filter(\.outcome.isGlob).compactMap { item in Glob(item.name).map { ($0, item.outcome) } }
+  }
+
+  /// The rule that decides about a name; nil if none matches.
+  func outcome(for name: String) -> RuleTable.Outcome? {
+    let plain = table.outcome(for: name)
+    return globs.isEmpty ? plain : winner(for: name, against: plain, isPrefix: false)
+  }
+
+  /// The one that decides among the rules that match every name with this prefix.
+  func outcome(covering prefix: String) -> RuleTable.Outcome? {
+    let plain = table.prefixOutcome(covering: prefix)
+    return globs.isEmpty ? plain : winner(for: prefix, against: plain, isPrefix: true)
+  }
+
+  /// The other rules that may decide about a name with this prefix.
+  func outcomes(under prefix: String) -> [RuleTable.Outcome] {
+    table.outcomes(under: prefix) + partialGlobs(under: prefix)
+  }
+
+  /// The decision for all names with this prefix; nil if it may depend on the name.
+  ///
+  /// - Parameter grants: the decision of a rule, or without one.
+  func verdict(under prefix: String, _ grants: (RuleTable.Outcome?) -> Bool) -> Bool? {
+    let verdict = grants(outcome(covering: prefix))
+    func agrees(_ outcome: RuleTable.Outcome) -> Bool { grants(outcome) == verdict }
+    return table.allSatisfy(under: prefix, agrees) && partialGlobs(under: prefix).allSatisfy(agrees) ? verdict : nil
+  }
+
+  private func partialGlobs(under prefix: String) -> [RuleTable.Outcome] {
+    if globs.isEmpty { return [] }
+    return prefix.withWireBytes { bytes in
+      globs.filter { glob, _ in glob.matchesSome(under: bytes) && !(glob.isOpenEnded && glob.reach(in: bytes) != nil) }
+        .map(\.outcome)
+    }
+  }
+
+  private func winner(for name: String, against plain: RuleTable.Outcome?, isPrefix: Bool) -> RuleTable.Outcome? {
+    name.withWireBytes { bytes in
+      var best = plain
+      var bestRank = plain.map { (-$0.layer, $0.length, $0.length) } ?? (.min, 0, 0)
+      for (glob, outcome) in globs where !isPrefix || glob.isOpenEnded {
+        guard let reach = glob.reach(in: bytes) else { continue }
+        let rank = (-outcome.layer, reach, glob.literalCount)
+        guard rank > bestRank || (rank == bestRank && outcome.level.takesPrecedence(over: best?.level ?? .deny)) else {
+          continue
+        }
+        best = outcome
+        bestRank = rank
+      }
+      return best
+    }
+  }
+}

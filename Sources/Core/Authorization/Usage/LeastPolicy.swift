@@ -1,0 +1,178 @@
+package import Model
+import ProconsulHCL
+
+/// The smallest policy that grants what a token has used, and how it differs from the token's rules. It never grants more than those.
+package struct LeastPolicy: Record {
+  /// A rule that only one of the two has.
+  package struct Difference: Record {
+    package var rule = ""
+    /// The name of its policy; "" for a rule of the least policy.
+    package var policy = ""
+    package var line = 0
+    /// For a rule of the token: whether it decided any use, and so is only wider than needed.
+    package var isUsed = false
+    /// For a rule of the least policy: whether the token owes this to a default policy of allow.
+    package var isByDefault = false
+
+    package init() {}
+
+    package static let schema = Schema<Difference>("RuleDifference") {
+      $0.field("Rule", \.rule)
+      $0.field("Policy", \.policy, .omitEmpty)
+      $0.field("Line", \.line, .omitEmpty)
+      $0.field("Used", \.isUsed, .omitEmpty)
+      $0.field("ByDefault", \.isByDefault, .omitEmpty)
+    }
+  }
+
+  /// In HCL, for a policy in the token's namespace.
+  package var rules = ""
+  package var removed: [Difference] = []
+  package var added: [Difference] = []
+
+  package init() {}
+
+  /// - Parameters:
+  ///   - uses: those that `authorizer` does not grant are left out: whoever holds the token could have made them up.
+  ///   - policies: the sources of `authorizer`.
+  package init(for uses: [PermissionUse], of authorizer: PolicyAuthorizer, _ policies: [PolicySource]) {
+    let uses = Self.named(uses.filter { $0.isGranted(by: authorizer) }, authorizer).minimal()
+    var kept: Set<Origin> = []
+    var used: Set<Origin> = []
+    for (scope, uses) in Dictionary(grouping: uses, by: \.scope).sorted(by: { $0.key < $1.key }) {
+      for (rule, uses) in Self.rules(for: uses, within: authorizer.rules(in: scope)) {
+        var difference = Difference()
+        difference.rule = Self.text(of: rule, in: scope, from: authorizer.ownScope)
+        rules += difference.rule + "\n"
+        var isNew = true
+        for use in uses {
+          guard case .rule(let origin) = use.reason(in: authorizer) else {
+            difference.isByDefault = true
+            continue
+          }
+          used.insert(Origin(origin.policyID, origin.rule))
+          guard origin.rule.text == rule.text else { continue }
+          kept.insert(Origin(origin.policyID, origin.rule))
+          isNew = false
+        }
+        if isNew { added.append(difference) }
+      }
+    }
+    for policy in policies where !policy.isNamespaceDefault {
+      for rule in policy.rules where !kept.contains(Origin(policy.id, rule)) {
+        var difference = Difference()
+        difference.rule = rule.text
+        difference.policy = policy.name
+        difference.line = rule.position.line
+        difference.isUsed = used.contains(Origin(policy.id, rule))
+        removed.append(difference)
+      }
+    }
+  }
+
+  private struct Origin: Hashable {
+    let policy: String
+    let line, column: Int
+
+    init(_ policy: String, _ rule: Rule) {
+      self.policy = policy
+      line = rule.position.line
+      column = rule.position.column
+    }
+  }
+
+  /// Gives a name to each use of "any name", unless another use includes it.
+  private static func named(_ uses: [PermissionUse], _ authorizer: PolicyAuthorizer) -> [PermissionUse] {
+    uses.compactMap { use in
+      guard use.extent == .any, let resource = use.resource else { return use }
+      let isIncluded = uses.contains {
+        $0.extent != .any && $0.resource == resource && $0.scope == use.scope && $0.level.grants(use.level)
+      }
+      if isIncluded { return nil }
+      let placeholder = "placeholder"
+      let names = authorizer.rules(in: use.scope).origins.map(\.rule).filter { $0.resource == resource }.flatMap {
+        rule in
+        rule.isPrefix
+          ? [rule.name + placeholder] : [rule.isGlob ? rule.name.replacing("*", with: placeholder) : rule.name]
+      }
+      return ([placeholder] + names).lazy.filter { $0 != "*" }.map {
+        PermissionUse(resource, use.level, .exact, $0, in: use.scope)
+      }
+      .first { $0.isGranted(by: authorizer) }
+    }
+  }
+
+  /// - Parameter uses: minimal, and of one namespace.
+  /// - Returns: each rule with the uses that it is for.
+  private static func rules(for uses: [PermissionUse], within current: CompiledRules) -> [(
+    rule: Rule, uses: [PermissionUse]
+  )] {
+    var rules: [(rule: Rule, uses: [PermissionUse])] = []
+    var services: [[UInt8]?: [PermissionUse]] = [:]
+    for use in uses {
+      guard let resource = use.resource else { continue }
+      if resource == .service || resource == .intention {
+        services[use.extent == .prefix ? nil : use.name.wireBytes, default: []].append(use)
+        continue
+      }
+      var rule = Rule(resource, use.level)
+      rule.isPrefix = use.extent == .prefix
+      rule.name = use.name
+      rules.append((rule, [use]))
+    }
+    for (name, uses) in services.sorted(by: {
+      $1.key != nil && ($0.key == nil || ($0.key ?? []).lexicographicallyPrecedes($1.key ?? []))
+    }) {
+      let rule = serviceRule(name.map { String(wire: $0) }, for: uses + (services[nil] ?? []), within: current)
+      let isImplied =
+        name != nil && rule.level == .read && rule.intentions == nil
+        && rules.contains {
+          $0.rule.resource == .service && $0.rule.isPrefix && $0.rule.level == .read && $0.rule.intentions == nil
+        }
+      if !isImplied { rules.append((rule, uses)) }
+    }
+    return completedForOperator(rules)
+  }
+
+  /// One rule states the access to a service and to its intentions. The first implies reading the second.
+  ///
+  /// - Parameter name: nil for all services.
+  private static func serviceRule(_ name: String?, for uses: [PermissionUse], within current: CompiledRules) -> Rule {
+    func level(of resource: RuleResource) -> AccessLevel? {
+      uses.filter { $0.resource == resource }.map(\.level).max { $0.grantsLess(than: $1) }
+    }
+    var rule = Rule(.service, level(of: .service) ?? .deny)
+    rule.isPrefix = name == nil
+    rule.name = name ?? ""
+    let mayReadIntentions = name.map { current.allows(.intentionRead($0)) } ?? current.allowsReadingAllIntentions
+    let implied = rule.level == .deny ? AccessLevel.deny : .read
+    let wanted = level(of: .intention) ?? (mayReadIntentions ? implied : .deny)
+    if wanted != implied { rule.intentions = wanted }
+    return rule
+  }
+
+  /// Without rules of their own, the mesh and peerings would follow that for the operator.
+  private static func completedForOperator(_ rules: [(rule: Rule, uses: [PermissionUse])]) -> [(
+    rule: Rule, uses: [PermissionUse]
+  )] {
+    guard rules.contains(where: { $0.rule.resource == .operator }) else { return rules }
+    let unused = [RuleResource.mesh, .peering].filter { resource in !rules.contains { $0.rule.resource == resource } }
+    return rules + unused.map { (Rule($0, .deny), []) }
+  }
+
+  private static func text(of rule: Rule, in scope: Scope, from own: Scope) -> String {
+    var text = rule.text
+    let isElsewhere = !rule.resource.isOfDatacenter && !scope.isInSamePartition(as: own)
+    if rule.resource.isNamespaced, scope.namespace != own.namespace {
+      text =
+        (scope.isAllNamespaces ? "namespace_prefix \"\"" : "namespace \(scope.namespace.hclQuoted)") + " { \(text) }"
+    }
+    return isElsewhere ? "partition \(scope.partition.hclQuoted) { \(text) }" : text
+  }
+
+  package static let schema = Schema<LeastPolicy>("LeastPolicy") {
+    $0.field("Rules", \.rules)
+    $0.field("Removed", \.removed, .neverNil)
+    $0.field("Added", \.added, .neverNil)
+  }
+}

@@ -1,0 +1,154 @@
+package import Model
+
+/// A permission that a token has used, in terms of the rule that it takes.
+package struct PermissionUse: Record, Hashable {
+  /// Which names it is about.
+  package enum Extent: String, FieldChoice {
+    case exact = ""
+    case prefix
+    /// At least one, no matter which.
+    case any
+  }
+
+  // As texts, so that a release can skip those that it does not know.
+  private var resourceName = ""
+  private var access = ""
+  private var scopeName = ""
+  var extent = Extent.exact
+  var name = ""
+
+  package init() {}
+
+  package init(_ resource: RuleResource, _ level: AccessLevel, _ extent: Extent, _ name: String, in scope: Scope) {
+    resourceName = resource.rawValue
+    access = level.rawValue
+    self.extent = extent
+    self.name = name
+    let home = resource.isOfDatacenter ? .default : resource.isNamespaced ? scope : scope.defaultNamespace
+    scopeName = home.isDefault ? "" : home.description
+  }
+
+  /// Nil for what needs no rule.
+  package init?(_ permission: Permission, in scope: Scope) {
+    let (resource, level, name) = permission.target
+    switch permission {
+    case .open: return nil
+    case .keyWritePrefix(let prefix): self.init(resource, level, .prefix, prefix, in: scope)
+    case .nodeReadAll, .serviceReadAll, .intentionWrite("*"): self.init(resource, level, .prefix, "", in: scope)
+    case .serviceWriteAny, .intentionRead("*"): self.init(resource, level, .any, "", in: scope)
+    default: self.init(resource, level, .exact, name ?? "", in: scope)
+    }
+  }
+
+  var resource: RuleResource? { RuleResource(rawValue: resourceName) }
+  var level: AccessLevel { AccessLevel(rawValue: access) ?? .deny }
+  var scope: Scope { scopeName.isEmpty ? .default : Scope(described: scopeName) }
+  /// About the bytes that it takes when stored.
+  package var size: Int { name.utf8.count + scopeName.utf8.count + 64 }
+
+  /// Nil if no request needs this. Reading a prefix of keys has no `Permission` either.
+  private var permission: Permission? {
+    switch (resource, level, extent) {
+    case (.key, .write, .prefix): .keyWritePrefix(name)
+    case (.node, .read, .prefix) where name.isEmpty: .nodeReadAll
+    case (.service, .read, .prefix) where name.isEmpty: .serviceReadAll
+    case (.intention, .write, .prefix) where name.isEmpty: .intentionWrite("*")
+    case (.service, .write, .any): .serviceWriteAny
+    case (.intention, .read, .any): .intentionRead("*")
+    case (_, _, .exact): try? Permission(resource: resourceName, access: access, name: name)
+    default: nil
+    }
+  }
+
+  private var readsKeyPrefix: Bool { resource == .key && level == .read && extent == .prefix }
+
+  func isGranted(by authorizer: PolicyAuthorizer) -> Bool {
+    let rules = authorizer.rules(in: scope)
+    if readsKeyPrefix { return rules.allowsReadingKeys(under: name) == true }
+    return permission.map { rules.isUnlimited || rules.allows($0) } ?? false
+  }
+
+  func reason(in authorizer: PolicyAuthorizer) -> CompiledRules.Reason {
+    authorizer.rules(in: scope).reason(for: readsKeyPrefix ? .keyRead(name) : permission ?? .open)
+  }
+
+  /// Whether both are about the same type of resource in the same namespace.
+  func isSameKind(as other: PermissionUse) -> Bool {
+    (resourceName, scopeName) == (other.resourceName, other.scopeName)
+  }
+
+  /// The same for a prefix of its name.
+  func widened(to prefix: String) -> PermissionUse {
+    var use = self
+    use.extent = .prefix
+    use.name = prefix
+    return use
+  }
+
+  /// Canonically equivalent Unicode strings are different names.
+  package static func == (a: PermissionUse, b: PermissionUse) -> Bool {
+    a.name.utf8.elementsEqual(b.name.utf8)
+      && (a.resourceName, a.access, a.scopeName, a.extent) == (b.resourceName, b.access, b.scopeName, b.extent)
+  }
+
+  /// By namespace, resource and name. A prefix precedes all that it covers.
+  static func precedes(_ a: PermissionUse, _ b: PermissionUse) -> Bool {
+    if (a.scopeName, a.resourceName) != (b.scopeName, b.resourceName) {
+      return (a.scopeName, a.resourceName) < (b.scopeName, b.resourceName)
+    }
+    if !a.name.utf8.elementsEqual(b.name.utf8) { return bytewiseLess(a.name, b.name) }
+    return (b.extent.rawValue, b.access) < (a.extent.rawValue, a.access)
+  }
+
+  package static let schema = Schema<PermissionUse>("PermissionUse") {
+    $0.field("Resource", \.resourceName)
+    $0.field("Access", \.access)
+    $0.field("Name", \.name, .omitEmptyOnWire)
+    $0.field("Extent", \.extent, .omitEmptyOnWire)
+    $0.field("Scope", \.scopeName, .omitEmptyOnWire)
+  }
+}
+
+extension [PermissionUse] {
+  /// Sorted, and without those that another one includes.
+  package func minimal() -> [PermissionUse] {
+    var kept: [PermissionUse] = []
+    // The prefixes of the current name, shortest first.
+    var prefixes: [PermissionUse] = []
+    for use in Set(self).sorted(by: PermissionUse.precedes) {
+      prefixes.removeAll { !$0.isSameKind(as: use) || !use.name.wireBytes.starts(with: $0.name.wireBytes) }
+      if prefixes.contains(where: { $0.level.grants(use.level) }) { continue }
+      if let last = kept.last, last.isSameKind(as: use), last.extent == use.extent,
+        last.name.utf8.elementsEqual(use.name.utf8)
+      {
+        // Of `read` and `list`, the sorting puts the lower one first.
+        if !last.level.grants(use.level) { kept[kept.count - 1] = use }
+        continue
+      }
+      kept.append(use)
+      if use.extent == .prefix { prefixes.append(use) }
+    }
+    return kept
+  }
+
+  /// Replaces keys by their folders, and nodes that are read by all nodes, wherever the token has that permission too.
+  ///
+  /// - Parameter keyDepth: the number of slashes in those folders; nil leaves the keys as they are.
+  package func widened(keyDepth: Int?, toAllNodes: Bool, within authorizer: PolicyAuthorizer) -> [PermissionUse] {
+    var verdicts: [PermissionUse: Bool] = [:]
+    return map { use in
+      var wider: PermissionUse?
+      if use.resource == .key, let keyDepth {
+        let parts = use.name.wireBytes.split(
+          separator: UInt8(ascii: "/"), maxSplits: keyDepth, omittingEmptySubsequences: false)
+        if parts.count > keyDepth { wider = use.widened(to: String(wire: parts.dropLast().flatMap { $0 + "/".utf8 })) }
+      } else if use.resource == .node, toAllNodes {
+        wider = use.widened(to: "")
+      }
+      guard let wider else { return use }
+      let isGranted = verdicts[wider] ?? wider.isGranted(by: authorizer)
+      verdicts[wider] = isGranted
+      return isGranted ? wider : use
+    }.minimal()
+  }
+}

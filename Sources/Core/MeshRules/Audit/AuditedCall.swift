@@ -1,0 +1,143 @@
+package import Model
+import Synchronization
+
+/// The calls from one service to another that a denial in audit mode would have cut.
+package struct AuditedCall: Record {
+  /// Requests that the permissions of an intention tell apart.
+  package struct Request: Record {
+    /// "" for one that no permission can name.
+    package var method = ""
+    /// Without the query. "" stands for those that are not listed, because they are too many, too long or not printable.
+    package var path = ""
+
+    package init() {}
+
+    package init(method: String, target: String) {
+      let path = target.utf8.prefix { $0 != UInt8(ascii: "?") && $0 != UInt8(ascii: "#") }
+      guard path.first == UInt8(ascii: "/"), path.count <= AuditedCall.textBytesMax,
+        path.allSatisfy({ (0x21...0x7E).contains($0) })
+      else { return }
+      self.path = String(decoding: path, as: UTF8.self)
+      if httpMethods.contains(method) { self.method = method }
+    }
+
+    package static let schema = Schema<Request>("AuditedRequest") {
+      $0.field("Method", \.method)
+      $0.field("Path", \.path)
+    }
+  }
+
+  package static let requestsMax = 64
+  /// Of a path or a name.
+  package static let textBytesMax = 512
+
+  // As in `Intention`.
+  private var sourceName = ""
+  private var sourceNS = Scope.defaultName
+  private var sourcePartition = ""
+  package var sourcePeer = ""
+  private var destinationName = ""
+  private var destinationNS = Scope.defaultName
+  private var destinationPartition = ""
+  /// Of connections or requests. One that is still open may not be counted yet.
+  package var count: UInt64 = 0
+  package var first = Timestamp()
+  package var last = Timestamp()
+  /// Empty unless the destination has permissions.
+  package var requests: [Request] = []
+
+  package init() {}
+
+  package init(from source: ServiceName, peer: String = "", to destination: ServiceName) {
+    sourceName = source.name
+    sourceNS = source.namespace
+    // An intention names the service of a peer without its partition.
+    sourcePartition = peer.isEmpty ? source.scope.partitionOrEmpty : ""
+    sourcePeer = peer
+    destinationName = destination.name
+    destinationNS = destination.namespace
+    destinationPartition = destination.scope.partitionOrEmpty
+  }
+
+  package var source: ServiceName {
+    ServiceName(sourceName, in: Scope(namespace: sourceNS, partition: sourcePartition))
+  }
+  package var destination: ServiceName {
+    ServiceName(destinationName, in: Scope(namespace: destinationNS, partition: destinationPartition))
+  }
+
+  /// Equal for calls with the same source and destination.
+  package var ends: [String] {
+    [destinationPartition, destinationNS, destinationName, sourcePeer, sourcePartition, sourceNS, sourceName]
+  }
+
+  /// Whether it is about two single services, with names of a sensible length.
+  package var isValid: Bool {
+    ends.allSatisfy { $0.utf8.count <= Self.textBytesMax && !$0.contains("*") } && !sourceName.isEmpty
+      && !destinationName.isEmpty
+  }
+
+  /// Adds other calls with the same ends.
+  package mutating func add(_ other: AuditedCall) {
+    count = count.addingReportingOverflow(other.count).overflow ? .max : count + other.count
+    first = first.isUnset ? other.first : min(first, other.first)
+    last = max(last, other.last)
+    for given in other.requests where !requests.contains(given) {
+      let request = requests.count < Self.requestsMax ? Request(method: given.method, target: given.path) : Request()
+      if !requests.contains(request) { requests.append(request) }
+    }
+  }
+
+  package static let schema = Schema<AuditedCall>("AuditedCall") {
+    $0.field("SourceName", \.sourceName)
+    $0.field("SourceNS", \.sourceNS)
+    $0.field("SourcePartition", \.sourcePartition, .omitEmpty)
+    $0.field("SourcePeer", \.sourcePeer, .omitEmpty)
+    $0.field("DestinationName", \.destinationName)
+    $0.field("DestinationNS", \.destinationNS)
+    $0.field("DestinationPartition", \.destinationPartition, .omitEmpty)
+    $0.field("Count", \.count)
+    $0.field("First", \.first)
+    $0.field("Last", \.last)
+    $0.field("Requests", \.requests, .omitEmpty)
+  }
+}
+
+/// Audited calls, added up by their ends.
+package struct AuditedCalls: Sendable {
+  /// A peered cluster can make up any number of identities.
+  package static let countMax = 4096
+
+  private var byEnds: [[String]: AuditedCall] = [:]
+
+  package init() {}
+
+  package var all: [AuditedCall] { byEnds.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value) }
+
+  /// Ignores one that is invalid, or beyond the limit.
+  package mutating func add(_ call: AuditedCall) {
+    let ends = call.ends
+    guard byEnds[ends] != nil || (byEnds.count < Self.countMax && call.isValid) else { return }
+    byEnds[ends, default: AuditedCall(from: call.source, peer: call.sourcePeer, to: call.destination)].add(call)
+  }
+}
+
+/// The audited calls that an agent has heard of since its last report.
+package final class AuditJournal: Sendable {
+  private let byToken = Mutex<[String: AuditedCalls]>([:])
+
+  package init() {}
+
+  /// - Parameter token: may write the destination. The servers check that again.
+  package func note(_ call: AuditedCall, token: String) {
+    byToken.withLock { byToken in
+      // Without ACLs, any text passes as a token.
+      if byToken.count < AuditedCalls.countMax || byToken[token] != nil {
+        byToken[token, default: AuditedCalls()].add(call)
+      }
+    }
+  }
+
+  /// Removes everything.
+  package func take() -> [String: AuditedCalls] { byToken.withLock { exchange(&$0, with: [:]) } }
+}

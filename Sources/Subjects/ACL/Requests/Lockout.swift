@@ -1,0 +1,76 @@
+import Logging
+import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+import ProconsulStore
+import ProconsulTelemetry
+
+/// A write that can take away the last management token. Consul allows that, so only a caller that asks for it is refused.
+protocol LockoutCheckedWrite: WriteRequest {
+  var keepsManagement: Bool { get set }
+}
+
+/// The name of `keepsManagement` in RPC arguments.
+let keepsManagementField = "KeepsManagement"
+
+extension ServerError {
+  package static let lockout = ServerError.invalid(
+    "no lasting management token would be left, and only a reset of the ACL bootstrap could make one: create another one first"
+  )
+}
+
+extension LockoutCheckedWrite {
+  /// Tries the command on a copy of the state.
+  ///
+  /// - Returns: the write, which logs a warning if it takes away the last management token.
+  /// - Throws: `ServerError.lockout` instead, if `keepsManagement` is set.
+  func checkingLockout(_ write: PreparedWrite<Reply>, _ context: WriteContext) throws(ServerError) -> PreparedWrite<
+    Reply
+  > {
+    guard context.state.scope.isDefault, case .command(let command, let reply) = write else { return write }
+    var transaction = StateTransaction(context.state, recordsChanges: false)
+    _ = transaction.apply(command, index: context.state.appliedIndex + 1)
+    let after = transaction.snapshot().management(in: context.datacenter, at: context.now)
+    guard after != .lasting, after < context.state.management(in: context.datacenter, at: context.now) else {
+      return write
+    }
+    if keepsManagement { throw .lockout }
+    let author = try context.reader()?.accessorID ?? ""
+    return .command(command) { (result) throws(ServerError) in
+      let answer = try reply(result)
+      LogOutput.logger("agent.server.acl").warning(
+        "no lasting management token is left; a reset of the ACL bootstrap makes a new one",
+        metadata: ["method": "\(Self.method)", "accessor": "\(author)"])
+      return answer
+    }
+  }
+}
+
+/// The best management token that a datacenter has.
+private enum Management: Comparable {
+  case none, expiring, lasting
+}
+
+extension StateSnapshot {
+  /// A management token has the policy `global-management`, itself or by a role. It must be enabled, and no other policy may deny it ACLs.
+  fileprivate func management(in datacenter: String, at now: Timestamp) -> Management {
+    let roles = aclRoles(policy: ACLPolicy.managementID).value
+    let holders =
+      [(Schemas.ACLTokenIndex.policy, ACLPolicy.managementID)] + roles.map { (Schemas.ACLTokenIndex.role, $0.id) }
+    var best = Management.none
+    for (index, id) in holders {
+      for row in tables.aclTokens.index(index).values(prefix: .of(id, closed: true)) {
+        let token = row.value
+        let kind = token.expirationTime == nil ? Management.lasting : .expiring
+        guard kind > best, !token.isDisabled, !token.isExpired(at: now) else { continue }
+        let all = TokenPolicies(token, in: self, datacenter: datacenter)
+        guard CompiledRules.compile(all.policies, defaults: all.defaults, fallback: .deny).allows(.aclWrite) else {
+          continue
+        }
+        if kind == .lasting { return kind }
+        best = kind
+      }
+    }
+    return best
+  }
+}

@@ -1,0 +1,33 @@
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulRoutes
+
+extension ACL {
+  /// Asks for status 409 instead of a change that takes away the last management token.
+  static let keepManagement = "keep-management"
+
+  /// Like `Exchange.write`, with the parameter `keepManagement`.
+  static func write<Write: WriteRequest>(
+    _ write: Write, _ request: borrowing Request, _ exchange: Exchange,
+    _ answer: @escaping @Sendable (Write.Reply) -> Void
+  ) {
+    let datacenter = request.datacenter
+    var checked = request.query.has(keepManagement) ? write as? any LockoutCheckedWrite : nil
+    checked?.keepsManagement = true
+    guard let checked = checked as? Write else { return exchange.write(write, datacenter: datacenter, answer) }
+    exchange.delegatesToServers()
+    exchange.api.backend.write(
+      checked, in: exchange.scope, datacenter: datacenter, token: exchange.token, on: exchange.loop
+    ) { result in
+      switch result {
+      case .success(let reply): answer(reply)
+      case .failure(let error) where error.description.hasSuffix(ServerError.lockout.description):
+        exchange.fail(HTTPError(.conflict, ServerError.lockout.description))
+      // A leader of an earlier release refuses the field that it does not know.
+      case .failure(let error) where error.description.contains(keepsManagementField):
+        exchange.write(write, datacenter: datacenter, answer)
+      case .failure(let error): exchange.fail(HTTPError(error))
+      }
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import Model
+import ProconsulKernel
+
+/// What Consul and earlier releases would ignore, and so grant or deny other things than this one.
+extension LogFeature {
+  static let globRules = addition("a glob rule")
+  static let storedTemplates = addition("a policy template")
+  static let disabledTokens = addition("a disabled token")
+  static let recordedTokens = addition("recording a token")
+
+  private static func addition(_ name: String) -> LogFeature {
+    LogFeature(name: name, consul: nil, own: ReleaseNumber(0, 4))
+  }
+}
+
+extension ACLPolicy {
+  var features: [LogFeature] { (appliesGlobs ? [.globRules] : []) + (isTemplate ? [.storedTemplates] : []) }
+}
+
+extension ACLToken {
+  var features: [LogFeature] { (isDisabled ? [.disabledTokens] : []) + (recording == nil ? [] : [.recordedTokens]) }
+}
+
+extension WriteContext {
+  /// Client agents decide about their own routes, and other datacenters by their copies of the policies.
+  func requireAllAgents(toSupport features: [LogFeature]) throws(ServerError) {
+    for feature in features {
+      guard let releases = components[AgentReleases.self] else { return }
+      let outdated =
+        releases.agents(lacking: feature) + (primaryDatacenter == nil ? releases.remoteServers(lacking: feature) : [])
+      if outdated.isEmpty { continue }
+      throw .invalid(
+        "\(feature.name) needs every agent to run \(Release.product) \(feature.own) or newer; not yet upgraded: "
+          + AgentReleases.abridged(outdated).joined(separator: ", "))
+    }
+  }
+}
+
+extension ServerError {
+  /// For an agent that joined after the feature came into use, and does not send `EnforcesExtensions`.
+  static func outdatedReader(of feature: LogFeature) -> ServerError {
+    .invalid(
+      "the result has \(feature.name), which the asking agent would not enforce: upgrade it to \(Release.product) \(feature.own)"
+    )
+  }
+}

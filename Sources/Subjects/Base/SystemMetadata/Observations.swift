@@ -1,0 +1,66 @@
+package import Model
+import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulStore
+
+/// Changes what the leader keeps of the agents' reports, such as the last use of a token.
+///
+/// Observations are entries of the system metadata, which Consul and earlier releases keep without knowing them. Nothing is decided by
+/// them, so a server may skip this command, and the comparison of states leaves them out.
+package struct ObservationUpdate: Record, RecordCommand {
+  package static let commandType = CommandType(57, feature: nil, isIgnorable: true)
+  static let keyPrefix = "proconsul-observation/"
+
+  /// By key; an empty value removes the observation.
+  package var values = StringMap()
+
+  package init() {}
+
+  /// No index changes, since no query waits for observations.
+  package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    for (key, value) in values.map({ ($0.key, $0.value) }) {
+      var entry = SystemMetadataEntry()
+      entry.key = Self.keyPrefix + key
+      entry.value = Secret(value)
+      entry.createIndex = transaction.index
+      entry.modifyIndex = transaction.index
+      if value.isEmpty {
+        transaction.tables.systemMetadata.remove(.of(entry.key), owner: transaction.owner)
+      } else {
+        transaction.tables.systemMetadata.put(Row(entry), owner: transaction.owner)
+      }
+    }
+    return .done
+  }
+
+  package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
+    [RequiredPermission(.operatorWrite)]
+  }
+
+  package static let schema = Schema<ObservationUpdate>("ObservationUpdate") { $0.field("Values", \.values) }
+}
+
+extension StateSnapshot {
+  package typealias Observation = (key: String, value: String, index: UInt64)
+
+  /// Keys are not case-sensitive.
+  package func observation(_ key: String) -> Observation? {
+    systemMetadata(ObservationUpdate.keyPrefix + key).map(Self.observation)
+  }
+
+  /// Those whose keys have a prefix, in their order.
+  ///
+  /// - Parameter start: leaves out the keys before this one.
+  package func observations(prefix: String, from start: String = "") -> some Sequence<Observation> {
+    let prefix = ObservationUpdate.keyPrefix + prefix
+    return tables.systemMetadata.rows.values(from: .of(max(prefix, ObservationUpdate.keyPrefix + start))).lazy
+      .prefix { $0.value.key.hasPrefix(prefix) }.map(Self.observation)
+  }
+
+  private static func observation(_ row: Row<SystemMetadataEntry>) -> Observation {
+    (
+      String(row.value.key.dropFirst(ObservationUpdate.keyPrefix.count)), row.value.value.revealed,
+      row.value.modifyIndex
+    )
+  }
+}

@@ -1,0 +1,63 @@
+import ProconsulHTTPServer
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulRoutes
+
+/// `/v1/connect/intentions/audit`, and the route on which the built-in proxy reports.
+enum AuditEndpoints {
+  static let all: [Endpoint] = [
+    Endpoint(
+      "/v1/connect/intentions/audit", [],
+      Route(
+        .get, .servers, in: .namespaceOrAll, list,
+        doc: .init(
+          "Lists the calls that the denials in audit mode would cut, in all datacenters.", needs: "intention:read",
+          isAddition: true)),
+      Route(
+        .put, .servers, in: .namespace, allow,
+        doc: .init("Writes the intention that one of those calls needs.", needs: "intention:write", isAddition: true))),
+    Endpoint(
+      "/v1/agent/connect/audit", [],
+      Route(
+        .post, .handler, in: .datacenter, report,
+        doc: .init("Takes the audited calls that a proxy has seen.", needs: "service:write", isAddition: true))),
+  ]
+
+  private static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    exchange.readEverywhere(AuditedCallList(), request.readOptions(exchange)) { parts, missing in
+      var all = AuditReport(joining: parts)
+      all.gaps.missingDatacenters = missing
+      exchange.json { all.encodeJSON(&$0) }
+    }
+  }
+
+  private static func allow(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let call = try request.decode(AuditedCall.self)
+    guard call.isValid, call.destination.scope.nameProblem == nil, api.hasTenancy || call.destination.scope.isDefault
+    else {
+      throw .badRequest("The body is not a call that GET on this route has listed")
+    }
+    exchange.write(AuditedCallAllow(call: call), in: call.destination.scope, datacenter: request.datacenter) {
+      isWritten in
+      exchange.json { writer in
+        writer.beginObject()
+        writer.member("Written")
+        writer.bool(isWritten)
+        writer.endObject()
+      }
+    }
+  }
+
+  private static func report(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    let permissions = exchange.permissions
+    guard let calls = try? [AuditedCall](from: request.json(), DecodingContext(.api)), calls.allSatisfy(\.isValid)
+    else {
+      throw .badRequest("The body is not a list of audited calls")
+    }
+    for call in calls { try permissions.in(call.destination.scope).require(.serviceWrite(call.destination.name)) }
+    for call in calls { api.components[AuditJournal.self]?.note(call, token: exchange.token) }
+    exchange.empty()
+  }
+}

@@ -1,0 +1,178 @@
+package import Model
+import ProconsulAuthorization
+import ProconsulBaseSubjects
+package import ProconsulKernel
+package import ProconsulMeshRules
+import ProconsulStore
+
+extension AuditedCall: Observed {
+  static let keyPrefix = "audited-call/"
+
+  /// That of its destination begins it. Names may have any character, and keys ignore case.
+  var key: String { Self.key(of: destination) + Identifier.derived(from: ends.map(\.goQuoted).joined()) }
+
+  fileprivate static func key(of destination: ServiceName) -> String {
+    key(of: destination.scope) + Identifier.derived(from: destination.name) + "/"
+  }
+
+  fileprivate static func key(of scope: Scope) -> String { "\(scope.partition)/\(scope.namespace)/" }
+}
+
+extension AuditedCall: Guarded {
+  package func isVisible(to reader: Reader) -> Bool { reader.allows(.intentionRead(destination.name)) }
+}
+
+extension StateSnapshot {
+  func auditedDenials(of call: AuditedCall) -> AuditedDenials {
+    let state = self.in(call.destination.scope)
+    return AuditedDenials(
+      of: call, among: state.intentions(about: call.destination.name, as: .destination).value,
+      auditsDefaultDeny: state.entry(MeshDefaults.self, "mesh")?.auditsDefaultDeny ?? false)
+  }
+}
+
+/// Tells of calls to the services of one namespace. It needs the permission that their proxies have.
+struct AuditedCallReport: DescribedWrite, NamespacedWrite {
+  static let method = "Intention.AuditReport"
+  static var authorizesItself: Bool { true }
+  static let callsMax = 8
+
+  var calls: [AuditedCall] = []
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    guard calls.count <= Self.callsMax, calls.allSatisfy({ $0.isValid && $0.destination.scope == context.state.scope })
+    else {
+      throw .invalid("the report is too large, or about another namespace")
+    }
+    for call in calls { try context.require(.serviceWrite(call.destination.name)) }
+    return context.observe { [now = context.now] draft in
+      for var call in calls {
+        // A proxy's clock may be wrong. Too late a time only keeps the call in view.
+        call.last = now
+        call.first = min(call.first, now)
+        let stored = draft[AuditedCall.self, call.key]
+        let others = draft.state.observations(prefix: AuditedCall.keyPrefix + AuditedCall.key(of: call.destination))
+        guard stored != nil || others.count(where: { _ in true }) < AuditedCalls.countMax else { continue }
+        var sum =
+          stored.flatMap { draft.state.auditedDenials(of: $0).remaining }
+          ?? AuditedCall(from: call.source, peer: call.sourcePeer, to: call.destination)
+        sum.add(call)
+        draft[AuditedCall.self, call.key] = draft.state.auditedDenials(of: sum).remaining
+      }
+    }
+  }
+
+  static let arguments = describe("AuditedCallReport") { $0.field("Calls", \.write.calls) }
+
+  typealias Response = Bool
+}
+
+/// The calls that the denials in audit mode would cut.
+package struct AuditReport: RPCReply, GuardedReply {
+  package var auditsDefaultDeny = false
+  package var calls: [AuditedCall] = []
+  package var gaps = ReportGaps()
+  package var meta = RPCQueryMeta()
+
+  package init() {}
+
+  /// Those of several datacenters or namespaces.
+  init(joining parts: [AuditReport]) {
+    auditsDefaultDeny = parts.first?.auditsDefaultDeny ?? false
+    let sums = Dictionary(parts.flatMap(\.calls).map { ($0.ends, $0) }) { one, other in
+      var sum = one
+      sum.add(other)
+      return sum
+    }
+    calls = sums.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
+    gaps = ReportGaps(joining: parts.map(\.gaps))
+  }
+
+  package mutating func limit(to reader: Reader) -> Bool {
+    if !reader.allows(.nodeReadAll), !gaps.silentAgents.isEmpty {
+      gaps.silentAgents = ["some that the token may not read"]
+    }
+    return calls.limit(to: reader)
+  }
+
+  package static let schema = Schema<AuditReport>("AuditReport") {
+    $0.field("AuditDefaultDeny", \.auditsDefaultDeny)
+    $0.field("Calls", \.calls, .neverNil)
+    $0.embed(\.gaps)
+    $0.field("QueryMeta", \.meta, .onlyOnWire)
+  }
+}
+
+/// The audited calls to the services of a namespace in one datacenter.
+struct AuditedCallList: PlainQuery, NamespacedQuery {
+  static let method = "Intention.AuditList"
+  static var needsMesh: Bool { true }
+
+  var silentAgents: [String] = []
+
+  func with(_ server: ServerContext) -> AuditedCallList { AuditedCallList(silentAgents: server.silentAgents) }
+
+  func evaluate(_ state: StateSnapshot) -> QueryResult<AuditReport> {
+    var report = AuditReport()
+    report.auditsDefaultDeny = state.entry(MeshDefaults.self, "mesh")?.auditsDefaultDeny ?? false
+    report.calls = state.observations(prefix: AuditedCall.keyPrefix + AuditedCall.key(of: state.scope)).compactMap {
+      found in
+      AuditedCall(stored: found.value).flatMap { state.auditedDenials(of: $0).remaining }
+    }
+    report.gaps.silentAgents = silentAgents
+    return .immediate(report)
+  }
+
+  static func joined(_ parts: [AuditReport]) -> AuditReport? { AuditReport(joining: parts) }
+
+  typealias Response = AuditReport
+}
+
+/// Writes the intention with which some audited calls would not be cut. Returns false if they need none.
+struct AuditedCallAllow: DescribedWrite, NamespacedWrite {
+  static let method = "Intention.AuditAllow"
+
+  var call = AuditedCall()
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    try context.require(.intentionWrite(call.destination.name))
+    guard context.hasMesh else { throw .meshDisabled }
+    guard call.isValid, call.requests.count <= AuditedCall.requestsMax + 1,
+      call.destination.scope == context.state.scope,
+      call.source.scope.nameProblem == nil,
+      context.hasTenancy || call.source.scope.isDefault || !call.sourcePeer.isEmpty
+    else { throw .invalid("this is not an audited call between two services") }
+    let entry = context.state.entry(ServiceIntentions.self, call.destination.name)
+    var mutation = IntentionMutation()
+    mutation.destination = call.destination
+    mutation.source = call.source
+    do throws(ConfigEntryError) {
+      guard var source = try context.state.auditedDenials(of: call).intentionAllowingCalls(jwt: entry?.jwt) else {
+        return .immediate(false)
+      }
+      // An intention between the same services keeps its description and its ID.
+      if var old = entry?.sources.first(where: { $0.isSameSource(as: source) }) {
+        old.auditsDenial = false
+        old.permissions = source.permissions
+        source = old
+      }
+      mutation.value = source
+      _ = try context.state.outcome(of: .upsert, mutation)
+    } catch {
+      throw .invalid(error.description)
+    }
+    var request = IntentionRequest()
+    request.datacenter = context.datacenter
+    request.op = IntentionOp.upsert.rawValue
+    request.mutation = mutation
+    request.token = try context.author().logged
+    return .command(Command(request)) { (result) throws(ServerError) in try result.success(prefix: "") }
+  }
+
+  /// In a secondary datacenter, config entries come from the primary.
+  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+
+  static let arguments = describe("AuditedCallAllow") { $0.field("Call", \.write.call) }
+
+  typealias Response = Bool
+}

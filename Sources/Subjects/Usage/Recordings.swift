@@ -1,0 +1,144 @@
+package import Model
+import ProconsulACL
+package import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulStore
+
+/// What a token has used during its latest recording.
+struct RecordedPermissions: Observed {
+  static let keyPrefix = "recording/"
+  /// Some 2,000 uses. The observation is logged again whenever it grows.
+  static let sizeMax = 192 << 10
+  /// The deepest folders to which keys are reduced when there are too many.
+  private static let keyDepthMax = 8
+
+  /// See `ACLTokenRecording`.
+  var since = Timestamp()
+  var uses: [PermissionUse] = []
+  /// Whether some uses did not fit.
+  var isIncomplete = false
+
+  /// If they are too many, replaces keys by ever shorter folders, and finally nodes by all nodes.
+  mutating func add(_ more: [PermissionUse], within authorizer: @autoclosure () -> PolicyAuthorizer) {
+    func fits(_ uses: [PermissionUse]) -> Bool { uses.reduce(0) { $0 + $1.size } <= Self.sizeMax }
+    let all = (uses + more).minimal()
+    if fits(all) { return uses = all }
+    let authorizer = authorizer()
+    let steps = (1...Self.keyDepthMax).reversed().map { (depth: $0, toAllNodes: false) } + [(1, true), (0, true)]
+    var widened = all
+    for (depth, toAllNodes) in steps {
+      widened = widened.widened(keyDepth: depth, toAllNodes: toAllNodes, within: authorizer)
+      if fits(widened) { return uses = widened }
+    }
+    isIncomplete = true
+  }
+
+  static let schema = Schema<RecordedPermissions>("RecordedPermissions") {
+    $0.field("Since", \.since)
+    $0.field("Uses", \.uses)
+    $0.field("Incomplete", \.isIncomplete)
+  }
+}
+
+/// Tells what a recorded token has used at one agent. Like `TokenUseReport`, it needs only the secret.
+struct RecordingReport: DescribedWrite {
+  static let method = "ACL.RecordingReport"
+  static var authorizesItself: Bool { true }
+  static let usesMax = 2048
+
+  var token = Secret()
+  var recorded = RecordedPermissions()
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    guard recorded.uses.count <= Self.usesMax else { throw .invalid("the report is too large") }
+    let fallback = context.components[AccessControlSettings.self]?.fallback ?? .deny
+    return context.observe { [datacenter = context.datacenter] draft in
+      let state = draft.state
+      guard let token = state.aclTokenRow(secret: token)?.value else { return }
+      let key = token.accessorID.folded
+      var stored = draft[RecordedPermissions.self, key] ?? RecordedPermissions()
+      // Reports arrive for a while after the recording has ended.
+      let isLatest =
+        token.recording.map { $0.since == recorded.since }
+        ?? (recorded.since >= stored.since && recorded.since <= context.now)
+      guard isLatest else { return }
+      if stored.since != recorded.since { stored = RecordedPermissions(since: recorded.since) }
+      stored.isIncomplete = stored.isIncomplete || recorded.isIncomplete
+      stored.add(
+        recorded.uses,
+        within: TokenPolicies(token, in: state, datacenter: datacenter).authorizer(of: token, fallback: fallback))
+      draft[RecordedPermissions.self, key] = stored
+    }
+  }
+
+  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { !here.allowsLocalTokens }
+
+  static let arguments = describe("RecordingReport") {
+    $0.field("SecretID", \.write.token, .secret)
+    $0.field("Recorded", \.write.recorded)
+  }
+
+  typealias Response = Bool
+}
+
+/// What one datacenter has recorded of a token.
+struct RecordingRead: DescribedQuery, ACLQuery {
+  static let method = "ACL.RecordingRead"
+
+  struct Found: RPCReply {
+    var recorded: RecordedPermissions?
+    var gaps = ReportGaps()
+    var meta = RPCQueryMeta()
+
+    static let schema = Schema<Found>("RecordingResponse") {
+      $0.field("Recorded", \.recorded)
+      $0.embed(\.gaps)
+      $0.embed(\.meta)
+    }
+  }
+
+  var accessor = ""
+  var silentAgents: [String] = []
+
+  func with(_ server: ServerContext) -> RecordingRead {
+    RecordingRead(accessor: accessor, silentAgents: server.silentAgents)
+  }
+
+  func evaluate(_ state: StateSnapshot) -> QueryResult<Found> {
+    var found = Found()
+    if state.aclToken(accessor: accessor).value != nil {
+      found.recorded = RecordedPermissions(accessor.folded, in: state)
+    }
+    found.gaps.silentAgents = silentAgents
+    return .immediate(found)
+  }
+
+  func forPrimary(_ here: ForwardingContext) -> RecordingRead? { here.allowsLocalTokens ? nil : self }
+
+  static let arguments = describe("RecordingRequest") { $0.field("AccessorID", \.query.accessor) }
+
+  typealias Response = Found
+}
+
+/// The least policy of a token, with what it is based on.
+package struct LeastPolicyReport: Record {
+  package var accessorID = ""
+  package var since = Timestamp()
+  /// Whether the recording goes on.
+  package var isRecording = false
+  /// Whether the token has used more than a recording can hold, so that the policy lacks some rules.
+  package var isIncomplete = false
+  package var policy = LeastPolicy()
+  package var gaps = ReportGaps()
+
+  package init() {}
+
+  package static let schema = Schema<LeastPolicyReport>("LeastPolicyReport") {
+    $0.field("AccessorID", \.accessorID)
+    $0.field("Since", \.since)
+    $0.field("Recording", \.isRecording)
+    $0.field("Incomplete", \.isIncomplete)
+    $0.embed(\.policy)
+    $0.embed(\.gaps)
+  }
+}

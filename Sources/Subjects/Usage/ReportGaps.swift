@@ -1,0 +1,54 @@
+package import Model
+import NIOCore
+import ProconsulBaseSubjects
+import ProconsulKernel
+import ProconsulRoutes
+
+/// Where something may have happened that a report lacks.
+package struct ReportGaps: Record {
+  /// Some of the agents that run an earlier release, or Consul.
+  package var silentAgents: [String] = []
+  /// Those that did not answer, or refused the token.
+  package var missingDatacenters: [String] = []
+
+  package init() {}
+
+  init(joining parts: [ReportGaps]) {
+    for name in parts.flatMap(\.silentAgents) where !silentAgents.contains(name) { silentAgents.append(name) }
+  }
+
+  package static let schema = Schema<ReportGaps>("ReportGaps") {
+    $0.field("SilentAgents", \.silentAgents, .omitEmpty)
+    $0.field("MissingDatacenters", \.missingDatacenters, .omitEmpty)
+  }
+}
+
+extension Exchange {
+  /// Reads from all datacenters. Only a failure of the one that the request names fails the request.
+  ///
+  /// - Parameter answer: gets that datacenter's result first, and the names of those that gave none.
+  func readEverywhere<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions,
+    _ answer: @escaping @Sendable (_ results: [Query.Reply], _ missing: [String]) -> Void
+  ) {
+    var options = options
+    options.minIndex = 0
+    let first = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
+    read(query, options) { [self, options] own in
+      let others = api.components.required((any DatacenterDirectory).self).datacenters(on: loop).flatMap {
+        [self] names in
+        let results = names.filter { $0 != first }.map { name in
+          var options = options
+          options.datacenter = name
+          let promise = loop.makePromise(of: (name: String, reply: Query.Reply?).self)
+          api.backend.query(query, options, on: loop) { promise.succeed((name, try? $0.get().value)) }
+          return promise.futureResult
+        }
+        return EventLoopFuture.whenAllSucceed(results, on: loop)
+      }
+      respond(others) { found in
+        answer([own.value] + found.compactMap(\.reply), found.filter { $0.reply == nil }.map(\.name))
+      }
+    }
+  }
+}

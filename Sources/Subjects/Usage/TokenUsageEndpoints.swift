@@ -1,0 +1,77 @@
+import Model
+import NIOCore
+import ProconsulACL
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulRoutes
+
+/// `/v1/acl/token-uses` and `/v1/acl/least-policy/`.
+enum TokenUsageEndpoints {
+  private static let read = Route.Authorization.requires { _, _ in .aclRead }
+
+  static let all: [Endpoint] = [
+    Endpoint(
+      "/v1/acl/token-uses", [],
+      Route(
+        .get, read, in: .namespaceOrAll, uses,
+        doc: .init(
+          "Lists when and where each token was last used, in any datacenter.", needs: "acl:read", isAddition: true))),
+    Endpoint(
+      "/v1/acl/least-policy/", [],
+      Route(
+        .get, read, in: .namespace, leastPolicy,
+        doc: .init(
+          "Shows the smallest policy for what a recorded token has used, and how it differs from the token's rules.",
+          suffix: ":accessor", needs: "acl:read", parameters: ["key-depth", "all-nodes"], isAddition: true))),
+  ]
+
+  private static func uses(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try ACL.requireEnabled(api)
+    exchange.readEverywhere(TokenUseList(), request.readOptions(exchange)) { parts, missing in
+      var all = TokenUses(joining: parts)
+      all.gaps.missingDatacenters = missing
+      if !missing.isEmpty { all.trackedSince = Timestamp() }
+      exchange.json { all.encodeJSON(&$0) }
+    }
+  }
+
+  private static func leastPolicy(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    try ACL.requireEnabled(api)
+    let accessor = request.suffix
+    if let problem = ACLIdentifiers.problem(accessor, table: "token") { throw .badRequest(problem) }
+    let keyDepth = request.query["key-depth"].map { Int($0) ?? -1 }
+    guard keyDepth ?? 0 >= 0 else { throw .badRequest("key-depth is a number of folders, from 0") }
+    let toAllNodes = request.query.has("all-nodes")
+    var options = request.readOptions(exchange)
+    options.minIndex = 0
+    let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
+    exchange.read(TokenRead(.accessor(accessor), datacenter: datacenter), options) { [options] answer in
+      guard let found = answer.value else {
+        return exchange.fail(HTTPError(.forbidden, MatchedPhrase.tokenDoesNotExist))
+      }
+      let show: @Sendable ([RecordingRead.Found], [String]) -> Void = { parts, missing in
+        let recordings = parts.compactMap(\.recorded)
+        guard let since = found.token.recording?.since ?? recordings.map(\.since).max() else {
+          return exchange.fail(.notFound("Nothing was recorded of this token; begin with consul acl token record"))
+        }
+        let latest = recordings.filter { $0.since == since }
+        let authorizer = found.authorizer(
+          fallback: api.settings.defaultPolicy == "allow" ? .allow : .deny, in: datacenter)
+        let uses = latest.flatMap(\.uses).widened(keyDepth: keyDepth, toAllNodes: toAllNodes, within: authorizer)
+        var report = LeastPolicyReport()
+        report.accessorID = found.token.accessorID
+        report.since = since
+        report.isRecording = found.token.recording != nil
+        report.isIncomplete = latest.contains(where: \.isIncomplete)
+        report.policy = LeastPolicy(for: uses, of: authorizer, found.policies.compactMap { try? PolicySource($0) })
+        report.gaps = ReportGaps(joining: parts.map(\.gaps))
+        // Other datacenters do not know a local token.
+        if !found.token.local { report.gaps.missingDatacenters = missing }
+        exchange.json { report.encodeJSON(&$0) }
+      }
+      // The exchange follows one call at a time, and is done with the first only when this closure has returned.
+      exchange.loop.execute { exchange.readEverywhere(RecordingRead(accessor: accessor), options, show) }
+    }
+  }
+}

@@ -1,0 +1,134 @@
+import Basics
+package import Logging
+import Model
+package import NIOCore
+package import ProconsulAuthorization
+package import ProconsulKernel
+package import ProconsulMeshRules
+
+/// Sends what an agent's journals have collected to the leader, and keeps it until the leader has taken it.
+package actor UsageReporter {
+  package struct Environment: Sendable {
+    /// The number of agents that share the servers.
+    package var agentCount: @Sendable () -> Int
+    /// Whether servers are known, and all of them take reports. Others end the session at an unknown method.
+    package var takesReports: @Sendable () -> Bool
+    /// The tokens that the agent keeps for itself and its services. It may need them at any time, so they count as used.
+    package var heldTokens: @Sendable () -> [String]
+
+    package init(
+      agentCount: @escaping @Sendable () -> Int, takesReports: @escaping @Sendable () -> Bool,
+      heldTokens: @escaping @Sendable () -> [String]
+    ) {
+      self.agentCount = agentCount
+      self.takesReports = takesReports
+      self.heldTokens = heldTokens
+    }
+  }
+
+  /// How often the journals are emptied. Small clusters report as often.
+  private static let interval = Duration.seconds(5)
+  /// Of all agents together, if each has something new.
+  private static let roundsPerSecond = 25
+  private static let heldTokensInterval = Duration.seconds(60)
+  private static let backoff = Backoff(from: interval, upTo: .seconds(120))
+
+  private let tokens: UsageJournal?
+  private let calls: AuditJournal
+  private let backend: any Backend
+  private let environment: Environment
+  private let loop: any EventLoop
+  private let logger: Logger
+  private var backlog: UsageBacklog
+
+  /// - Parameter tokens: nil without ACLs.
+  package init(
+    tokens: UsageJournal?, calls: AuditJournal, agent: String, backend: any Backend, _ environment: Environment,
+    on loop: any EventLoop, logger: Logger
+  ) {
+    self.tokens = tokens
+    self.calls = calls
+    self.backend = backend
+    self.environment = environment
+    self.loop = loop
+    self.logger = logger
+    backlog = UsageBacklog(agent: agent, datacenter: backend.datacenter)
+  }
+
+  /// Runs until it is cancelled.
+  package func run() async {
+    var reportAt = ContinuousClock.now + pause * Double.random(in: 0...1)
+    var heldTokensAt = ContinuousClock.now
+    var failures = 0
+    while (try? await Task.sleep(for: Self.interval * Double.random(in: 0.5...1))) != nil {
+      if let tokens, heldTokensAt <= .now {
+        heldTokensAt = .now + Self.heldTokensInterval
+        for token in environment.heldTokens() where !token.isEmpty { tokens.note(token) }
+      }
+      collect()
+      guard reportAt <= .now else { continue }
+      failures = await report() ? 0 : failures + 1
+      reportAt = .now + pause + (failures == 0 ? .zero : Self.backoff.delay(after: failures, jitter: 0.5...1))
+    }
+  }
+
+  private var pause: Duration { .seconds(environment.agentCount() / Self.roundsPerSecond) }
+
+  private func collect() {
+    if let tokens { backlog.add(tokens.take(), at: WallClock.now()) }
+  }
+
+  /// - Returns: false if something is left.
+  @discardableResult
+  package func report() async -> Bool {
+    collect()
+    guard environment.takesReports() else { return true }
+    let areCallsSent = await reportCalls()
+    do throws(ServerError) {
+      while let report = backlog.nextTokens {
+        try await send(report)
+        backlog.confirm(report)
+      }
+      while let report = backlog.nextRecording {
+        try await send(report)
+        backlog.confirm(report)
+      }
+      return areCallsSent
+    } catch {
+      logger.debug("cannot report the use of tokens", metadata: ["error": "\(error)"])
+      return false
+    }
+  }
+
+  private func reportCalls() async -> Bool {
+    var hasFailed = false
+    for (token, all) in calls.take() {
+      for (scope, found) in Dictionary(grouping: all.all, by: \.destination.scope) {
+        for start in stride(from: 0, to: found.count, by: AuditedCallReport.callsMax) {
+          let report = AuditedCallReport(calls: Array(found[start...].prefix(AuditedCallReport.callsMax)))
+          do throws(ServerError) {
+            if !hasFailed { try await send(report, in: scope, token: token) }
+          } catch {
+            logger.warning("cannot report audited calls", metadata: ["error": "\(error)"])
+            // A refusal would only be repeated.
+            hasFailed = !error.isRefusal
+          }
+          if hasFailed { for call in report.calls { calls.note(call, token: token) } }
+        }
+      }
+    }
+    return !hasFailed
+  }
+
+  private func send(_ report: some WriteRequest, in scope: Scope = .default, token: String = "")
+    async throws(ServerError)
+  {
+    if Task.isCancelled { throw .shuttingDown }
+    _ = try await CancellableCall<Bool>().result { [backend, loop] completion in
+      loop.execute {
+        backend.write(report, in: scope, datacenter: "", token: token, on: loop) { completion($0.map { _ in true }) }
+      }
+      return nil
+    }
+  }
+}

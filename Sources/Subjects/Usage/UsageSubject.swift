@@ -1,0 +1,29 @@
+package import ProconsulKernel
+import ProconsulRoutes
+import ProconsulSubjectAPI
+
+/// What agents and proxies observe, so that operators can tighten permissions without guessing: the last use of each token, the
+/// permissions that a recorded token uses, and the calls that a denial in audit mode would cut.
+///
+///     request, proxy ─▶ journal ─▶ UsageReporter ──report──▶ ObservationWriter ─▶ log ─▶ observations ◂── routes, of all datacenters
+enum UsageSubject: Subject {
+  static let queries: [any ReadQuery.Type] = [TokenUseList.self, RecordingRead.self, AuditedCallList.self]
+  static let writes: [any WriteRequest.Type] = [
+    TokenUseReport.self, RecordingReport.self, AuditedCallReport.self, AuditedCallAllow.self,
+  ]
+  static var endpoints: [Endpoint] { TokenUsageEndpoints.all + AuditEndpoints.all }
+
+  static func addLeaderTasks(to leader: inout LeaderContext) { leader.add(ObservationWriter(leader)) }
+}
+
+extension LogFeature {
+  /// Other servers would drop the reports, and other agents send none.
+  package static let usageReports = LogFeature(name: "a report of usage", consul: nil, own: ReleaseNumber(0, 4))
+}
+
+extension ServerContext {
+  /// The agents of this datacenter that send no reports.
+  var silentAgents: [String] {
+    AgentReleases.abridged(components[AgentReleases.self]?.agents(lacking: .usageReports) ?? [])
+  }
+}
