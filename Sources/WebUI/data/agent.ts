@@ -211,9 +211,27 @@ export async function send<Value>(call: Call, signal?: AbortSignal, secret = tok
 /** Reads once. Null for what does not exist. */
 export const read = async <Value>(path: string): Promise<Value | null> => (await send<Value>({ path })).value;
 
+const keepManagement = "?keep-management";
+
+/** The same call, which the servers refuse if it takes away the last management token. */
+export const keepingManagement = (call: Call): Call => ({ ...call, path: call.path + keepManagement });
+
+/** Repeats such a refused call without its condition, if the user insists in writing. */
+async function sendOrInsist<Value>(call: Call): Promise<Answer<Value>> {
+  try {
+    return await send<Value>(call);
+  } catch (error) {
+    if (!(error instanceof Failure && error.status === 409 && call.path.endsWith(keepManagement))) throw error;
+    const reason = "No lasting management token would be left, and only a reset of the ACL bootstrap could make one.";
+    if (prompt(`${reason} To do it anyway, type: allow lockout`)?.trim() !== "allow lockout")
+      throw new Failure(409, `${reason} Create another one first.`);
+    return send<Value>({ ...call, path: call.path.slice(0, -keepManagement.length) });
+  }
+}
+
 /** Makes a change. One whose compare-and-set fails is an error. */
 export async function write<Value>(call: Call): Promise<Value | null> {
-  const { value } = await send<Value | false>(call);
+  const { value } = await sendOrInsist<Value | false>(call);
   writes.set(writes.value + 1);
   if (value === false) throw new Failure(409, "Somebody else changed this a moment ago. Nothing was changed.");
   return value;

@@ -45,7 +45,7 @@ export interface Kind<Stored, Draft> {
   View(props: { stored: Stored }): JSX.Element;
   Form(props: FormProps<Draft>): JSX.Element;
   /** More buttons for a token that may write. */
-  Actions?(props: { stored: Stored }): JSX.Element;
+  Actions?(props: { stored: Stored }): JSX.Element | null;
   /** What follows from deleting it. */
   Dependents(props: { stored: Stored }): JSX.Element;
 }

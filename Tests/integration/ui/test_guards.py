@@ -56,22 +56,26 @@ def test_what_was_typed_is_saved_or_asked_about(browser, dc):
 def test_the_last_management_token_and_built_in_records_are_guarded(browser, dc):
     own = dc.find("/v1/acl/token/self")["AccessorID"]
     dc.put("/v1/acl/token", {"Policies": [{"Name": "global-management"}], "ExpirationTTL": "1h"})
+    answers = ["yes", "allow lockout"]
+    browser.page.on("dialog", lambda dialog: dialog.accept(answers.pop(0) if dialog.type == "prompt" else None))
     browser.open(f"acls/tokens/{own}")
-    browser.press("Delete…")
-    browser.sees("No lasting management token", "dialog")
-    expect(browser.page.locator("dialog .danger")).to_have_count(0)
-    browser.page.keyboard.press("Escape")
-    browser.press("Edit", "Remove policy global-management", "Review and save…")
+    browser.press("Edit", "Remove policy global-management", "Review and save…", "Save anyway")
     browser.sees("No lasting management token")
-
+    assert dc.find("/v1/acl/token/self")["Policies"]
     dc.put("/v1/acl/role", {"Name": "admin", "Policies": [{"Name": "global-management"}]})
     dc.put("/v1/acl/token", {"Roles": [{"Name": "admin"}]})
     browser.press("Review and save…")
     browser.sees("the token that you are logged in with", "dialog")
     browser.pictures("own-token")
-    browser.page.on("dialog", lambda dialog: dialog.accept())
     browser.open("acls/policies/00000000-0000-0000-0000-000000000001", "Built in")
     expect(browser.control("Edit").or_(browser.control("Delete…"))).to_have_count(0)
     browser.open("acls/tokens/00000000-0000-0000-0000-000000000002")
     browser.press("Delete…")
     browser.sees("built in", "dialog")
+
+    [other] = dc.find(f"/v1/acl/tokens?role={dc.find('/v1/acl/role/name/admin')['ID']}")
+    dc.put(f"/v1/acl/token/{own}", {"Policies": [{"ID": dc.put("/v1/acl/policy", {"Name": "acls", "Rules": 'acl = "write"'})["ID"]}]})
+    browser.open(f"acls/tokens/{other['AccessorID']}")
+    browser.press("Delete…", "Delete")
+    browser.misses("Accessor ID")
+    assert answers == [] and other not in dc.find("/v1/acl/tokens")

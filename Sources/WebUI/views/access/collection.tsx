@@ -1,4 +1,4 @@
-import { Call, url } from "../../data/agent";
+import { Call, keepingManagement, url } from "../../data/agent";
 import { useEach, useLive } from "../../data/live";
 import { Right } from "../../data/rights";
 import { count, dotted } from "../../data/text";
@@ -12,7 +12,7 @@ import { listQuery, page } from "../../shell/route";
 interface Description<Stored, Draft>
   extends Pick<
     Kind<Stored, Draft>,
-    "title" | "draft" | "text" | "View" | "Form" | "Dependents" | "review" | "protection"
+    "title" | "draft" | "text" | "View" | "Form" | "Dependents" | "review" | "protection" | "Actions"
   > {
   /** As paths and commands have them. */
   singular: string;
@@ -21,13 +21,13 @@ interface Description<Stored, Draft>
   flag: string;
   id(stored: Stored): string;
   detail(stored: Stored): string;
-  aside?(stored: Stored): string;
-  orders?: SearchedListProps<Stored>["orders"];
+  /** A hook for the last column of the list, and for the orders that it offers. */
+  useColumn?(): { aside(stored: Stored): string; orders: SearchedListProps<Stored>["orders"] };
   /** A new one like it. */
   clone?(stored: Stored): Draft;
   body(draft: Draft): unknown;
   /** The flags with which the command line saves it. */
-  flags?(draft: Draft): string[];
+  flags?(draft: Draft, isNew: boolean): string[];
   occupied?(draft: Draft): string;
   initial: Draft;
   /** What they are for. */
@@ -58,17 +58,26 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
       const { path, cli } = over
         ? call("update", idOf(over))
         : { path: `/v1/acl/${singular}`, cli: [`acl ${singular} create`] };
-      return { method: "PUT", path, body: about.body(draft), cli: about.flags && [...cli, ...about.flags(draft)] };
+      const saving: Call = {
+        method: "PUT",
+        path,
+        body: about.body(draft),
+        cli: about.flags && [...cli, ...about.flags(draft, !over)],
+      };
+      return over ? keepingManagement(saving) : saving;
     },
     page: (_, answer) => page("acls", plural, answer ? idOf(answer) : ""),
-    remove: (stored) => ({ method: "DELETE", ...call("delete", idOf(stored)) }),
-    Actions:
-      about.clone &&
-      (({ stored }) => (
-        <a className="button" href={page("acls", plural, "create", idOf(stored))}>
-          Clone
-        </a>
-      )),
+    remove: (stored) => keepingManagement({ method: "DELETE", ...call("delete", idOf(stored)) }),
+    Actions: ({ stored }) => (
+      <>
+        {about.clone && (
+          <a className="button" href={page("acls", plural, "create", idOf(stored))}>
+            Clone
+          </a>
+        )}
+        {about.Actions && <about.Actions stored={stored} />}
+      </>
+    ),
   };
   function Clone({ original }: { original: string }): JSX.Element {
     return (
@@ -78,6 +87,7 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
     );
   }
   function View({ id, original }: { id?: string; original?: string }): JSX.Element {
+    const column = about.useColumn?.();
     const detail =
       id === "create" ? (
         original ? (
@@ -113,9 +123,9 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
                 to: page("acls", plural, idOf(one)) + listQuery(),
                 name: about.title(one),
                 detail: about.detail(one),
-                aside: about.aside?.(one),
+                aside: column?.aside(one),
               })}
-              orders={about.orders}
+              orders={column?.orders}
             />
           )}
         </Loaded>

@@ -1,8 +1,9 @@
 import { url } from "../../data/agent";
 import { ACLPolicy } from "../../data/schema";
 import { parsed } from "../../data/syntax";
+import { dotted } from "../../data/text";
 import { Code } from "../../parts/Code";
-import { Field } from "../../parts/Form";
+import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { collection, Users } from "./collection";
 import { isBuiltIn, ownAccessWarnings } from "./guards";
@@ -15,6 +16,7 @@ interface Draft {
   Rules: string;
   datacenters: string;
   added?: Rule[];
+  Template?: boolean;
 }
 
 /** Throws for rules that the servers would refuse. */
@@ -26,13 +28,16 @@ export async function ruleWarnings(rules: string): Promise<string[]> {
 
 const allRules = ({ Rules, added = [] }: Draft) =>
   Rules + (added.length && /[^\n]$/.test(Rules) ? "\n" : "") + rulesText(added);
-const draftOf = ({ Name, Description, Rules, Datacenters }: ACLPolicy): Draft => ({
+const draftOf = ({ Name, Description, Rules, Datacenters, Template }: ACLPolicy): Draft => ({
+  Template,
   Name,
   Description,
   Rules,
   datacenters: Datacenters?.join(", ") ?? "",
 });
 const places = (draft: Draft) => draft.datacenters.split(/[\s,]+/).filter(Boolean);
+
+const template = "template with {{.Name}}";
 
 export const policies = collection<ACLPolicy, Draft>({
   singular: "policy",
@@ -41,7 +46,7 @@ export const policies = collection<ACLPolicy, Draft>({
   purpose: "Policies hold the rules that tokens and roles are granted.",
   id: ({ ID }) => ID,
   title: ({ Name }) => Name,
-  detail: ({ Description }) => Description,
+  detail: ({ Description, Template }) => dotted(Template && "template", Description),
   initial: { Name: "", Description: "", Rules: "", datacenters: "" },
   draft: draftOf,
   clone: (stored) => ({ ...draftOf(stored), Name: `${stored.Name.replace("builtin/", "")}-copy` }),
@@ -63,8 +68,10 @@ export const policies = collection<ACLPolicy, Draft>({
     Description: draft.Description,
     Rules: allRules(draft),
     Datacenters: places(draft),
+    Template: draft.Template,
   }),
-  flags: (draft) => [
+  flags: (draft, isNew) => [
+    ...(isNew && draft.Template ? ["-template"] : []),
     `-name=${draft.Name}`,
     `-description=${draft.Description}`,
     ...places(draft).map((name) => `-valid-datacenter=${name}`),
@@ -82,7 +89,7 @@ export const policies = collection<ACLPolicy, Draft>({
       <Code label="Rules" language="HCL" text={stored.Rules} />
     </>
   ),
-  Form: ({ draft, set, problem }) => (
+  Form: ({ draft, set, problem, isNew }) => (
     <>
       <div className="bar fields">
         <Field label="Name" required value={draft.Name} set={(Name) => set({ Name })} />
@@ -92,6 +99,14 @@ export const policies = collection<ACLPolicy, Draft>({
           value={draft.datacenters}
           set={(datacenters) => set({ datacenters })}
         />
+        {isNew && (
+          <Choice
+            label="Kind"
+            options={["policy", template]}
+            value={draft.Template ? template : "policy"}
+            set={(kind) => set({ Template: kind === template || undefined })}
+          />
+        )}
       </div>
       <Field label="Description" value={draft.Description} set={(Description) => set({ Description })} />
       <Code label="Rules" language="HCL" text={draft.Rules} set={(Rules) => set({ Rules })} problem={problem} />

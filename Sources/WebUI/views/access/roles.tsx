@@ -5,7 +5,7 @@ import { Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { collection, Users } from "./collection";
 import { grantLinks, GrantsDraft, GrantsForm, grantTexts, settled } from "./Grants";
-import { ownAccessWarnings, requireManager } from "./guards";
+import { ownAccessWarnings } from "./guards";
 
 type Draft = Partial<ACLRole> & GrantsDraft;
 
@@ -24,7 +24,7 @@ export const roles = collection<ACLRole, Draft>({
   body: settled,
   async review(draft, over) {
     const grants = draft && settled(draft);
-    if (over) await requireManager(over.ID, grants);
+
     return [
       ...(over ? await ownAccessWarnings("role", over.ID, !draft) : []),
       ...(grants && !grantTexts(grants).length ? ["This role grants nothing."] : []),

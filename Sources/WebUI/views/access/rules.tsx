@@ -9,6 +9,7 @@ export interface Rule {
 
 const named = ["key", "service", "node", "session", "event", "query", "agent"];
 const unnamed = ["operator", "mesh", "peering", "keyring", "acl"];
+const suffixes: Record<string, string> = { "begins with": "_prefix", is: "", "matches the glob": "_glob" };
 const withIntentions = "write, also its intentions";
 
 function levelsOf({ resource }: Pick<Rule, "resource">): string[] {
@@ -24,7 +25,7 @@ function levelsOf({ resource }: Pick<Rule, "resource">): string[] {
 function ruleText({ resource, match, name, level }: Rule): string {
   if (unnamed.includes(resource)) return `${resource} = "${level}"\n`;
   const members = level === withIntentions ? ['policy     = "write"', 'intentions = "write"'] : [`policy = "${level}"`];
-  return `${resource}${match === "is" ? "" : "_prefix"} ${JSON.stringify(name)} {\n${members.map((line) => `  ${line}\n`).join("")}}\n`;
+  return `${resource}${suffixes[match]} ${JSON.stringify(name)} {\n${members.map((line) => `  ${line}\n`).join("")}}\n`;
 }
 
 export const rulesText = (rules: Rule[]): string => rules.map(ruleText).join("");
@@ -52,14 +53,14 @@ export function RuleRows({ rules, set }: { rules: Rule[]; set(rules: Rule[]): vo
             <>
               <Choice
                 label="Whose name"
-                options={["begins with", "is"]}
+                options={Object.keys(suffixes)}
                 value={rule.match}
                 set={(match) => change({ match })}
               />
               <Field
                 label="Name or prefix"
-                placeholder={rule.match === "is" ? "" : "all"}
-                required={rule.match === "is"}
+                placeholder={rule.match === "begins with" ? "all" : ""}
+                required={rule.match !== "begins with"}
                 value={rule.name}
                 set={(name) => change({ name })}
               />

@@ -1,7 +1,8 @@
 import { useState } from "react";
-import { token } from "../../data/agent";
+import { keepingManagement, token, url } from "../../data/agent";
 import { ACLToken } from "../../data/schema";
 import { authored, clock, dotted, moment } from "../../data/text";
+import { Removal } from "../../parts/Actions";
 import { Copyable } from "../../parts/Commands";
 import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
@@ -9,7 +10,9 @@ import { page } from "../../shell/route";
 import { collection } from "./collection";
 import { Expiry, ExpiryFields, expiryMembers, expiryText } from "./Expiry";
 import { grantLinks, GrantsDraft, GrantsForm, grantTexts, settled } from "./Grants";
-import { isBuiltIn, ownAccessWarnings, requireManager } from "./guards";
+import { isBuiltIn, ownAccessWarnings } from "./guards";
+
+import { LeastPolicy, useLastUses } from "./usage";
 
 type Draft = Partial<ACLToken> & GrantsDraft & { expiry?: Expiry };
 
@@ -18,6 +21,7 @@ const time = (text?: string) => (text ? Date.parse(text) : Number.MAX_SAFE_INTEG
 
 function TokenView({ stored }: { stored: ACLToken }): JSX.Element {
   const [isRevealed, setRevealed] = useState(false);
+  const uses = useLastUses();
   return (
     <>
       <Facts
@@ -32,6 +36,8 @@ function TokenView({ stored }: { stored: ACLToken }): JSX.Element {
                 Reveal
               </button>
             )),
+          State: stored.Disabled && "disabled",
+          "Last use": uses.text(stored),
           Grants: grantLinks(stored),
           "Valid in": scope(stored),
           "Auth method": stored.AuthMethod,
@@ -42,7 +48,31 @@ function TokenView({ stored }: { stored: ACLToken }): JSX.Element {
       <p>
         <a href={page("acls", "explain", stored.AccessorID)}>Explain what it may do</a>
       </p>
+      <LeastPolicy of={stored} />
     </>
+  );
+}
+
+/** Disables or enables it. */
+function Switch({ stored }: { stored: ACLToken }): JSX.Element | null {
+  if (isBuiltIn(stored.AccessorID)) return null;
+  const Disabled = !stored.Disabled;
+  return (
+    <Removal
+      verb={Disabled ? "Disable" : "Enable"}
+      subject={stored.Description || stored.AccessorID}
+      review={async () => (Disabled ? ownAccessWarnings("token", stored.AccessorID, true) : [])}
+      call={keepingManagement({
+        method: "PUT",
+        path: url`/v1/acl/token/${stored.AccessorID}`,
+        body: { ...authored(stored), SecretID: undefined, Disabled },
+        cli: [`acl token ${Disabled ? "disable" : "enable"}`, `-accessor-id=${stored.AccessorID}`],
+      })}
+    >
+      {Disabled
+        ? "Whoever uses this token loses access until it is enabled again."
+        : "Whoever has its secret gets access again."}
+    </Removal>
   );
 }
 
@@ -53,16 +83,28 @@ export const tokens = collection<ACLToken, Draft>({
   purpose: "Tokens identify people and programs.",
   id: ({ AccessorID }) => AccessorID,
   title: ({ Description, AccessorID }) => Description || AccessorID,
-  detail: (stored) => dotted(stored.SecretID === token.value && "your token", ...grantTexts(stored)),
-  aside: ({ CreateTime, ExpirationTime }) =>
-    ExpirationTime ? `expires ${clock(ExpirationTime)}` : `created ${new Date(CreateTime).toLocaleDateString()}`,
-  orders: {
-    CreateTime: { titles: ["Oldest first", "Newest first"], key: (one) => time(one.CreateTime) },
-    ExpirationTime: { titles: ["Expiring first", "Expiring last"], key: (one) => time(one.ExpirationTime) },
+  detail: (stored) =>
+    dotted(
+      stored.Disabled && "disabled",
+      stored.SecretID === token.value && "your token",
+      stored.ExpirationTime && `expires ${clock(stored.ExpirationTime)}`,
+      ...grantTexts(stored),
+    ),
+  useColumn() {
+    const uses = useLastUses();
+    return {
+      aside: (stored) => uses.text(stored) ?? "",
+      orders: {
+        CreateTime: { titles: ["Oldest first", "Newest first"], key: (one) => time(one.CreateTime) },
+        ExpirationTime: { titles: ["Expiring first", "Expiring last"], key: (one) => time(one.ExpirationTime) },
+        LastUsed: { titles: ["Longest unused first", "Last used first"], key: uses.time },
+      },
+    };
   },
+  Actions: Switch,
   initial: { Description: "" },
   // The secret stays out of the command lines that users copy.
-  draft: (stored) => ({ ...authored(stored), SecretID: undefined }),
+  draft: (stored) => ({ ...authored(stored), SecretID: undefined, Disabled: undefined, Recording: undefined }),
   // A clone of a token that expires must not last for ever by accident.
   clone: ({
     Description,
@@ -95,7 +137,7 @@ export const tokens = collection<ACLToken, Draft>({
     const grants = draft && settled(draft);
     if (!grants && over && isBuiltIn(over.AccessorID))
       throw new Error("The anonymous token is built in and cannot be deleted. Remove its grants instead.");
-    if (over) await requireManager(over.AccessorID, grants);
+
     const isPowerless = grants && !grantTexts(grants).length;
     return [
       ...(over ? await ownAccessWarnings("token", over.AccessorID, !draft) : []),

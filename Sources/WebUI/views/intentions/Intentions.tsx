@@ -10,6 +10,7 @@ import { SearchedList, Selection } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Page, Split } from "../../parts/Page";
 import { listQuery, page, useParameter } from "../../shell/route";
+import { Audit } from "./Audit";
 import { intention, intentionDraft, intentionPage, readIntention, Verdict } from "./intention";
 import { Tester } from "./Tester";
 
@@ -69,6 +70,7 @@ export function IntentionList({ service, actions }: { service?: string; actions?
 
 export function Intentions({ path }: { path: string[] }): JSX.Element {
   const [action, destination = "", source = ""] = path;
+  if (action === "audit") return <Audit />;
   const detail =
     action === "exact" ? (
       <Editable kind={intention} read={readIntention(source, destination)} />
@@ -90,6 +92,9 @@ export function Intentions({ path }: { path: string[] }): JSX.Element {
       call={{ path: "/v1/connect/intentions", cli: ["intention list"] }}
       actions={
         <>
+          <a className="button" href={page("intentions", "audit")}>
+            Audit
+          </a>
           <a className="button" href={page("intentions", "test")}>
             Test
           </a>

@@ -13,6 +13,12 @@ const headerTests = {
 } as const;
 const methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 
+export const auditedDenial = "deny in audit mode";
+
+/** A denial in audit mode lets calls pass. */
+export const actionFields = (action: string): { Action: string; AuditDeny?: boolean } =>
+  action === auditedDenial ? { Action: "allow", AuditDeny: true } : { Action: action, AuditDeny: undefined };
+
 export const blankPermission: IntentionPermission = { Action: "allow", HTTP: { PathPrefix: "/" } };
 
 /** The test that a condition uses, and its field; the first one if it uses none. */
@@ -36,9 +42,9 @@ function headerText(header: IntentionHTTPHeaderPermission): string {
 }
 
 /** One line that shows every condition. */
-export function permissionText({ Action, HTTP: http = {}, JWT }: IntentionPermission): string {
+export function permissionText({ Action, AuditDeny, HTTP: http = {}, JWT }: IntentionPermission): string {
   const [test, field] = testOf(pathTests, http);
-  return `${Action} ${dotted(
+  return `${AuditDeny ? auditedDenial : Action} ${dotted(
     http.Methods?.join(", ") || "any method",
     http[field] ? `path ${test} ${http[field]}` : "any path",
     ...(http.Header ?? []).map(headerText),
@@ -94,9 +100,9 @@ function PermissionFields({
       <div className="bar fields">
         <Choice
           label="Decision"
-          options={["allow", "deny"]}
-          value={permission.Action}
-          set={(Action) => change({ Action })}
+          options={["allow", "deny", auditedDenial]}
+          value={permission.AuditDeny ? auditedDenial : permission.Action}
+          set={(action) => change(actionFields(action))}
         />
         <Choice
           label="Path test"

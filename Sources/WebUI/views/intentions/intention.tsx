@@ -9,7 +9,7 @@ import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page, pageIn } from "../../shell/route";
-import { blankPermission, PermissionsForm, permissionText } from "./Permissions";
+import { actionFields, auditedDenial, blankPermission, PermissionsForm, permissionText } from "./Permissions";
 
 interface Draft {
   source: string;
@@ -17,6 +17,8 @@ interface Draft {
   action: string;
   description: string;
   permissions: IntentionPermission[];
+  /** Whether denying all requests is in audit mode, for one with permissions. */
+  isAudited?: boolean;
 }
 
 const byRequest = "by request";
@@ -51,12 +53,14 @@ export const intentionDraft = (
 ): Draft => ({
   source: sourceOf(stored),
   destination: destinationOf(stored),
-  action: stored.Action ?? byRequest,
+  action: stored.Action && stored.AuditDeny ? auditedDenial : (stored.Action ?? byRequest),
+  isAudited: !stored.Action && stored.AuditDeny,
   description: stored.Description ?? "",
   permissions: stored.Permissions ?? [blankPermission],
 });
 
-export function Verdict({ intention: { Action } }: { intention: Intention }): JSX.Element {
+export function Verdict({ intention: { Action, AuditDeny } }: { intention: Intention }): JSX.Element {
+  if (AuditDeny) return <Status health="warning">{auditedDenial}</Status>;
   return <Status health={Action === "deny" ? "critical" : "passing"}>{Action ?? byRequest}</Status>;
 }
 
@@ -90,7 +94,7 @@ function IntentionForm({ draft, set, isNew }: FormProps<Draft>): JSX.Element {
       )}
       <Choice
         label="Action"
-        options={["allow", "deny", byRequest]}
+        options={["allow", "deny", auditedDenial, byRequest]}
         value={draft.action}
         set={(action) => set({ action })}
       />
@@ -117,10 +121,14 @@ export const intention: Kind<Intention, Draft> = {
     [`${source} → ${destination}`, ...(action === byRequest ? permissions.map(permissionText) : [action]), description]
       .filter(Boolean)
       .join("\n"),
-  save({ source, destination, action, description, permissions }, over) {
+  review: async (draft, over) =>
+    draft?.action === auditedDenial && over?.Action !== "allow"
+      ? ["In audit mode these calls pass, also those that are denied now."]
+      : [],
+  save({ source, destination, action, description, permissions, isAudited }, over) {
     const body = {
       Description: description,
-      ...(action === byRequest ? { Permissions: permissions } : { Action: action }),
+      ...(action === byRequest ? { Permissions: permissions, AuditDeny: isAudited } : actionFields(action)),
     };
     // By its names it would lose its ID and metadata.
     if (over?.ID && action !== byRequest)
@@ -130,7 +138,7 @@ export const intention: Kind<Intention, Draft> = {
       path: exact(source, destination),
       body,
       cli:
-        action === byRequest || description
+        [byRequest, auditedDenial].includes(action) || description
           ? undefined
           : ["intention create", "-replace", `-${action}`, ...names(source, destination)],
     };

@@ -1,14 +1,10 @@
 import { useState } from "react";
-import { read, write } from "../../data/agent";
-import { ExportedServices } from "../../data/schema";
+import { write } from "../../data/agent";
 import { Copyable } from "../../parts/Commands";
 import { Heading } from "../../parts/Editable";
 import { Field, Form } from "../../parts/Form";
 import { Section } from "../../parts/Page";
-import { PlannedForm } from "../../parts/Review";
 import { go, markSaved, page, useUnsaved } from "../../shell/route";
-import { entryStep, readEntry } from "../config/entry";
-import { useServiceNames } from "../intentions/intention";
 
 /** One cluster generates a token, and the other one establishes the peering with it. */
 export function Pairing(): JSX.Element {
@@ -53,25 +49,5 @@ export function Pairing(): JSX.Element {
         </>
       )}
     </>
-  );
-}
-
-/** Adds a service to the `exported-services` entry, for one peer. */
-export function ExportForm({ peer }: { peer: string }): JSX.Element {
-  const [name, setName] = useState("");
-  useUnsaved(!!name);
-  const plan = async () => {
-    const stored = await read<ExportedServices>(readEntry("exported-services", "default").path);
-    const all = stored?.Services ?? [];
-    const old = all.find(({ Name }) => Name === name);
-    if (old?.Consumers?.some(({ Peer }) => Peer === peer)) throw new Error(`${name} is exported to ${peer} already.`);
-    const service = { ...old, Name: name, Consumers: [...(old?.Consumers ?? []), { Peer: peer }] };
-    const Services = old ? all.map((one) => (one === old ? service : one)) : [...all, service];
-    return { steps: entryStep("exported-services", "default", stored, { Services }) };
-  };
-  return (
-    <PlannedForm title={`Export ${name} to ${peer}?`} action="Export…" plan={plan} done={() => setName("")}>
-      <Field label="Service to export" required suggestions={useServiceNames()} value={name} set={setName} />
-    </PlannedForm>
   );
 }

@@ -13,7 +13,8 @@ import { Status } from "../../parts/Status";
 import { go, listQuery, page, useParameter } from "../../shell/route";
 import { ServiceStatus } from "../services/ServiceStatus";
 import { ImportedService } from "./ImportedService";
-import { ExportForm, Pairing } from "./Pairing";
+import { Pairing } from "./Pairing";
+import { ExportForm, Groups, NewGroup } from "./Sharing";
 
 const health = ({ State, StreamStatus }: Peering): Health =>
   State === "FAILING" ? "critical" : State === "ACTIVE" && !StreamStatus?.Problem ? "passing" : "warning";
@@ -108,7 +109,7 @@ function Exports({ peer }: { peer?: string }): JSX.Element {
           row={({ Service, Consumers }) => ({
             to: page("services", Service),
             name: Service,
-            detail: `to ${Consumers?.Peers?.join(", ")}`,
+            detail: `to ${[...(Consumers?.Peers ?? []), ...(Consumers?.Partitions ?? [])].join(", ")}`,
           })}
         />
       )}
@@ -126,6 +127,8 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
   const detail =
     view === "create" ? (
       <Pairing />
+    ) : view === "group" ? (
+      <NewGroup />
     ) : open ? (
       <Detail key={name} peering={open} />
     ) : (
@@ -178,9 +181,26 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
           )}
         </Loaded>
         {!open && (
-          <Section title="Exported services">
-            <Exports />
-          </Section>
+          <>
+            <Section title="Exported services">
+              <Exports />
+              {!view && (
+                <IfAllowed right={["mesh"]}>
+                  <ExportForm />
+                </IfAllowed>
+              )}
+            </Section>
+            <Section title="Sameness groups">
+              <Groups />
+              <div className="bar">
+                <IfAllowed right={["mesh"]}>
+                  <a className="button" href={`${page("peers")}?view=group`}>
+                    New sameness group
+                  </a>
+                </IfAllowed>
+              </div>
+            </Section>
+          </>
         )}
       </Split>
     </Page>
