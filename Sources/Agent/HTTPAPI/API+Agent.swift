@@ -1,4 +1,3 @@
-package import ProconsulMeshRules
 package import Logging
 import Model
 import NIOPosix
@@ -9,6 +8,7 @@ package import ProconsulCA
 import ProconsulHTTPServer
 package import ProconsulKernel
 package import ProconsulLocalAgent
+package import ProconsulMeshRules
 package import ProconsulRoutes
 package import ProconsulTelemetry
 

@@ -50,7 +50,7 @@ struct Advice {
 
   private var unknownToken: String? {
     source(flags: ["token-file", "token"], variables: ["CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_TOKEN"]).map {
-      "The token comes from \($0). It has to be the SecretID, not the AccessorID, of a token that has not expired; "
+      "The token comes from \($0). It has to be the SecretID, not the AccessorID, of a token that is neither expired nor disabled; "
         + "\"consul acl token read -self\" tries it."
     }
   }

@@ -1,5 +1,5 @@
-package import Model
 package import Logging
+package import Model
 package import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulTelemetry

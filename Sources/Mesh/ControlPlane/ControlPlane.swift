@@ -1,4 +1,3 @@
-package import ProconsulMeshRules
 package import Logging
 package import Model
 package import NIOCore
@@ -8,6 +7,7 @@ import ProconsulBaseSubjects
 package import ProconsulCA
 package import ProconsulGRPC
 package import ProconsulKernel
+package import ProconsulMeshRules
 package import ProconsulProxyConfiguration
 package import ProconsulProxySpec
 import ProconsulTelemetry

@@ -1,8 +1,8 @@
-package import ProconsulMeshRules
 package import Logging
 import NIOCore
 import NIOPosix
 import ProconsulFileDescriptors
+package import ProconsulMeshRules
 package import ProconsulProxySpec
 import ProconsulSystem
 import Synchronization

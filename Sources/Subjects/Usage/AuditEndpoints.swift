@@ -1,6 +1,6 @@
-import ProconsulHTTPServer
 import Model
 import ProconsulAuthorization
+import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulRoutes
@@ -16,7 +16,7 @@ enum AuditEndpoints {
           "Lists the calls that the denials in audit mode would cut, in all datacenters.", needs: "intention:read",
           isAddition: true)),
       Route(
-        .put, .servers, in: .namespace, allow,
+        .put, .servers, in: .namespaceOrAll, allow,
         doc: .init("Writes the intention that one of those calls needs.", needs: "intention:write", isAddition: true))),
     Endpoint(
       "/v1/agent/connect/audit", [],
@@ -38,6 +38,9 @@ enum AuditEndpoints {
     guard call.isValid, call.destination.scope.nameProblem == nil, api.hasTenancy || call.destination.scope.isDefault
     else {
       throw .badRequest("The body is not a call that GET on this route has listed")
+    }
+    guard !request.namesScope || request.scope.isAllNamespaces || request.scope == call.destination.scope else {
+      throw .badRequest("The destination of the call is in another namespace than the request names")
     }
     exchange.write(AuditedCallAllow(call: call), in: call.destination.scope, datacenter: request.datacenter) {
       isWritten in

@@ -91,7 +91,7 @@ BODIES: dict[str, Callable[[Team], object]] = {
     "/v1/connect/intentions": intention,
     "/v1/connect/intentions/exact": lambda team: {"Action": "deny", "Description": team.name},
     "/v1/connect/intentions/:id": intention,
-    "/v1/connect/intentions/audit": lambda _: {"SourceName": "gate", "DestinationName": "web"},
+    "/v1/connect/intentions/audit": Team.audited_call,
     "/v1/agent/force-leave/:node": nothing,
     "/v1/coordinate/update": Team.coordinate,
     "/v1/namespace": lambda team: {"Name": "another", "Description": team.name},

@@ -82,6 +82,10 @@ class Team:
     def coordinate(self) -> dict[str, Any]:
         return {"Node": "shared", "Segment": self.name, "Coord": {"Vec": [0] * 8, "Error": 1, "Adjustment": 0, "Height": 0.001}}
 
+    def audited_call(self) -> dict[str, Any]:
+        level = "NS" if self.level == "namespace" else "Partition"
+        return {"SourceName": self.name, f"Source{level}": self.name, "DestinationName": "web", f"Destination{level}": self.name}
+
     def peering(self) -> dict[str, Any]:
         return {"PeerName": "same", "Meta": {"team": self.name}}
 
@@ -113,6 +117,11 @@ class Team:
         put("/v1/config", {"Kind": "service-defaults", "Name": "web", "Protocol": "tcp", **meta})
         put("/v1/config", {"Kind": "ingress-gateway", "Name": "gate", "Listeners": [{"Port": 81, "Services": [{"Name": "web"}]}], **meta})
         put("/v1/connect/intentions/exact?source=gate&destination=web", {"Action": "allow", "Description": self.name})
+        put(f"/v1/connect/intentions/exact?source={self.name}&destination=web", {"Action": "allow", "AuditDeny": True})
+        agent.call("POST", "/v1/agent/connect/audit", [self.audited_call()])
+        token = put("/v1/acl/token", {"Description": self.name})
+        agent.call("GET", "/v1/acl/token/self", token=token["SecretID"])
+        put(f"/v1/acl/recording/{token['AccessorID']}")
         described = {"Name": "same", "Description": self.name}
         put("/v1/acl/auth-method", auth_method("same", Description=self.name))
         rule = {"AuthMethod": "same", "BindType": "role", "BindName": "same", "Description": self.name}
@@ -120,7 +129,7 @@ class Team:
             "session": put("/v1/session/create", {"Name": self.name, "Node": "shared", "NodeChecks": []})["ID"],
             "acl/policy": put("/v1/acl/policy", described)["ID"],
             "acl/role": put("/v1/acl/role", described)["ID"],
-            "acl/token": put("/v1/acl/token", {"Description": self.name})["AccessorID"],
+            "acl/token": token["AccessorID"],
             "acl/binding-rule": put("/v1/acl/binding-rule", rule)["ID"],
             "query": put("/v1/query", {"Name": self.name, "Service": {"Service": "web"}}, "POST")["ID"],
         }

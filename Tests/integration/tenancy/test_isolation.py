@@ -19,6 +19,8 @@ WITHOUT_DATA = {
 }
 # A certificate outlives its namespace.
 LEAF = "/v1/agent/connect/ca/leaf/:service"
+# Looking at it changes it, seconds later.
+TOKEN_USES = "/v1/acl/token-uses"
 # Their index is a position in the log, which all namespaces share: docs/reference/limits.md.
 FEEDS = {"/v1/kv-changes/:prefix", "/v1/kv-list/:prefix", "/v1/kv-history/:key", "/v1/catalog/changes", "/v1/catalog/contents", "/v1/catalog/history"}
 
@@ -34,6 +36,7 @@ def teams(request, agent, join):
         team.fill(team.agent or agent)
     if request.param == "partition":
         wait_until("the leader has written the coordinates", lambda: all(agent.ask(f"/v1/coordinate/nodes?{team.scope}") for team in both))
+    wait_until("the agents have reported", lambda: all(agent.get(f"/v1/connect/intentions/audit?{team.scope}")["Calls"] for team in both))
     yield both
     connection.cache_clear()
 
@@ -69,7 +72,8 @@ def observation(route, response):
 
 
 def view(agent, team, *options, token=None, routes=None):
-    return {str(route): observation(route, ask(agent, route, team, *options, token=token)) for route in routes or reads(team)}
+    return {str(route): observation(route, ask(agent, route, team, *options, token=token)) for route in routes or reads(team)
+            if route.pattern != TOKEN_USES}
 
 
 def differences(first, second):
@@ -193,7 +197,7 @@ def test_the_routes_of_the_datacenter_neither_tell_nor_obey_a_team(agent, teams)
 def test_blocking_queries_wait_through_the_writes_of_another_team_and_end_with_their_own(agent, teams):
     writer, watcher = teams
     settled = settled_view(agent, watcher, watcher.scope)
-    indexes = {route: settled[str(route)][1] for route in reads(watcher) if route.pattern not in {*WITHOUT_DATA, LEAF} and settled[str(route)][1]}
+    indexes = {route: settled[str(route)][1] for route in reads(watcher) if route.pattern not in {*WITHOUT_DATA, LEAF, TOKEN_USES} and settled[str(route)][1]}
     assert len(indexes) > 30
     with concurrent.futures.ThreadPoolExecutor(len(indexes)) as pool:
         waiting = {route: pool.submit(asked(agent, route, watcher).request, "GET", route.path(watcher, f"{watcher.scope}&index={index}&wait=5m"), timeout=120)

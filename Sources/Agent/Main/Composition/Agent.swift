@@ -1,4 +1,3 @@
-import ProconsulMeshRules
 import Logging
 import Model
 import NIOCore
@@ -15,6 +14,7 @@ import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulLastGood
 import ProconsulLocalAgent
+import ProconsulMeshRules
 import ProconsulRPC
 import ProconsulRoutes
 import ProconsulServer

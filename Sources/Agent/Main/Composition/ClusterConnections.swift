@@ -1,9 +1,9 @@
-import ProconsulAuthorization
 import Basics
 import Model
 import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
+import ProconsulAuthorization
 import ProconsulCA
 import ProconsulGRPC
 import ProconsulKernel

@@ -1,10 +1,10 @@
-import ProconsulSystem
 import Model
 import ProconsulACL
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
 import ProconsulHTTPAPI
 import ProconsulServer
+import ProconsulSystem
 import Synchronization
 
 /// Persists agent tokens set at runtime in `acl-tokens.json` in the data directory, if `acl.enable_token_persistence` is set.

@@ -1,6 +1,6 @@
-import ProconsulMeshRules
 import ConsulClient
 import Model
+import ProconsulMeshRules
 
 /// `consul intention create`
 enum IntentionCreate {

@@ -1,5 +1,5 @@
-import ProconsulProxySpec
 import Model
+import ProconsulProxySpec
 
 /// The service or mesh gateway at the other end of a connection, according to its verified certificate.
 struct PeerIdentity: Equatable {

@@ -1,6 +1,6 @@
-import ProconsulMeshRules
 import Basics
 import Model
+import ProconsulMeshRules
 import ProconsulProxySpec
 
 /// The claims of a request's verified tokens, by the name of their provider.

@@ -1,5 +1,5 @@
-import ProconsulMeshRules
 import NIOCore
+import ProconsulMeshRules
 import Synchronization
 
 /// What all workers share, whatever the configuration.

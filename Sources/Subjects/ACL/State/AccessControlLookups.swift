@@ -1,5 +1,5 @@
-import ProconsulAuthorization
 package import Model
+import ProconsulAuthorization
 import ProconsulKernel
 package import ProconsulStore
 

@@ -1,10 +1,10 @@
-import ProconsulTestSupport
 import Model
 import ProconsulAuthorization
 import ProconsulChecks
 import ProconsulLocalAgent
 import ProconsulMeshRules
 import ProconsulSubjectTestSupport
+import ProconsulTestSupport
 import Synchronization
 import Testing
 

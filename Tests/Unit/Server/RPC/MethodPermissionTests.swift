@@ -313,12 +313,12 @@ import Testing
     open("ACL.TokenUseReport"), open("ACL.RecordingReport"), open("Intention.AuditList"),
     read([.aclRead], .denied, secret: "") { _ in TokenUseList() },
     read([.aclRead], .denied, secret: "") { RecordingRead(accessor: $0.token) },
-    write([.aclWrite]) { world in
+    write([.aclWrite], failure: "needs every server") { world in
       var write = TokenRecord()
       write.accessor = world.token
       return write
     },
-    write([.serviceWrite("secret")]) { _ in
+    write([.serviceWrite("secret")], failure: "needs every server") { _ in
       AuditedCallReport(calls: [AuditedCall(from: ServiceName("a"), to: ServiceName("secret"))])
     },
     write([.intentionWrite("secret")]) { _ in
