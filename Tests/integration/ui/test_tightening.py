@@ -48,10 +48,10 @@ def test_a_sameness_group_is_made_and_a_service_is_exported_to_it(browser, dc):
     browser.press("Review and save…", "Save")
     browser.sees("default for failover")
     assert dc.find("/v1/config/sameness-group/twins")["Members"] == [{"Peer": "east"}]
-    browser.fill("Service to export", "api")
+    browser.fill("Service to export", "mail")
     browser.choose("Kind", "sameness group")
     browser.fill("Name of the sameness group", "twins")
     browser.press("Export…", "Save")
-    browser.sees("to east")
+    browser.sees("mail")
     browser.pictures("sharing")
-    assert {"Name": "api", "Consumers": [{"SamenessGroup": "twins"}]} in dc.find("/v1/config/exported-services/default")["Services"]
+    assert {"Name": "mail", "Consumers": [{"SamenessGroup": "twins"}]} in dc.find("/v1/config/exported-services/default")["Services"]
