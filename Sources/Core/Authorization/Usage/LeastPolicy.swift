@@ -83,23 +83,25 @@ package struct LeastPolicy: Record {
 
   /// Gives a name to each use of "any name", unless another use includes it.
   private static func named(_ uses: [PermissionUse], _ authorizer: PolicyAuthorizer) -> [PermissionUse] {
-    uses.compactMap { use in
-      guard use.extent == .any, let resource = use.resource else { return use }
-      let isIncluded = uses.contains {
-        $0.extent != .any && $0.resource == resource && $0.scope == use.scope && $0.level.grants(use.level)
-      }
-      if isIncluded { return nil }
+    var named = uses.filter { $0.extent != .any }
+    let unnamed = uses.filter { $0.extent == .any }
+    // The rule for a service also lets its intentions be read, so services are named first.
+    for use in unnamed.filter({ $0.resource == .service }) + unnamed.filter({ $0.resource != .service }) {
+      guard let resource = use.resource else { continue }
+      let neighbours = named.filter { $0.scope == use.scope }
+      if neighbours.contains(where: { $0.resource == resource && $0.level.grants(use.level) }) { continue }
       let placeholder = "placeholder"
-      let names = authorizer.rules(in: use.scope).origins.map(\.rule).filter { $0.resource == resource }.flatMap {
-        rule in
-        rule.isPrefix
-          ? [rule.name + placeholder] : [rule.isGlob ? rule.name.replacing("*", with: placeholder) : rule.name]
+      let services = neighbours.filter { $0.resource == .service && $0.extent == .exact }.map(\.name)
+      let rules = authorizer.rules(in: use.scope).origins.map(\.rule).filter { $0.resource == resource }
+      let matched = rules.map { rule in
+        rule.isPrefix ? rule.name + placeholder : rule.isGlob ? rule.name.replacing("*", with: placeholder) : rule.name
       }
-      return ([placeholder] + names).lazy.filter { $0 != "*" }.map {
+      let candidates = (services + [placeholder] + matched).lazy.filter { $0 != "*" }.map {
         PermissionUse(resource, use.level, .exact, $0, in: use.scope)
       }
-      .first { $0.isGranted(by: authorizer) }
+      if let found = candidates.first(where: { $0.isGranted(by: authorizer) }) { named.append(found) }
     }
+    return named
   }
 
   /// - Parameter uses: minimal, and of one namespace.
