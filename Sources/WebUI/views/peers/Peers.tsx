@@ -184,7 +184,7 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
           <>
             <Section title="Exported services">
               <Exports />
-              {!view && (
+              {!view && !name && (
                 <IfAllowed right={["mesh"]}>
                   <ExportForm />
                 </IfAllowed>
