@@ -22,13 +22,19 @@ struct RecordedPermissions: Observed {
   mutating func add(_ more: [PermissionUse], within authorizer: @autoclosure () -> PolicyAuthorizer) {
     func fits(_ uses: [PermissionUse]) -> Bool { uses.reduce(0) { $0 + $1.size } <= Self.sizeMax }
     let all = (uses + more).minimal()
-    if fits(all) { return uses = all }
+    if fits(all) {
+      uses = all
+      return
+    }
     let authorizer = authorizer()
     let steps = (1...Self.keyDepthMax).reversed().map { (depth: $0, toAllNodes: false) } + [(1, true), (0, true)]
     var widened = all
     for (depth, toAllNodes) in steps {
       widened = widened.widened(keyDepth: depth, toAllNodes: toAllNodes, within: authorizer)
-      if fits(widened) { return uses = widened }
+      if fits(widened) {
+        uses = widened
+        return
+      }
     }
     isIncomplete = true
   }
