@@ -22,6 +22,7 @@ package final class UsageJournal: Sendable {
     package var overflowed: Set<Recording> = []
     /// One request passes several of the places that note its token.
     fileprivate var lastToken: String?
+    fileprivate var lastResolved: String?
 
     package init() {}
   }
@@ -47,12 +48,10 @@ package final class UsageJournal: Sendable {
   /// A server has resolved this token, perhaps for an agent that does not report.
   package func noteResolved(_ token: String) {
     entries.withOwn { entries in
-      if entries.lastToken == token, entries.tokens.count < Self.countMax { return }
+      guard entries.lastResolved != token, token.utf8.count <= Self.secretBytesMax else { return }
+      entries.lastResolved = token
       // Made-up secrets must not crowd out those that exist.
-      if entries.tokens.count < 2 * Self.countMax, token.utf8.count <= Self.secretBytesMax, entries.tokens[token] == nil
-      {
-        entries.tokens[token] = false
-      }
+      if entries.tokens.count < 2 * Self.countMax, entries.tokens[token] == nil { entries.tokens[token] = false }
     }
   }
 
