@@ -5,7 +5,7 @@ package import ProconsulKernel
 package import ProconsulMeshRules
 import ProconsulStore
 
-extension AuditedCall: Observed {
+extension AuditedCall: ObservationRecord {
   static let keyPrefix = "audited-call/"
 
   /// That of its destination begins it. Names may have any character, and keys ignore case.

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import NIOPosix
 import ProconsulACL
 import ProconsulBaseSubjects
 import ProconsulKernel
@@ -8,12 +9,12 @@ import ProconsulStore
 import Synchronization
 
 /// A record that is stored as an observation.
-protocol Observed: Record {
+protocol ObservationRecord: Record {
   /// The beginning of the keys of all such observations.
   static var keyPrefix: String { get }
 }
 
-extension Observed {
+extension ObservationRecord {
   /// Nil if this release cannot read it.
   init?(stored text: String) {
     guard case .success(let bytes) = Base64.decode(text), let value = try? Self(messagePack: bytes) else { return nil }
@@ -35,7 +36,7 @@ struct ObservationDraft {
 
   init(_ state: StateSnapshot) { self.state = state }
 
-  subscript<Value: Observed>(type: Value.Type, key: String) -> Value? {
+  subscript<Value: ObservationRecord>(type: Value.Type, key: String) -> Value? {
     get { changes[Value.keyPrefix + key].map { Value(stored: $0) } ?? Value(key, in: state) }
     set {
       let text = newValue.map { Base64.encode($0.messagePack) } ?? ""
@@ -108,13 +109,18 @@ final class ObservationWriter: LeaderTask {
       return (true, !exchange(&state.isWriting, with: true))
     }
     if !isTaken { completion(.failure(.overloaded(elsewhere: false))) }
-    if begins { loop.execute { self.write() } }
+    if begins { startWriting() }
+  }
+
+  /// A report for a full recording sorts thousands of names several times, which is too long for an event loop.
+  private func startWriting() {
+    NIOThreadPool.singleton.submit { _ in self.write() }
   }
 
   private func write() {
     var draft = ObservationDraft(store.current)
     var completions: [Completion] = []
-    // Without a change, the loop gets a turn after a few reports.
+    // Without a change, other work gets the thread after a few reports.
     while draft.size < Self.commandBytes, completions.count < 16,
       let next = state.withLock({ $0.waiting.isEmpty ? nil : $0.waiting.removeFirst() })
     {
@@ -127,7 +133,7 @@ final class ObservationWriter: LeaderTask {
         state.isWriting = !state.waiting.isEmpty
         return state.isWriting
       }
-      if goesOn { loop.execute { self.write() } }
+      if goesOn { startWriting() }
     }
     guard let command = draft.command else { return finish(.success(true)) }
     proposals.propose(command) { finish($0.map { _ in true }) }
@@ -144,7 +150,7 @@ final class ObservationWriter: LeaderTask {
   static func sweep(_ found: [StateSnapshot.Observation], from draft: inout ObservationDraft) {
     let current = draft.state
     for (key, value, _) in found {
-      func name<Value: Observed>(as type: Value.Type) -> String? {
+      func name<Value: ObservationRecord>(as type: Value.Type) -> String? {
         key.hasPrefix(Value.keyPrefix) ? String(key.dropFirst(Value.keyPrefix.count)) : nil
       }
       if let accessor = name(as: TokenUse.self), !current.hasToken(accessor: accessor) {

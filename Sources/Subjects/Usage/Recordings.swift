@@ -5,7 +5,7 @@ import ProconsulKernel
 import ProconsulStore
 
 /// What a token has used during its latest recording.
-struct RecordedPermissions: Observed {
+struct RecordedPermissions: ObservationRecord {
   static let keyPrefix = "recording/"
   /// Some 2,000 uses. The observation is logged again whenever it grows.
   static let sizeMax = 192 << 10

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import NIOPosix
 import ProconsulACL
 import ProconsulAuthorization
 import ProconsulHTTPServer
@@ -56,19 +57,23 @@ enum TokenUsageEndpoints {
           return exchange.fail(.notFound("Nothing was recorded of this token; begin with consul acl token record"))
         }
         let latest = recordings.filter { $0.since == since }
-        let authorizer = found.authorizer(
-          fallback: api.settings.defaultPolicy == "allow" ? .allow : .deny, in: datacenter)
-        let uses = latest.flatMap(\.uses).widened(keyDepth: keyDepth, toAllNodes: toAllNodes, within: authorizer)
-        var report = LeastPolicyReport()
-        report.accessorID = found.token.accessorID
-        report.since = since
-        report.isRecording = found.token.recording != nil
-        report.isIncomplete = latest.contains(where: \.isIncomplete)
-        report.policy = LeastPolicy(for: uses, of: authorizer, found.policies.compactMap { try? PolicySource($0) })
-        report.gaps = ReportGaps(joining: parts.map(\.gaps))
-        // Other datacenters do not know a local token.
-        if !found.token.local { report.gaps.missingDatacenters = missing }
-        exchange.json { report.encodeJSON(&$0) }
+        let fallback: CompiledRules.Fallback = api.settings.defaultPolicy == "allow" ? .allow : .deny
+        // Each datacenter can contribute thousands of names.
+        let made = NIOThreadPool.singleton.runIfActive(eventLoop: exchange.loop) {
+          let authorizer = found.authorizer(fallback: fallback, in: datacenter)
+          let uses = latest.flatMap(\.uses).widened(keyDepth: keyDepth, toAllNodes: toAllNodes, within: authorizer)
+          var report = LeastPolicyReport()
+          report.accessorID = found.token.accessorID
+          report.since = since
+          report.isRecording = found.token.recording != nil
+          report.isIncomplete = latest.contains(where: \.isIncomplete)
+          report.policy = LeastPolicy(for: uses, of: authorizer, found.policies.compactMap { try? PolicySource($0) })
+          report.gaps = ReportGaps(joining: parts.map(\.gaps))
+          // Other datacenters do not know a local token.
+          if !found.token.local { report.gaps.missingDatacenters = missing }
+          return report
+        }
+        exchange.respond(made) { report in exchange.json { report.encodeJSON(&$0) } }
       }
       // The exchange follows one call at a time, and is done with the first only when this closure has returned.
       exchange.loop.execute { exchange.readEverywhere(RecordingRead(accessor: accessor), options, show) }

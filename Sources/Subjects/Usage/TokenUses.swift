@@ -6,7 +6,7 @@ package import ProconsulKernel
 import ProconsulStore
 
 /// The last use of a token.
-package struct TokenUse: Observed {
+package struct TokenUse: ObservationRecord {
   static let keyPrefix = "token-use/"
 
   package var accessorID = ""
@@ -36,7 +36,7 @@ extension Timestamp {
 }
 
 /// Since when a datacenter has kept the uses of tokens.
-private struct TrackingStart: Observed {
+private struct TrackingStart: ObservationRecord {
   static let keyPrefix = "tracking-start"
 
   var time = Timestamp()

@@ -30,8 +30,8 @@ extension LockoutCheckedWrite {
     guard context.state.scope.isDefault, case .command(let command, let reply) = write else { return write }
     var transaction = StateTransaction(context.state, recordsChanges: false)
     _ = transaction.apply(command, index: context.state.appliedIndex + 1)
-    let after = transaction.snapshot().management(in: context.datacenter, at: context.now)
-    guard after != .lasting, after < context.state.management(in: context.datacenter, at: context.now) else {
+    let after = transaction.snapshot().bestManagementToken(in: context.datacenter, at: context.now)
+    guard after != .lasting, after < context.state.bestManagementToken(in: context.datacenter, at: context.now) else {
       return write
     }
     if keepsManagement { throw .lockout }
@@ -46,22 +46,22 @@ extension LockoutCheckedWrite {
   }
 }
 
-/// The best management token that a datacenter has.
-private enum Management: Comparable {
+/// What a datacenter has, from worst to best.
+private enum BestManagementToken: Comparable {
   case none, expiring, lasting
 }
 
 extension StateSnapshot {
   /// A management token has the policy `global-management`, itself or by a role. It must be enabled, and no other policy may deny it ACLs.
-  fileprivate func management(in datacenter: String, at now: Timestamp) -> Management {
+  fileprivate func bestManagementToken(in datacenter: String, at now: Timestamp) -> BestManagementToken {
     let roles = aclRoles(policy: ACLPolicy.managementID).value
     let holders =
       [(Schemas.ACLTokenIndex.policy, ACLPolicy.managementID)] + roles.map { (Schemas.ACLTokenIndex.role, $0.id) }
-    var best = Management.none
+    var best = BestManagementToken.none
     for (index, id) in holders {
       for row in tables.aclTokens.index(index).values(prefix: .of(id, closed: true)) {
         let token = row.value
-        let kind = token.expirationTime == nil ? Management.lasting : .expiring
+        let kind = token.expirationTime == nil ? BestManagementToken.lasting : .expiring
         guard kind > best, !token.isDisabled, !token.isExpired(at: now) else { continue }
         let all = TokenPolicies(token, in: self, datacenter: datacenter)
         guard CompiledRules.compile(all.policies, defaults: all.defaults, fallback: .deny).allows(.aclWrite) else {
