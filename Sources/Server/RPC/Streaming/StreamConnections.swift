@@ -1,6 +1,7 @@
 package import NIOCore
 package import ProconsulGRPC
 import ProconsulRPCFraming
+import ProconsulServer
 import Synchronization
 
 /// gRPC connections for event streams: one per server, opened on demand.
@@ -84,13 +85,16 @@ package final class StreamConnections: Sendable {
           // The server closed the connection after the first byte: it does not support gRPC.
           .flatMapErrorThrowing { _ in throw GRPCStatus.notSpoken }
       }
-      .whenComplete { [self] result in
-        dialled(
-          address,
-          result.mapError {
-            $0 as? GRPCStatus ?? GRPCStatus(.unavailable, RPCConnection.failure($0, dialling: address))
-          })
-      }
+      .whenComplete { [self] result in dialled(address, result.mapError { Self.status(of: $0, dialling: address) }) }
+  }
+
+  static func status(of error: any Error, dialling address: String) -> GRPCStatus {
+    if let status = error as? GRPCStatus { return status }
+    // Through a mesh gateway the handshake names the protocol, so a server without gRPC closes the connection before any byte.
+    if case ChannelError.ioOnClosedChannel = error, ServerMember.name(inGatewayAddress: address) != nil {
+      return .notSpoken
+    }
+    return GRPCStatus(.unavailable, RPCConnection.failure(error, dialling: address))
   }
 
   private func dialled(_ address: String, _ result: Result<GRPCConnection, GRPCStatus>) {

@@ -125,6 +125,12 @@ import Testing
     await server.stop()
   }
 
+  @Test(arguments: [("s1.dc2/10.0.0.1:8300", GRPCStatus.Code.unimplemented), ("10.0.0.1:8300", .unavailable)])
+  func aCloseRightAfterTheHandshakeMeansNoGRPCOnlyBehindAGateway(address: String, code: GRPCStatus.Code) {
+    #expect(StreamConnections.status(of: ChannelError.ioOnClosedChannel, dialling: address).code == code)
+    #expect(StreamConnections.status(of: ChannelError.eof, dialling: address).code == .unavailable)
+  }
+
   @Test func whenAServerEndsAnotherOneGoesOnWhereItStopped() async throws {
     let hosts = ["127.89.4.1", "127.89.4.2"]
     let first = try await TestServer(1, of: [hosts[0]])
