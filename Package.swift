@@ -737,7 +737,7 @@ let fuzzer: [Target] = [
       "ProconsulAuthentication", "ProconsulBaseSubjects", "ProconsulCloudJoin", "ProconsulControlPlane", "ProconsulDNS",
       "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip", "ProconsulHCL",
       "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulLastGood",
-      "ProconsulLibFuzzer",
+      "ProconsulLibFuzzer", "ProconsulMeshRules",
       "ProconsulOutbound", "ProconsulPeering", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRPCFraming",
       "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore",
       "ProconsulSubjectAPI", "ProconsulSubjectTestSupport", "ProconsulSubjects",
