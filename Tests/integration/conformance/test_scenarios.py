@@ -27,6 +27,8 @@ EXACT_WAITS = {
     "404": '"status": 404',
     # It means an event of that name, and is also the key of every JSON body.
     '"json"': '"Name": "json"',
+    # It means the reason, and is also the type of a condition that does not hold yet.
+    "Accepted": '"Reason": "Accepted"',
 }
 
 pytestmark = pytest.mark.shared("the recorded exchanges with Consul (Tests/conformance.txt)")
