@@ -118,6 +118,12 @@ RECORDS = {
     "a token that returns with a restart": (
         [op("access", "revoke", 1, token="t"), settle(2), attempt(3, False), *fault(4, 6), attempt(5, True)], "revoked access never returns"),
     "a token that returns with a restore": ([op("access", "revoke", 3, token="t"), *RESTORE, attempt(30, True)], None),
+    "a use that nobody has made": ([op("uses", "create", 1, name="t"), op("uses", "list", 2, ["t"])], "reports invent no use"),
+    "a use that is forgotten": (
+        [op("uses", "use", 1, name="t"), op("uses", "list", 2, ["t"]), op(RIG, "start", 3), op("uses", "list", 4, [])], "a reported use stays"),
+    "a use that a restore takes back": ([op("uses", "use", 3, name="t"), op("uses", "list", 4, ["t"]), *RESTORE, op("uses", "list", 20, [])], None),
+    "a key that no recording has": ([op("uses", "recorded use", 1, name="k"), op("uses", "derive", 200, [])], "uses are reported"),
+    "a use that ends with its agent": ([op("uses", "use", 1, name="t"), op(RIG, "start", 2), op("uses", "list", 200, [])], None),
     "servers that differ": ([op("comparison", "compare", 1, {"s": ["differs", "KVS"]})], "servers have the same state"),
     "a crash": ([op(RIG, "exit", 1, status=-4, excused=True)], "agents keep running"),
 }

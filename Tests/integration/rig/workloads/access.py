@@ -81,6 +81,7 @@ class Access(Workload):
         send("revoke", *actor.random.choice([
             (f"DELETE /v1/acl/token/{accessor}", None), (f"DELETE /v1/acl/policy/{policy}", None), (f"DELETE /v1/acl/role/{role}", None),
             (f"PUT /v1/acl/policy/{policy}", {"Name": name, "Rules": NARROWED}), (f"PUT /v1/acl/role/{role}", {"Name": name}),
+            (f"PUT /v1/acl/token/{accessor}", body | {"Disabled": True}),
         ]))
 
     def try_any(self, actor: Actor) -> None:
