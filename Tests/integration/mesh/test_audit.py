@@ -145,3 +145,22 @@ def test_a_native_service_is_audited_and_only_a_destination_may_report(start_mes
     wait_until("it is reported", lambda: reported(agent) == {("web", "db", "")})
     mesh.consul("intention", "audit", "-stop")
     assert reported(agent) == set()
+
+
+@pytest.mark.duration(10)
+@pytest.mark.parametrize("kind", ["builtin"])
+def test_the_intentions_of_all_namespaces_are_written_at_once(start_mesh):
+    mesh = start_mesh({"default_intention_policy": "allow", "tenancy": {"enabled": True}})
+    agent = mesh.agent
+    agent.put("/v1/namespace", {"Name": "shop"})
+    mesh.consul("intention", "audit", "-start")
+    namespaces = ["default", "shop"]
+    for namespace in namespaces:
+        agent.call("POST", f"/v1/agent/connect/authorize?ns={namespace}",
+                   {"Target": "db", "ClientCertURI": "spiffe://a.consul/ns/default/dc/dc1/svc/web"})
+    wait_until("both are reported", lambda: len(agent.get(f"{AUDIT}?ns=*")["Calls"]) == 2)
+    assert mesh.consul("intention", "audit", "-namespace=*", "-write").count("Allowed: ") == 2
+    assert agent.get(f"{AUDIT}?ns=*")["Calls"] == []
+    for namespace in namespaces:
+        [source] = agent.get(f"/v1/config/service-intentions/db?ns={namespace}")["Sources"]
+        assert (source["Name"], source.get("Namespace", "default")) == ("web", "default")
