@@ -1,8 +1,8 @@
 import Model
 import ProconsulMeshRules
-import ProconsulProxySpec
 
 @testable import ProconsulControlPlane
+@testable import ProconsulProxySpec
 
 /// The access log in which Envoy reports audited calls: the servers take what the agent makes of it, and can read it back.
 struct AccessLogTarget: FuzzTarget {
@@ -12,7 +12,7 @@ struct AccessLogTarget: FuzzTarget {
   private static let caller = "spiffe://11111111-2222-3333-4444-555555555555.consul/ns/default/dc/dc1/svc/web"
 
   var corpus: [[UInt8]] {
-    let certificate = AccessLogMessage.Certificate(names: [.init(uri: Self.caller)])
+    let certificate = AccessLogMessage.CommonProperties.Certificate(names: [.init(uri: Self.caller)])
     let common = AccessLogMessage.CommonProperties(tls: .init(peer: certificate))
     var forwarded = AccessLogMessage.HTTPEntry.Request(method: 3, path: "/orders?id=1")
     forwarded.headers[ForwardedClientCert.header] = "By=spiffe://gateway;URI=\(Self.caller)"
