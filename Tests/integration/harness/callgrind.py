@@ -1,6 +1,7 @@
 """Counts the instructions of an agent, which unlike its time do not depend on the machine or on what else runs there."""
 import re
 import subprocess
+import time
 
 from .agent import Agent
 from .programs import program
@@ -12,6 +13,9 @@ class InstructionCounter:
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
         self._dumps = 0
+        self._dumped_at = time.monotonic()
+        # Between the last two calls of `take`.
+        self.seconds = 0.0
         agent.wrapper = [program("valgrind", "Debian: valgrind"), "--tool=callgrind", "--instr-atstart=no",
                          f"--callgrind-out-file={agent.folder}/counts", f"--vgdb-prefix={agent.folder}/vgdb"]
 
@@ -23,6 +27,9 @@ class InstructionCounter:
         """The instructions of all threads since the last call."""
         self._command("dump")
         self._dumps += 1
+        now = time.monotonic()
+        self.seconds = now - self._dumped_at
+        self._dumped_at = now
         totals = re.search(r"\ntotals: (\d+)", (self._agent.folder / f"counts.{self._dumps}").read_text(errors="replace"))
         assert totals, "callgrind has written no total"
         return int(totals[1])

@@ -2,6 +2,7 @@
 import json
 import platform
 import subprocess
+import time
 from pathlib import Path
 
 import dns.message
@@ -13,11 +14,13 @@ from harness.secured import create_token, secured_cluster
 
 RECORDED = Path(__file__).with_name("instructions.json")
 TOLERANCE = 1.1
-# Short, so that most batches fall between two timers.
+# Short, so that some batches fall between the timers that fire every few seconds.
 BATCHES = 8
 # While the count is above the tolerance: a slow machine fits more timers into a batch.
 BATCHES_MAX = 64
-REQUESTS = 25
+REQUESTS = 50
+IDLE_PERIODS = 8
+IDLE_SECONDS = 2
 INSTANCES = 10
 VALUE = "x" * 256
 RULES = """
@@ -64,7 +67,8 @@ def measured(binary, tmp_path_factory):
         token = fill(client)
         for counter in counters.values():
             counter.start()
-        figures = {name: count(operation, client, token, counters, before.get(name, {})) for name, operation in OPERATIONS.items()}
+        idle = idle_rates(counters)
+        figures = {name: count(operation, client, token, counters, idle, before.get(name, {})) for name, operation in OPERATIONS.items()}
     stripped.unlink()
     return figures
 
@@ -85,8 +89,18 @@ def fill(client):
     return token
 
 
-def count(operation, client, token, counters, before):
-    """Filling caches and work on timers can only add to a batch, so the cheapest one counts.
+def idle_rates(counters):
+    """By role, the instructions per second of the timers that fire too often for any batch to miss them."""
+    rates = {role: [] for role in counters}
+    for _ in range(IDLE_PERIODS):
+        time.sleep(IDLE_SECONDS)
+        for role, counter in counters.items():
+            rates[role].append(counter.take() / counter.seconds)
+    return {role: min(found) for role, found in rates.items()}
+
+
+def count(operation, client, token, counters, idle, before):
+    """Filling caches and the slower timers can only add to a batch, so the cheapest one counts.
 
     A request costs a tenth more if its connection is on another event loop than the agent's connection to the server. The loops
     take turns in accepting, so each batch has a connection of its own.
@@ -98,7 +112,7 @@ def count(operation, client, token, counters, before):
                 counter.take()
             for _ in range(REQUESTS):
                 operation(client, connection)
-            return {role: counter.take() // REQUESTS for role, counter in counters.items()}
+            return {role: round((counter.take() - idle[role] * counter.seconds) / REQUESTS) for role, counter in counters.items()}
 
     cheapest = batch()
     for number in range(1, BATCHES_MAX):
