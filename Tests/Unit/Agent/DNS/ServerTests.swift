@@ -66,9 +66,7 @@ struct ServerTests {
       #expect(try ask(host, "big.service.consul").answer.count == 3)
       #expect(try ask(host, "big.service.consul", edns: 4096).answer.count == 40)
       #expect(try ask(host, "big.service.consul", tcp: true).answer.count == 40)
-      #expect(
-        try ask(host, "absent.service.consul", edns: 1232)
-          == .nameError(payload: 1232).at(try ask(host, "consul", .soa)))
+      #expect(try ask(host, "absent.service.consul", edns: 1232).atFixedTime == .nameError(payload: 1232))
     }
   }
 
@@ -309,10 +307,10 @@ struct ServerTests {
 }
 
 extension Answer {
-  /// The same, with the SOA serial number (the time) of another response.
-  fileprivate func at(_ other: Answer) -> Answer {
+  /// The same, with the serial number of `Answer.soa` in place of the server's, which is the time.
+  fileprivate var atFixedTime: Answer {
     var copy = self
-    copy.authority = other.answer
+    copy.authority = authority.map { $0.replacing(#/ \d{10} /#, with: " 1700000000 ") }
     return copy
   }
 }

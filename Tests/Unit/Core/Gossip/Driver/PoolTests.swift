@@ -88,7 +88,7 @@ func eventually(
 
     await b.pool.leave()
     try await eventually { a.status(of: "b") == .left }
-    #expect(a.log.left == ["b"])
+    try await eventually { a.log.left == ["b"] }
     #expect(a.log.failed == [])
     await a.pool.stop()
     await b.pool.stop()

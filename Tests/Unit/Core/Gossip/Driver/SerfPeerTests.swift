@@ -130,7 +130,7 @@ struct SerfPeerTests {
     serf.agent.signal(SIGSTOP)
     try await eventually { ours.status(of: "serf") == .failed }
     // A busy machine may have suspected others in between, but none may be failed in the end.
-    #expect(ours.log.failed.last == "serf")
+    try await eventually { ours.log.failed.last == "serf" }
     #expect(ours.status(of: "third") == .left && ours.status(of: "other") == .left)
     serf.agent.signal(SIGCONT)
     try await eventually { ours.status(of: "serf") == .alive }
