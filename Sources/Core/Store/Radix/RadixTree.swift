@@ -32,10 +32,10 @@
   /// The value of exactly this key.
   @usableFromInline package func value(_ key: UnsafeRawBufferPointer) -> Value? {
     guard let root else { return nil }
-    return withExtendedLifetime(root) {
-      guard let node = Self.find(RadixNode(root), key), let value = node.value else { return nil }
-      return Unmanaged<Value>.fromOpaque(value).takeUnretainedValue()
-    }
+    // A closure that returned the value would look up the type `Value?` at run time.
+    defer { withExtendedLifetime(root) {} }
+    guard let node = Self.find(RadixNode(root), key), let value = node.value else { return nil }
+    return Unmanaged<Value>.fromOpaque(value).takeUnretainedValue()
   }
 
   @inlinable package func value(_ key: [UInt8]) -> Value? { key.withUnsafeBytes { value($0) } }

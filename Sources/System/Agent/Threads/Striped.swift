@@ -1,8 +1,11 @@
-package import Synchronization
+public import Synchronization
 
 /// A copy of a value for each group of threads, for what every request reads. With one copy, all event loops would queue at
 /// its lock whenever the thread that holds it is preempted.
-package final class Striped<Value: Sendable>: Sendable {
+///
+/// Other modules get the body of an `@inlinable` member only if its type is `@usableFromInline`, too. Without that, each call of
+/// `withOwn` looks up generic metadata.
+@usableFromInline package final class Striped<Value: Sendable>: Sendable {
   @usableFromInline final class Stripe: Sendable {
     @usableFromInline let value: Mutex<Value>
 
@@ -13,9 +16,11 @@ package final class Striped<Value: Sendable>: Sendable {
 
   package init(_ value: Value) { stripes = (0..<32).map { _ in Stripe(value) } }
 
+  @usableFromInline var ownIndex: Int { SystemThread.stripe(among: stripes.count) }
+
   /// Uses the copy of the calling thread.
   @inlinable package func withOwn<Result: Sendable>(_ body: (inout Value) -> Result) -> Result {
-    stripes[SystemThread.stripe(among: stripes.count)].value.withLock { body(&$0) }
+    stripes[ownIndex].value.withLock { body(&$0) }
   }
 
   /// Changes all copies, one after the other.
