@@ -14,8 +14,7 @@ package enum ACLSubject: Subject {
   ]
   package static let writes: [any WriteRequest.Type] = [
     ACLBootstrap.self, TokenSet.self, TokenClone.self, TokenDelete.self, TokenRecord.self, PolicySet.self,
-    PolicyDelete.self,
-    RoleSet.self, RoleDelete.self, AuthMethodSet.self, AuthMethodDelete.self, BindingRuleSet.self,
+    PolicyDelete.self, RoleSet.self, RoleDelete.self, AuthMethodSet.self, AuthMethodDelete.self, BindingRuleSet.self,
     BindingRuleDelete.self, Login.self, Logout.self, OIDCAuthURL.self, OIDCCallback.self,
   ]
   package static let endpoints = Endpoints.accessControl

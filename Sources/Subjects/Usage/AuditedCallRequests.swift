@@ -8,7 +8,7 @@ import ProconsulStore
 extension AuditedCall: ObservationRecord {
   static let keyPrefix = "audited-call/"
 
-  /// That of its destination begins it. Names may have any character, and keys ignore case.
+  /// Begins with the key of its destination. Names are hashed, since they may have any character and keys ignore case.
   var key: String { Self.key(of: destination) + Identifier.derived(from: ends.map(\.goQuoted).joined()) }
 
   fileprivate static func key(of destination: ServiceName) -> String {

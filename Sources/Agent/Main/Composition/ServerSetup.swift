@@ -22,8 +22,7 @@ enum ServerSetup {
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
     dataDirectory: String?, attachment: AttachmentFile?, autoConfiguration: AutoConfigService?, overload: Overload?,
-    usage: UsageJournal?,
-    peering: PeeringSettings?,
+    usage: UsageJournal?, peering: PeeringSettings?,
     transport: any RaftTransport,
     loop: any EventLoop
   ) throws(AgentError) -> ServerNode {

@@ -122,10 +122,8 @@ package struct AuthMethodDelete: DescribedWrite, NamespacedWrite, LockoutChecked
   }
 
   package static let arguments = describe("structs.ACLAuthMethodDeleteRequest") {
-
     $0.field("AuthMethodName", \.write.name)
     $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
-
   }
   package typealias Response = Bool
 }

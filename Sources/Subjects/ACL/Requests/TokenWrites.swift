@@ -39,10 +39,8 @@ package struct TokenSet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
 
   package static let arguments = describe("structs.ACLTokenSetRequest") {
     $0.field("ACLToken", \.write.token)
-
     $0.field("Create", \.write.creates)
     $0.field(keepsManagementField, \.write.keepsManagement, .omitEmptyOnWire)
-
   }
 
   /// The log command; its response is the stored token.

@@ -24,7 +24,6 @@ export const roles = collection<ACLRole, Draft>({
   body: settled,
   async review(draft, over) {
     const grants = draft && settled(draft);
-
     return [
       ...(over ? await ownAccessWarnings("role", over.ID, !draft) : []),
       ...(grants && !grantTexts(grants).length ? ["This role grants nothing."] : []),

@@ -11,7 +11,6 @@ import { collection } from "./collection";
 import { Expiry, ExpiryFields, expiryMembers, expiryText } from "./Expiry";
 import { grantLinks, GrantsDraft, GrantsForm, grantTexts, settled } from "./Grants";
 import { isBuiltIn, ownAccessWarnings } from "./guards";
-
 import { LeastPolicy, useLastUses } from "./usage";
 
 type Draft = Partial<ACLToken> & GrantsDraft & { expiry?: Expiry };
@@ -137,7 +136,6 @@ export const tokens = collection<ACLToken, Draft>({
     const grants = draft && settled(draft);
     if (!grants && over && isBuiltIn(over.AccessorID))
       throw new Error("The anonymous token is built in and cannot be deleted. Remove its grants instead.");
-
     const isPowerless = grants && !grantTexts(grants).length;
     return [
       ...(over ? await ownAccessWarnings("token", over.AccessorID, !draft) : []),
