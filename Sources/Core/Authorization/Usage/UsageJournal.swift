@@ -40,15 +40,17 @@ package final class UsageJournal: Sendable {
   package func note(_ token: String) {
     entries.withOwn { entries in
       guard entries.lastToken != token, token.utf8.count <= Self.secretBytesMax else { return }
+      guard entries.tokens.count < Self.countMax else { return }
       entries.lastToken = token
-      if entries.tokens.count < Self.countMax { entries.tokens[token] = true }
+      entries.tokens[token] = true
     }
   }
 
   /// A server has resolved this token, perhaps for an agent that does not report.
   package func noteResolved(_ token: String) {
     entries.withOwn { entries in
-      guard entries.lastResolved != token, token.utf8.count <= Self.secretBytesMax else { return }
+      guard entries.lastToken != token, entries.lastResolved != token else { return }
+      guard token.utf8.count <= Self.secretBytesMax else { return }
       entries.lastResolved = token
       // Made-up secrets must not crowd out those that exist.
       if entries.tokens.count < 2 * Self.countMax, entries.tokens[token] == nil { entries.tokens[token] = false }
