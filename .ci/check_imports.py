@@ -33,7 +33,7 @@ IMPORT = re.compile(r"^\s*(?:@\w+ )*(?:package |public )?import (?:(?:struct|cla
 PRIVATE_MEMBER = re.compile(r"^(?!\s*//)[^\"\n]*(\._[a-z]\w+|Mirror\(reflecting:|@_spi)", re.MULTILINE)
 RAW_MEMORY = re.compile(r"Unsafe|\bunsafe[A-Z]|Unmanaged|\bwith(?:Bytes|UTF8|CString)\b")
 SYSTEM_FOLDER = ROOT / "Sources/System"
-SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl"}
+SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl", "System"}
 LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
 UNCHECKED = re.compile(r"((?:^ *///.*\n)*)[^/\n].*(?:\n.*)?@unchecked Sendable", re.MULTILINE)
 UNCHECKED_MAX = 14
@@ -58,6 +58,8 @@ def system_problems(file: Path, text: str) -> Iterator[str]:
         return
     if SYSTEM_MODULES.intersection(IMPORT.findall(text)) or SYSTEM_CONDITION.search(text) or LINUX_PATH.search(text):
         yield f"{file.relative_to(ROOT)} depends on the operating system: move that into {SYSTEM_FOLDER.relative_to(ROOT)}"
+    if {"Subprocess", "SystemPackage"}.issubset(IMPORT.findall(text)):
+        yield f"{file.relative_to(ROOT)} imports SystemPackage, whose types Subprocess does not take on macOS: use ProconsulProcesses"
 
 
 def library_problems(library: dict[str, Target], agent_only: set[str]) -> Iterator[str]:

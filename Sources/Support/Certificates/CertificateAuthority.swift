@@ -5,7 +5,7 @@ import X509
 #if canImport(FoundationEssentials)
   import FoundationEssentials
 #else
-  package import Foundation
+  import Foundation
 #endif
 
 /// A CA certificate with its private key.

@@ -5,7 +5,6 @@ import ProconsulCodec
 import ProconsulFileDescriptors
 import ProconsulSystem
 package import Subprocess
-import SystemPackage
 
 /// A program with the environment and the working directory of this process.
 package struct ChildProgram: Sendable {
@@ -98,7 +97,7 @@ package struct ChildProgram: Sendable {
     // The library copies them as C strings.
     let bytes = launched.map { $0.wireBytes + [0] }
     return Configuration(
-      executable: program.contains("/") ? .path(FilePath(program)) : .name(program),
+      executable: .command(program),
       arguments: path == nil
         ? Arguments(Array(bytes.dropFirst()))
         : Arguments(executablePathOverride: bytes.first, remainingValues: Array(bytes.dropFirst())),

@@ -3,7 +3,6 @@ import ProconsulProcesses
 import ProconsulSystem
 import Subprocess
 import Synchronization
-import SystemPackage
 
 /// How a program ended.
 enum ScriptOutcome: Sendable {
@@ -67,10 +66,10 @@ final class ScriptRun: Sendable {
       case .signaled: return .exited(code: -1, output: result.output)
       }
     } catch let error as SubprocessError {
-      guard error.code == .spawnFailed, let cause = error.underlyingError else {
+      guard error.code == .spawnFailed, let cause = error.systemMessage else {
         return .notStarted(reason: "\(program): \(error)")
       }
-      return .notStarted(reason: "fork/exec \(program): \(errnoText(cause.rawValue))")
+      return .notStarted(reason: "fork/exec \(program): \(cause)")
     } catch {
       return .notStarted(reason: "\(program): \(error)")
     }

@@ -1,9 +1,7 @@
 import Basics
 import ProconsulCloudJoin
 import ProconsulProcesses
-import ProconsulSystem
 import Subprocess
-import SystemPackage
 
 /// Runs a program for `exec=` or for a kubeconfig. Cancelling the task kills it and its children.
 enum DiscoveryProgram {
@@ -19,7 +17,7 @@ enum DiscoveryProgram {
     do {
       return try await program.run { try await run($0, began: $1) }
     } catch let error as SubprocessError {
-      let reason = error.underlyingError.map { errnoText($0.rawValue) } ?? "\(error)"
+      let reason = error.systemMessage ?? "\(error)"
       throw DiscoveryError("cannot run \(name): \(reason)")
     }
   }

@@ -33,7 +33,8 @@ final class OutboundPools: Sendable {
     fileprivate let expiry = ContinuousClock.now + .seconds(300)
 
     fileprivate init(_ configuration: HTTPClient.Configuration) {
-      client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+      // On macOS the library's default is Network.framework, with which it traps on a client certificate.
+      client = HTTPClient(eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: configuration)
     }
 
     deinit { client.shutdown { [client] _ in withExtendedLifetime(client) {} } }

@@ -4,10 +4,10 @@ import Logging
 import Model
 import ProconsulAgentConfiguration
 import ProconsulLocalAgent
+import ProconsulProcesses
 import ProconsulSystem
 import ProconsulTelemetry
 import Subprocess
-import SystemPackage
 
 /// Runs a built-in proxy for each service with `connect { proxy { … } }` in its own process, and restarts it when it exits.
 ///
@@ -128,11 +128,10 @@ actor ManagedProxies {
     do {
       // The agent's own program, also after an upgrade has replaced its file.
       let result = try await Subprocess.run(
-        CurrentProcess.executable.map { .path(FilePath($0)) } ?? .name("consul"),
+        CurrentProcess.executable.map(Executable.file) ?? .name("consul"),
         arguments: Arguments(executablePathOverride: CommandLine.arguments.first, remainingValues: words),
         environment: .custom(environment.compactMapValues(\.self)), platformOptions: platform,
-        output: .fileDescriptor(.standardOutput, closeAfterSpawningProcess: false),
-        error: .fileDescriptor(.standardError, closeAfterSpawningProcess: false))
+        output: .currentStandardOutput, error: .currentStandardError)
       return "\(result.terminationStatus)"
     } catch {
       return "\(error)"

@@ -4,9 +4,9 @@ import Model
 import NIOCore
 import ProconsulACL
 import ProconsulOutbound
+import ProconsulProcesses
 import ProconsulSystem
 import Subprocess
-import SystemPackage
 
 /// An OIDC login: opens the provider's URL in the browser, which then sends the authorization code to a local listener.
 package enum BrowserLogin {
@@ -47,9 +47,7 @@ package enum BrowserLogin {
     guard let program else { return }
     // Some browser commands return only when the browser is closed, so do not wait.
     Task {
-      let result = try? await Subprocess.run(
-        program.contains("/") ? .path(FilePath(program)) : .name(program), arguments: [url], output: .discarded,
-        error: .discarded)
+      let result = try? await Subprocess.run(.command(program), arguments: [url], output: .discarded, error: .discarded)
       if result?.terminationStatus.isSuccess != true {
         invocation.console.err("Could not start the browser; please open the URL manually.")
       }

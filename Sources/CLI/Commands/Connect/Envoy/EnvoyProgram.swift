@@ -4,7 +4,6 @@ import Model
 import ProconsulAgent
 import ProconsulSystem
 import Subprocess
-import SystemPackage
 
 /// The Envoy binary on this machine.
 struct EnvoyProgram {
@@ -22,7 +21,7 @@ struct EnvoyProgram {
     do {
       output =
         try await Subprocess.run(
-          .path(FilePath(path)), arguments: ["--version"], output: .string(limit: 4096), error: .discarded
+          .file(path), arguments: ["--version"], output: .string(limit: 4096), error: .discarded
         ).standardOutput
     } catch {
       let isMissing = (error as? SubprocessError)?.code == .executableNotFound
@@ -93,9 +92,7 @@ struct EnvoyProgram {
     let status = try await explaining("Couldn't start \(path)") {
       try await program.run { configuration, began in
         try await Subprocess.run(
-          configuration,
-          input: .fileDescriptor(FileDescriptor(rawValue: file.descriptor), closeAfterSpawningProcess: false),
-          output: .currentStandardOutput, error: .currentStandardError
+          configuration, input: .file(file), output: .currentStandardOutput, error: .currentStandardError
         ) { began($0.processIdentifier) }.terminationStatus
       }
     }
