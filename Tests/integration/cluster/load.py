@@ -12,7 +12,7 @@ import time
 
 from harness import NoAnswer, wait_until, wait_until_passes
 
-from .linearizability import Operation, is_linearizable
+from .register import Operation, is_linearizable
 
 KEY_COUNT = 6
 # Seconds after which a client gives up on a request and sends the next one.

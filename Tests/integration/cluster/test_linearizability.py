@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from .linearizability import UNKNOWN, Operation, is_linearizable
+from .register import UNKNOWN, Operation, is_linearizable
 
 
 def read(client, invoked, returned, result):
@@ -62,10 +62,12 @@ def explained(operations, initial=None):
             for order in itertools.permutations(answered + list(some)):
                 if any(late.returned < early.invoked for early, late in itertools.combinations(order, 2)):
                     continue
-                states = {initial}
+                state = initial
                 for operation in order:
-                    states = {after for state in states for after in operation.after(state)}
-                if states:
+                    state, result = operation.effect(state)
+                    if operation.result not in (UNKNOWN, result):
+                        break
+                else:
                     return True
     return False
 

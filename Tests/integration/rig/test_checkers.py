@@ -4,11 +4,12 @@ import itertools
 import random
 
 import pytest
+from harness.linearizability import is_linearizable
 
 from . import checks, nemesis
 from .faults import FAULTS
 from .history import History
-from .linearizability import Step, contradiction, is_linearizable
+from .linearizability import contradiction, step_of
 from .plan import Members, Plan
 from .record import RIG, Operation, Outcome
 from .workloads import WORKLOADS, catalog, keys
@@ -136,14 +137,14 @@ def test_a_record_is_judged(name):
     assert [finding.guarantee for finding in checks.findings(history, list(WORKLOADS))] == [guarantee] * bool(guarantee)
 
 
-def step_of(operation):
-    return Step.of(operation, functools.partial(keys.execute, operation["actions"]), is_read=operation.kind == "read")
+def key_step(operation):
+    return step_of(operation, functools.partial(keys.execute, operation["actions"]), is_read=operation.kind == "read")
 
 
 def test_a_contradiction_has_only_the_operations_that_it_needs():
     lost = [write(3, "z"), read(5, "y")]
     operations = [write(1, "x"), read(1.5, "x"), write(2, "y"), read(2.5, "y"), *lost, write(6, "w"), read(7, "w")]
-    assert contradiction([step_of(it) for it in operations], frozenset()) == lost
+    assert contradiction([key_step(it) for it in operations], frozenset()) == lost
 
 
 def explains(order):
@@ -165,7 +166,7 @@ def test_the_search_agrees_with_trying_all_orders(seed):
         operations = [
             write(draw.uniform(0, 3), draw.choice("xy"), took=draw.uniform(0, 2), outcome=draw.choice([Outcome.ANSWERED, Outcome.UNKNOWN]))
             if draw.random() < 0.5 else read(draw.uniform(0, 4), draw.choice(["x", "y", None])) for _ in range(5)]
-        steps = [step_of(it) for it in operations]
+        steps = [key_step(it) for it in operations]
         # A write without an answer that never happens can be the last.
         verdicts.append(any(map(explains, itertools.permutations(steps))))
         assert is_linearizable(steps, frozenset()) == verdicts[-1], "\n".join(map(str, operations))

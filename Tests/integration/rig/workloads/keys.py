@@ -7,10 +7,11 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from harness import Response
+from harness.linearizability import Step
 
 from ..actor import Actor, entries_of, query, value_of, verb
 from ..history import History
-from ..linearizability import Step, contradiction_across_restores, earliest_read
+from ..linearizability import contradiction_across_restores, earliest_read, step_of
 from ..machines.machine import Machine
 from ..record import Finding, Operation
 from ..workload import Groups, Workload, grouped
@@ -150,8 +151,8 @@ class Keys(Workload):
         def step(operation: Operation) -> Step:
             effect = functools.partial(execute, operation["actions"])
             if operation.kind == "read":
-                return Step.of(operation, effect, is_read=True, earliest=earliest_read(operation, operation["mode"], history))
-            return Step.of(operation, effect, is_read=operation.is_answered and operation.result is None)
+                return step_of(operation, effect, is_read=True, earliest=earliest_read(operation, operation["mode"], history))
+            return step_of(operation, effect, is_read=operation.is_answered and operation.result is None)
 
         for group, operations in grouped(history.of(cls.name), lambda it: it["group"]).items():
             if found := contradiction_across_restores([step(it) for it in operations], frozenset(), history):

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from harness import Response
+from harness.linearizability import Step
 
 from ..actor import Actor, entries_of, value_of, verb
 from ..history import History
-from ..linearizability import Step, contradiction_across_restores, earliest_read
+from ..linearizability import contradiction_across_restores, earliest_read, step_of
 from ..machines.machine import Machine
 from ..record import Finding, Operation
 from ..sessions import TTL, create_session, destroy_session, renew_session
@@ -160,6 +161,6 @@ def steps(operations: list[Operation], history: History) -> Iterator[Step]:
     for operation in operations:
         effect = functools.partial(execute_after_expiry, operation, due)
         if operation.kind == "renew":
-            yield Step.of(operation, effect, is_read=True, earliest=earliest_read(operation, "default", history))
+            yield step_of(operation, effect, is_read=True, earliest=earliest_read(operation, "default", history))
         elif operation.kind != "create" or operation.is_answered:
-            yield Step.of(operation, effect, is_read=operation.kind == "read" or operation.result is False)
+            yield step_of(operation, effect, is_read=operation.kind == "read" or operation.result is False)
