@@ -65,7 +65,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     tail.removeFirst(old.count)
     tailSize -= freed
     size -= freed
-    assert(size == tailSize, "without chunks, the tail is the whole log")
+    precondition(size == tailSize, "without chunks, the tail is the whole log")
   }
 
   /// The same changes under a rule for the same prefix or a longer one.

@@ -35,7 +35,7 @@ package struct Suspicion: Sendable {
   package mutating func confirm(by accuser: String) -> Bool {
     guard lacksConfirmations, accusers.insert(accuser).inserted else { return false }
     confirmations += 1
-    assert(accusers.count == confirmations + 1, "each member confirms once, and the first accuser does not")
+    precondition(accusers.count == confirmations + 1, "each member confirms once, and the first accuser does not")
     deadline = startedAt + timeout
     return true
   }

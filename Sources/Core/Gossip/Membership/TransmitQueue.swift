@@ -77,8 +77,8 @@ package struct TransmitQueue: Sendable {
     for (item, transmits) in taken {
       if transmits + 1 >= transmitLimit { finish(item) } else { insert(item, transmits: transmits + 1) }
     }
-    assert(used <= max(limit, 0), "the messages fit into the packet")
-    assert(places.count <= count, "each name refers to a queued message")
+    precondition(used <= max(limit, 0), "the messages fit into the packet")
+    precondition(places.count <= count, "each name refers to a queued message")
     return taken.map(\.item.message)
   }
 

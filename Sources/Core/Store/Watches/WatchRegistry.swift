@@ -17,7 +17,7 @@ struct WatchRegistry: Sendable {
   /// Removes a watch. Does nothing if it has already fired or been removed.
   mutating func remove(_ watch: StateWatch) {
     guard watch.claim() else { return }
-    assert(count > 0, "a watch is claimed once")
+    precondition(count > 0, "a watch is claimed once")
     count -= 1
     forget(watch)
   }

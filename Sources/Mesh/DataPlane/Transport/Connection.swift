@@ -75,7 +75,7 @@ final class Connection: ChannelDuplexHandler {
 
   init(_ channel: any Channel, worker: Worker) throws {
     worker.assertInEventLoop()
-    assert(channel.eventLoop === worker.loop, "a connection must run on its worker's event loop")
+    precondition(channel.eventLoop === worker.loop, "a connection must run on its worker's event loop")
     self.channel = channel
     self.worker = worker
     lastActivity = worker.coarseNow
