@@ -1,3 +1,4 @@
+import Basics
 import ConsulClient
 import Logging
 import Model
@@ -73,12 +74,9 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
       "watch": "true", "resourceVersion": since, "labelSelector": labels, "allowWatchBookmarks": "true",
       "timeoutSeconds": String(Self.watchSeconds),
     ]
-    var line: [UInt8] = []
+    var splitter = LineSplitter()
     for try await piece in try await api.stream(APIRequest("GET", path, QueryOptions(), parameters)) {
-      for (index, part) in piece.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated() {
-        if index > 0, !line.isEmpty { try apply(exchange(&line, with: [])) }
-        line += part
-      }
+      for line in splitter.lines(endingIn: piece) { try apply(line) }
     }
   }
 
