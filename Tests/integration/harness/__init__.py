@@ -5,10 +5,11 @@ from .client import Client, NoAnswer, Response, get
 from .cluster import Cluster
 from .namespaces import enter_own_network, own_network
 from .process import Process
-from .programs import PROJECT, SHARED, Missing, conda_program, program
+from .programs import PROJECT, SHARED, Missing, conda_program, envoy_program, program
 from .waiting import DEADLINE, wait_until, wait_until_passes
 
 __all__ = [
     "DEADLINE", "PROJECT", "SHARED", "Agent", "Client", "Cluster", "Missing", "NoAnswer", "Process", "Response",
-    "conda_program", "enter_own_network", "get", "own_network", "program", "server_certificate", "wait_until", "wait_until_passes",
+    "conda_program", "enter_own_network", "envoy_program", "get", "own_network", "program", "server_certificate", "wait_until",
+    "wait_until_passes",
 ]

@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 import pytest
-from harness import PROJECT, Agent, program, wait_until
+from harness import PROJECT, Agent, envoy_program, program, wait_until
 
 from .pages import Example, Shell, examples
 from .tools import blocks
@@ -31,7 +31,7 @@ def shell(own_network, programs, tmp_path):
 
 @pytest.mark.duration(15)
 def test_the_tutorial_leads_from_one_agent_to_a_secured_mesh(shell, programs):
-    (programs / "envoy").symlink_to(program("envoy", "Tests/integration/requirements.txt"))
+    (programs / "envoy").symlink_to(envoy_program())
     shell.follow("docs/start/tutorial.md")
 
 
@@ -69,7 +69,7 @@ def test_the_guide_to_default_deny_gets_there_without_a_failed_request(shell):
 @pytest.mark.parametrize("name", ["peering", "partitions"])
 def test_one_command_starts_an_example_with_several_clusters(shell, programs, binary, tmp_path, name, proxy):
     (tmp_path / "examples").symlink_to(PROJECT / "examples")
-    (programs / "envoy").symlink_to(program("envoy", "Tests/integration/requirements.txt"))
+    (programs / "envoy").symlink_to(envoy_program())
     variables = {"PROXY": proxy, "PATH": f"{programs}:{os.environ['PATH']}", "TMPDIR": str(tmp_path)}
     with subprocess.Popen([PROJECT / "examples/start", f"--binary={binary}", name], env=variables, stdout=subprocess.PIPE) as example:
         try:

@@ -80,7 +80,7 @@ def test_one_of_two_instances_saves_and_says_so_and_the_other_takes_over(binary,
 
 @pytest.mark.duration(20)
 def test_archives_go_to_a_bucket_that_checks_signatures(binary, tmp_path):
-    Process([program("moto_server", "moto[server] from PyPI"), "-H", "127.0.0.1", "-p", "5555"], tmp_path / "moto.log")
+    Process([program("moto_server", "moto from PyPI"), "-H", "127.0.0.1", "-p", "5555"], tmp_path / "moto.log")
     wait_until("moto listens", lambda: get(f"{MOTO}/moto-api/")[0], 120)
     s3, iam = (boto3.client(it, "us-east-1", endpoint_url=MOTO, aws_access_key_id="a", aws_secret_access_key="b") for it in ("s3", "iam"))
     s3.create_bucket(Bucket="backups")

@@ -48,7 +48,7 @@ def mock(own_network, monkeypatch, tmp_path):
 @pytest.fixture
 def moto(mock, tmp_path):
     url = "http://127.0.0.1:5555"
-    command = [program("moto_server", "moto[server] from PyPI"), "-H", "127.0.0.1", "-p", "5555"]
+    command = [program("moto_server", "moto from PyPI"), "-H", "127.0.0.1", "-p", "5555"]
     Process(command, tmp_path / "moto.log", environment={"MOTO_EC2_LOAD_DEFAULT_AMIS": "false"})
     wait_until("moto listens", lambda: get(f"{url}/moto-api/")[0], 120)
     return url

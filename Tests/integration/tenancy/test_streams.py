@@ -1,4 +1,5 @@
 """A client agent answers from streams in namespaces and partitions, and says what the leader says."""
+import itertools
 import random
 
 import pytest
@@ -8,6 +9,8 @@ from .partitions import create_partition
 from .teams import NODE, create_namespace, token_in
 from .test_partitions import export
 
+PARTITIONS = ["default", "east"]
+NODES = ["n1", "n2", "n3"]
 READER = 'service "web" { policy = "read" } service "web-proxy" { policy = "read" } service "gate" { policy = "read" }'
 
 
@@ -28,25 +31,32 @@ def essentials(instances):
     return sorted(map(pruned, instances), key=lambda it: (it["Node"]["Node"], it["Service"]["ID"], it["Service"]["Namespace"]))
 
 
-def assert_streams_agree(agent, scope, token):
+def assert_streams_agree(connection, scope):
     for path in f"/v1/health/service/web?{scope}", f"/v1/health/connect/web?{scope}":
-        backend, instances = watch(agent, path, token)
-        assert backend == "streaming"
-        assert essentials(instances) == essentials(agent.call("GET", f"{path}&consistent", token=token))
+        streamed = connection.call("GET", f"{path}&index=1&wait=1ms")
+        consistent = connection.call("GET", f"{path}&consistent")
+        assert (streamed.status, consistent.status) == (200, 200), streamed.text + consistent.text
+        assert streamed.headers["X-Consul-Query-Backend"] == "streaming"
+        assert essentials(streamed.json()) == essentials(consistent.json())
 
 
-@pytest.mark.duration(15)
-@pytest.mark.parametrize(("partition", "namespace"), [("default", "default"), ("default", "shop"), ("east", "default"), ("east", "shop")])
-def test_a_stream_shows_what_the_leader_shows_after_any_change(agent, pytestconfig, partition, namespace):
-    choices = random.Random(pytestconfig.getoption("seed"))
+@pytest.mark.duration(20)
+def test_a_stream_shows_what_the_leader_shows_after_any_change(agent, seed):
     create_partition(agent, "east")
-    for home in "default", "east":
-        for name in "shop", "edge":
-            agent.put("/v1/namespace", {"Name": name, "Partition": home})
+    for partition, name in itertools.product(PARTITIONS, ["shop", "edge"]):
+        agent.put("/v1/namespace", {"Name": name, "Partition": partition})
+    for partition, namespace in itertools.product(PARTITIONS, ["default", "shop"]):
+        print(f"The stream of {partition}/{namespace}")
+        follow_random_changes(agent, random.Random(seed), partition, namespace)
+        for home, node in itertools.product(PARTITIONS, NODES):
+            agent.put(f"/v1/catalog/deregister?partition={home}", {"Node": node})
+
+
+def follow_random_changes(agent, choices, partition, namespace):
     scope = f"partition={partition}&ns={namespace}"
     agent.put(f"/v1/config?partition={partition}&ns=edge", {"Kind": "terminating-gateway", "Name": "gate", "Services": [{"Name": "web", "Namespace": namespace}]})
     rules = f'node "n1" {{ policy = "read" }} node "n2" {{ policy = "read" }} namespace "{namespace}" {{ {READER} }}'
-    policy = agent.put(f"/v1/acl/policy?partition={partition}", {"Name": "reader", "Rules": rules})
+    policy = agent.put(f"/v1/acl/policy?partition={partition}", {"Name": f"reader-{namespace}", "Rules": rules})
     token = agent.put(f"/v1/acl/token?partition={partition}", {"Policies": [{"ID": policy["ID"]}]})["SecretID"]
     upstream = {"DestinationName": "db", "DestinationNamespace": "edge", "DestinationPartition": "east", "LocalBindPort": 1}
     services = [{"Service": "web"}, {"Service": "gate", "Kind": "terminating-gateway"},
@@ -59,8 +69,9 @@ def test_a_stream_shows_what_the_leader_shows_after_any_change(agent, pytestconf
     for service in services:
         register("n1", service, f"partition={partition}&ns=edge" if service["Service"] == "gate" else scope)
     assert [len(watch(agent, f"/v1/health/connect/web?{scope}", it)[1]) for it in (None, token)] == [2, 1]
+    readers = [agent.client(), agent.client(token=token)]
     for _ in range(40):
-        node, service = choices.choice(["n1", "n2", "n3"]), choices.choice(services)
+        node, service = choices.choice(NODES), choices.choice(services)
         where = choices.choice([scope, scope, f"partition={partition}&ns=edge", "partition=east&ns=shop", "ns=default"])
         match choices.randrange(5):
             case 0:
@@ -70,8 +81,10 @@ def test_a_stream_shows_what_the_leader_shows_after_any_change(agent, pytestconf
                 agent.put(f"/v1/catalog/register?partition={partition}", NODE | {"Node": node, "Check": check})
             case _:
                 register(node, service, where)
-        for reader in None, token:
-            wait_until_passes("the streams agree", lambda reader=reader: assert_streams_agree(agent, scope, reader))
+        for reader in readers:
+            wait_until_passes("the streams agree", lambda reader=reader: assert_streams_agree(reader, scope))
+    for reader in readers:
+        reader.close()
 
     register("n1", services[0], scope)
     agent.put(f"/v1/acl/policy/{policy['ID']}?partition={partition}", policy | {"Rules": f'namespace "{namespace}" {{ {READER} }}'})

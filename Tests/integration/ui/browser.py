@@ -22,7 +22,8 @@ BUNDLE = PROJECT / "Sources/WebUI/embedded/.bundle"
 
 @contextlib.contextmanager
 def running_chromium() -> Iterator[sync_api.Browser]:
-    path = program("chromium", "Debian: chromium")
+    # The whole browser would build a window with its toolbars for each test.
+    path = program("chromium-headless-shell", "Debian: chromium-headless-shell")
     with sync_playwright() as playwright, playwright.chromium.launch(executable_path=path, args=["--no-sandbox"]) as chromium:
         yield chromium
 

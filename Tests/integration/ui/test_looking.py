@@ -39,13 +39,12 @@ def fits(page):
     return page.evaluate("document.documentElement.scrollWidth <= innerWidth")
 
 
-@pytest.mark.duration(40)
-@pytest.mark.parametrize("section", VIEWS)
-def test_every_view_is_accessible_and_fits_the_screen(browser, dc, section):
+@pytest.mark.duration(60)
+def test_every_view_is_accessible_and_fits_the_screen(browser, dc):
     """Wide and light, narrow and dark."""
     page, findings = browser.page, []
     identifiers = {"token": dc.reader["AccessorID"], "policy": dc.policy, "role": dc.role, "session": dc.session}
-    for path, text in VIEWS[section].items():
+    for path, text in (view for section in VIEWS.values() for view in section.items()):
         browser.open(path.format(**identifiers), text)
         browser.misses("Loading…")
         browser.pictures(re.sub(r"\W+", "-", path))
