@@ -496,6 +496,7 @@ let commandLine: [Target] = [
 /// What the tests of several modules share.
 let testSupport: [Target] = [
   module("ProconsulTestSeed", at: "Tests/Support/Seed", []),
+  module("ProconsulBackendTestSupport", at: "Tests/Support/Backend", ["Model", "NIOCore", "ProconsulKernel"]),
   module(
     "ProconsulSubjectTestSupport", at: "Tests/Support/Subjects",
     [
@@ -587,19 +588,20 @@ let unitTests: [Target] = [
     "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulAuthorization",
-      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulFederation", "ProconsulGRPC",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering",
-      "ProconsulRaft", "ProconsulStore", "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport",
+      "ProconsulBackendTestSupport", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates",
+      "ProconsulFederation", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator",
+      "ProconsulOutbound", "ProconsulPeering", "ProconsulRaft", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "ProconsulSubjects", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulServerTests", at: "Tests/Unit/Server/Node",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOPosix", "ProconsulACL",
-      "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA",
-      "ProconsulCertificates", "ProconsulComparison", "ProconsulFederation", "ProconsulKernel", "ProconsulOperator",
-      "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer", "ProconsulServerTestSupport",
-      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjectTestSupport",
-      "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
+      "ProconsulAuthentication", "ProconsulAuthorization", "ProconsulBackendTestSupport", "ProconsulBaseSubjects",
+      "ProconsulCA", "ProconsulCertificates", "ProconsulComparison", "ProconsulFederation", "ProconsulKernel",
+      "ProconsulOperator", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer",
+      "ProconsulServerTestSupport", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI",
+      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests(
     "ProconsulRPCTests", at: "Tests/Unit/Server/RPC",
@@ -632,8 +634,9 @@ let unitTests: [Target] = [
   tests(
     "ProconsulControlPlaneTests", at: "Tests/Unit/Mesh/ControlPlane",
     [
-      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulCA", "ProconsulControlPlane", "ProconsulGRPC",
-      "ProconsulKernel", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulXDS",
+      "Basics", "Model", "NIOCore", "NIOEmbedded", "ProconsulBackendTestSupport", "ProconsulCA",
+      "ProconsulControlPlane", "ProconsulGRPC", "ProconsulKernel", "ProconsulProxyConfiguration", "ProconsulProxySpec",
+      "ProconsulXDS",
     ]),
   tests(
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
@@ -656,22 +659,21 @@ let unitTests: [Target] = [
   tests(
     "ProconsulLocalAgentTests", at: "Tests/Unit/Agent/Local",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulBaseSubjects",
-      "ProconsulChecks", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulServer",
-      "ProconsulSubjectTestSupport", "ProconsulSystem", "ProconsulTestSupport", "SystemPackage",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulAuthorization", "ProconsulBackendTestSupport",
+      "ProconsulBaseSubjects", "ProconsulChecks", "ProconsulKernel", "ProconsulLocalAgent", "ProconsulRPC",
+      "ProconsulServer", "ProconsulSubjectTestSupport", "ProconsulSystem", "ProconsulTestSupport", "SystemPackage",
     ]),
   tests(
     "ProconsulLastGoodTests", at: "Tests/Unit/Agent/LastGood",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulBaseSubjects",
-      "ProconsulKernel",
-      "ProconsulLastGood",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulBackendTestSupport",
+      "ProconsulBaseSubjects", "ProconsulKernel", "ProconsulLastGood",
     ]),
   tests(
     "ProconsulDNSTests", at: "Tests/Unit/Agent/DNS",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBaseSubjects", "ProconsulDNS", "ProconsulKernel",
-      "ProconsulSnapshotArchive",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBackendTestSupport", "ProconsulBaseSubjects",
+      "ProconsulDNS", "ProconsulKernel",
     ]),
   tests(
     "ProconsulHTTPAPITests", at: "Tests/Unit/Agent/HTTPAPI",

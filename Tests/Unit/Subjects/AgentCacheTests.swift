@@ -1,6 +1,7 @@
 import Model
 import NIOCore
 import NIOEmbedded
+import ProconsulBackendTestSupport
 import Synchronization
 import Testing
 
@@ -42,7 +43,7 @@ private final class CacheBench {
   let cache: AgentCache
   private let clock = ManualClock()
 
-  init() { cache = AgentCache(backend: NoServers(datacenter: "dc1"), now: { [clock] in clock.now }) }
+  init() { cache = AgentCache(backend: ScriptedBackend.absent(), now: { [clock] in clock.now }) }
 
   func pass(_ seconds: Int64) {
     clock.advance(seconds)

@@ -3,6 +3,7 @@ import Logging
 import Model
 import NIOCore
 import NIOEmbedded
+import ProconsulBackendTestSupport
 import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulTestSeed
@@ -10,80 +11,6 @@ import Synchronization
 import Testing
 
 @testable import ProconsulLastGood
-
-/// Servers with one service, whose index is also the id of its instance.
-private final class Servers: Backend {
-  enum Condition: CaseIterable { case well, gone, frozen }
-
-  private final class Call: PendingQuery {
-    let minIndex: UInt64
-    let completion: Mutex<(@Sendable (Result<UInt64, ServerError>) -> Void)?>
-
-    init(minIndex: UInt64, _ completion: @escaping @Sendable (Result<UInt64, ServerError>) -> Void) {
-      self.minIndex = minIndex
-      self.completion = Mutex(completion)
-    }
-
-    func cancel() { completion.withLock { $0 = nil } }
-  }
-
-  private let state = Mutex<(condition: Condition, index: UInt64, calls: [Call])>((.well, 2, []))
-  private let rest = NoServers(datacenter: "dc1")
-  let datacenter = "dc1"
-  let datacenters = ["dc1"]
-  let leaderAddress = ""
-  let peerAddresses: [String] = []
-
-  var index: UInt64 { state.withLock { $0.index } }
-  var leaderSilence: GoDuration? { state.withLock { $0.condition } == .well ? nil : .seconds(2) }
-
-  func become(_ condition: Condition, changing: Bool = false) {
-    state.withLock { state in
-      state.condition = condition
-      if changing { state.index += 1 }
-    }
-    answerCalls()
-  }
-
-  private func answerCalls() {
-    let (condition, index, calls) = state.withLock { $0 }
-    for call in calls where condition == .gone || (condition == .well && index > call.minIndex) {
-      call.completion.withLock { $0.take() }?(condition == .gone ? .failure(.noServers) : .success(index))
-    }
-    state.withLock { $0.calls.removeAll { $0.completion.withLock { $0 == nil } } }
-  }
-
-  func query<Query: ReadQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
-  ) -> (any PendingQuery)? {
-    let call = Call(minIndex: options.minIndex) { result in
-      completion(
-        result.flatMap { index in
-          let reply = [instance(String(index), on: "far")] as? Query.Reply
-          return reply.map { .success(Answer(value: $0, index: index)) } ?? .failure(.invalid("another query"))
-        })
-    }
-    state.withLock { $0.calls.append(call) }
-    loop.execute { self.answerCalls() }
-    return call
-  }
-
-  func write<Request: WriteRequest>(
-    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
-  ) { rest.write(request, in: scope, datacenter: datacenter, token: token, on: loop, completion) }
-
-  func saveSnapshot(
-    _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
-  ) { rest.saveSnapshot(options, on: loop, completion) }
-
-  func restoreSnapshot(
-    _ archive: SpoolFile, datacenter: String, token: String, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
-  ) { rest.restoreSnapshot(archive, datacenter: datacenter, token: token, on: loop, completion) }
-}
 
 /// The results of one read; there must never be two.
 private final class Results: Sendable {
@@ -95,7 +22,10 @@ private final class Results: Sendable {
 
 private final class ClientAgent {
   let loop = EmbeddedEventLoop()
-  let servers = Servers()
+  /// They have one service, whose index is also the id of its instance.
+  let servers = ScriptedBackend((), index: 2, answersAtOnce: false) { _, call in
+    .success([instance(String(call.index), on: "far")])
+  }
   let keeper: AnswerKeeper
 
   /// It has read `web` once.
@@ -160,11 +90,11 @@ private final class ClientAgent {
     var watched: UInt64 = 2
     var watch = agent.read(after: watched)
     var seen: UInt64 = 2
-    var condition = Servers.Condition.well
+    var condition = ServerCondition.well
     var calmSince = agent.loop.now
     for _ in 0..<100 {
       if Int.random(in: 0..<4, using: &random) == 0 {
-        condition = Servers.Condition.allCases.randomElement(using: &random) ?? .well
+        condition = ServerCondition.allCases.randomElement(using: &random) ?? .well
         agent.servers.become(condition, changing: true)
         calmSince = agent.loop.now
       }
@@ -190,7 +120,7 @@ private final class ClientAgent {
 
   @Test(arguments: 20..<30 as Range<Int64>) func aListedServiceIsKeptAsSoonAsTheFirstServerAnswers(delay: Int64) {
     let agent = ClientAgent(listing: ["web"])
-    func pass(seconds: Int64, _ condition: Servers.Condition) {
+    func pass(seconds: Int64, _ condition: ServerCondition) {
       agent.servers.become(condition)
       for _ in 0..<seconds * 20 { agent.loop.advanceTime(by: .milliseconds(50)) }
     }

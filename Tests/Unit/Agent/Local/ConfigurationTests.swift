@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulBackendTestSupport
 import ProconsulChecks
 import Synchronization
 import Testing
@@ -95,7 +96,7 @@ import Testing
   @Test("a registration does not wait for servers that stay silent")
   func silence() async throws {
     let servers = ScriptedServers()
-    servers.fallSilent()
+    servers.become(.frozen)
     let test = TestAgent(backend: servers) { $0.syncTimeout = .milliseconds(1) }
     try await test.register(Self.proxy)
     #expect(Self.config(test.agent.service("p"))?["own"] == 1)

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulBackendTestSupport
 import ProconsulChecks
 import ProconsulRPC
 import ProconsulServer

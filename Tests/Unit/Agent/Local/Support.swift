@@ -2,6 +2,7 @@ import Logging
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulBackendTestSupport
 import ProconsulChecks
 import ProconsulKernel
 import Synchronization
@@ -220,7 +221,7 @@ struct TestAgent {
   static let loop = MultiThreadedEventLoopGroup.singleton.next()
 
   init(
-    directory: String? = nil, backend: any Backend = NoServers(datacenter: "dc1"),
+    directory: String? = nil, backend: any Backend = ScriptedBackend.absent(),
     probesAtOnce: Bool = true, scripts: Bool = false,
     _ adjust: (inout LocalAgentSettings) -> Void = { _ in }
   ) {

@@ -2,6 +2,7 @@ import ProconsulProxyConfiguration
 import Model
 import NIOCore
 import NIOEmbedded
+import ProconsulBackendTestSupport
 import ProconsulKernel
 import Testing
 
@@ -9,28 +10,6 @@ import Testing
 @testable import ProconsulControlPlane
 
 @Suite struct QueryWatchesTests {
-  /// Never responds.
-  private final class Servers: Backend {
-    typealias Completion<Value> = @Sendable (Result<Value, ServerError>) -> Void
-
-    let datacenter = "dc1"
-    let datacenters = ["dc1"]
-    let leaderAddress = ""
-    let peerAddresses: [String] = []
-
-    func query<Query: ReadQuery>(
-      _: Query, _: QueryOptions, on: any EventLoop, _: @escaping Completion<Answer<Query.Reply>>
-    ) -> (any PendingQuery)? { nil }
-    func write<Request: WriteRequest>(
-      _: Request, in scope: Scope, datacenter: String, token: String, on: any EventLoop,
-      _: @escaping Completion<Request.Reply>
-    ) {}
-    func saveSnapshot(_: QueryOptions, on: any EventLoop, _: @escaping Completion<Answer<any SnapshotArchiveStream>>) {}
-    func restoreSnapshot(
-      _: SpoolFile, datacenter: String, token: String, on: any EventLoop, _: @escaping Completion<Void>
-    ) {}
-  }
-
   private final class Proxy: Dependent {
     func inputChanged() {}
   }
@@ -49,7 +28,7 @@ import Testing
   }
 
   @Test func aPartIsKeptWhileItIsAskedForInTheSameContextAndLacksNothing() {
-    let (loop, servers, proxy, kept) = (EmbeddedEventLoop(), Servers(), Proxy(), KeptParts())
+    let (loop, servers, proxy, kept) = (EmbeddedEventLoop(), ScriptedBackend.frozen(), Proxy(), KeptParts())
     let watches = QueryWatches(
       cache: AgentCache(backend: servers), leaves: LeafCertificates(backend: servers, on: loop), on: loop)
     var last: [Int: Recipe.Part] = [:]
@@ -74,7 +53,7 @@ import Testing
   }
 
   @Test func anAnswerIsFollowedUntilNobodyHasReadItForAWhile() {
-    let (loop, servers, proxy) = (EmbeddedEventLoop(), Servers(), Proxy())
+    let (loop, servers, proxy) = (EmbeddedEventLoop(), ScriptedBackend.frozen(), Proxy())
     let watches = QueryWatches(
       cache: AgentCache(backend: servers), leaves: LeafCertificates(backend: servers, on: loop), on: loop)
     for _ in 0..<3 {

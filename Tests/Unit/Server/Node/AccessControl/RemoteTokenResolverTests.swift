@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import NIOEmbedded
 import ProconsulAuthorization
+import ProconsulBackendTestSupport
 import Synchronization
 import Testing
 
@@ -10,68 +11,21 @@ import Testing
 @testable import ProconsulServer
 @testable import ProconsulStore
 
-/// Servers that know what they are told, and how often they were asked.
-private final class TokenServers: Backend {
-  struct State {
-    var found: Result<TokenRead.Found?, ServerError> = .success(nil)
-    var calls: [QueryOptions.Consistency] = []
-    var tokens: [String] = []
-    /// What is known beside tokens.
-    var policies: [ACLPolicy] = []
-    var roles: [ACLRole] = []
+/// What the servers know, and how often they were asked.
+private struct KnownTokens {
+  var found: Result<TokenRead.Found?, ServerError> = .success(nil)
+  var calls: [QueryOptions.Consistency] = []
+  var tokens: [String] = []
+  var policies: [ACLPolicy] = []
+  var roles: [ACLRole] = []
+
+  mutating func reply(to query: any ReadQuery, _ options: QueryOptions) -> Result<any Sendable, ServerError> {
+    tokens.append(options.token)
+    if let query = query as? PolicyResolve { return .success(policies.filter { query.ids.contains($0.id) }) }
+    if let query = query as? RoleResolve { return .success(roles.filter { query.ids.contains($0.id) }) }
+    calls.append(options.consistency)
+    return found.map { $0 as any Sendable }
   }
-
-  let state = Mutex(State())
-  private let nothing = NoServers(datacenter: "dc1")
-  let datacenter = "dc1"
-  var datacenters: [String] { ["dc1"] }
-  var leaderAddress: String { "" }
-  var peerAddresses: [String] { [] }
-
-  func query<Query: ReadQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
-  ) -> PendingQuery? {
-    if let resolved = resolved(query), let reply = resolved as? Query.Reply {
-      state.withLock { $0.tokens.append(options.token) }
-      completion(.success(Answer(value: reply, index: 1)))
-      return nil
-    }
-    let found = state.withLock { state in
-      state.calls.append(options.consistency)
-      state.tokens.append(options.token)
-      return state.found
-    }
-    switch found {
-    case .failure(let error): completion(.failure(error))
-    case .success(let found):
-      guard let reply = found as? Query.Reply else { return nil }
-      completion(.success(Answer(value: reply, index: 1)))
-    }
-    return nil
-  }
-
-  private func resolved(_ query: any ReadQuery) -> (any Sendable)? {
-    let (policies, roles) = state.withLock { ($0.policies, $0.roles) }
-    if let query = query as? PolicyResolve { return policies.filter { query.ids.contains($0.id) } }
-    if let query = query as? RoleResolve { return roles.filter { query.ids.contains($0.id) } }
-    return nil
-  }
-
-  func write<Request: WriteRequest>(
-    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
-  ) { nothing.write(request, in: scope, datacenter: datacenter, token: token, on: loop, completion) }
-
-  func saveSnapshot(
-    _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
-  ) { nothing.saveSnapshot(options, on: loop, completion) }
-
-  func restoreSnapshot(
-    _ archive: SpoolFile, datacenter: String, token: String, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
-  ) { nothing.restoreSnapshot(archive, datacenter: datacenter, token: token, on: loop, completion) }
 }
 
 /// Resolves tokens to permissions on an agent that has to ask the servers for them.
@@ -81,7 +35,7 @@ private final class TokenServers: Backend {
     func advance(_ seconds: Int64) { now.withLock { $0 = $0 + .seconds(seconds) } }
   }
 
-  private let servers = TokenServers()
+  private let servers = ScriptedBackend(KnownTokens()) { $0.reply(to: $1.query, $1.options) }
   private let loop = EmbeddedEventLoop()
   private let time = Time()
 
@@ -103,10 +57,10 @@ private final class TokenServers: Backend {
   }
 
   private func answer(_ found: Result<TokenRead.Found?, ServerError>) {
-    servers.state.withLock { $0.found = found }
+    servers.content.withLock { $0.found = found }
   }
 
-  private var calls: Int { servers.state.withLock { $0.calls.count } }
+  private var calls: Int { servers.content.withLock { $0.calls.count } }
 
   /// What a request does that wants to know what its token may do.
   private func allows(_ resolver: RemoteTokenResolver, _ token: String, _ permission: Permission) -> Bool? {
@@ -124,7 +78,7 @@ private final class TokenServers: Backend {
     answer(.success(found("node_prefix \"\" { policy = \"read\" }")))
     #expect(allows(resolver, "t", .nodeRead("n")) == true)
     #expect(allows(resolver, "t", .nodeWrite("n")) == false)
-    #expect(calls == 1 && servers.state.withLock { $0.tokens } == ["t"])
+    #expect(calls == 1 && servers.content.withLock { $0.tokens } == ["t"])
     answer(.success(found("node_prefix \"\" { policy = \"write\" }")))
     time.advance(29)
     #expect(allows(resolver, "t", .nodeWrite("n")) == false)
@@ -195,7 +149,7 @@ private final class TokenServers: Backend {
     service.serviceName = "web"
     role.serviceIdentities = [service]
     let known = role
-    servers.state.withLock { state in
+    servers.content.withLock { state in
       state.policies = [
         policy("own", "key \"a\" { policy = \"write\" }"), policy("of-role", "key \"b\" { policy = \"write\" }"),
         policy("of-others", "key \"c\" { policy = \"write\" }"),
@@ -213,7 +167,7 @@ private final class TokenServers: Backend {
     #expect(allows(resolver, "t", .serviceWrite("web")) == true)
     #expect(allows(resolver, "t", .serviceWrite("db")) == false)
     // The token, its role, and the policies of both.
-    #expect(servers.state.withLock { $0.tokens } == ["t", "t", "t"])
+    #expect(servers.content.withLock { $0.tokens } == ["t", "t", "t"])
   }
 
   @Test func whoWaitsForTheSameTokenSharesOneCall() {
@@ -230,7 +184,7 @@ private final class TokenServers: Backend {
   @Test func thatThereIsNoSuchTokenIsBelievedTheLeaderOnly() {
     let resolver = resolver()
     #expect(allows(resolver, "t", .nodeRead("n")) == nil)
-    #expect(servers.state.withLock { $0.calls } == [.stale, .leaseBased])
+    #expect(servers.content.withLock { $0.calls } == [.stale, .leaseBased])
     answer(.failure(.tokenNotFound))
     #expect(allows(resolver, "u", .nodeRead("n")) == nil)
     #expect(calls == 4)
