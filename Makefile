@@ -4,12 +4,12 @@ PREFIX ?= /usr/local
 # The kinds of build: .ci/swift.
 RELEASE = .build/release
 QUICK = .build/quick/release
-SANITIZED = $(if $(ONE_BUILD_FOLDER),$(QUICK),.build/sanitized/release)
+SANITIZED = .build/sanitized/release
 BINARY = $(RELEASE)/proconsul
 TESTS = proconsulPackageTests
 ARGUMENTS ?= -dev -ui
 # SwiftPM compiles all manifests again whenever its environment differs.
-unexport ARGUMENTS TEST_ARGUMENTS PYTEST_ARGUMENTS RIG_ARGUMENTS BASE
+unexport ARGUMENTS TEST_ARGUMENTS PYTEST_ARGUMENTS RIG_ARGUMENTS BENCH_ARGUMENTS BASE BUILD
 
 PYTHON = .build/venv/bin/python -B
 # Integration tests mostly wait, so several run on each core.
@@ -25,7 +25,7 @@ SEEDS ?= 1000
 FIRST_SEED ?= 0
 
 # The release from which the rig upgrades, and with which `make bench` compares.
-FORMER = dd144da4
+FORMER = c4f54e31
 
 # How long `make search` runs.
 MINUTES ?= 60
@@ -35,7 +35,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
 .PHONY: build quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist dist-test test-dist \
   package-tests package-programs format kubernetes kubernetes-tests manifests lint lint-swift lint-python lint-ui sources bundle \
-  lint-prose programs python system clean speed speed-tests rig rig-tests former
+  lint-prose programs python system clean speed speed-tests rig rig-tests planted former
 
 # MARK: Building
 
@@ -45,7 +45,6 @@ build: sources
 
 # Without optimisation: for a first look and for trying a change.
 quick:
-	@.ci/link-cache
 	@$(MAKE) --no-print-directory --jobs=2 sources .build/quick
 	.ci/swift quick --product proconsul
 
@@ -82,13 +81,25 @@ example: build
 check: sources
 	@.ci/check.py $(BASE)
 
-# TEST_ARGUMENTS='--filter NAME' runs some. 48 seeds have every scenario.
-test: test-programs
-	.ci/unit_tests.py $(QUICK)/$(TESTS).xctest $(TEST_ARGUMENTS)
-	$(if $(TEST_ARGUMENTS),,$(QUICK)/simulate --seeds 48 --jobs $$(nproc))
-
+# BUILD=release tests the modules of the binary that ships, as CI does. 48 seeds have every scenario.
+BUILD = quick
+ifeq ($(BUILD),release)
+TESTED = $(RELEASE)
+TEST_SEEDS = 144
+test-programs: simulator
+else ifeq ($(BUILD),quick)
+TESTED = $(QUICK)
+TEST_SEEDS = 48
 test-programs: sources
 	.ci/swift quick --build-tests
+else
+$(error BUILD must be quick or release)
+endif
+
+# TEST_ARGUMENTS='--filter NAME' runs some.
+test: test-programs
+	.ci/unit_tests.py $(TESTED)/$(TESTS).xctest $(TEST_ARGUMENTS)
+	$(if $(TEST_ARGUMENTS),,$(TESTED)/simulate --seeds $(TEST_SEEDS) --jobs $$(nproc))
 
 # What schemas build once is never freed, so leaks are not looked for. Recording where memory was allocated would take most of
 # the time: set ASAN_OPTIONS to repeat a finding with that.
@@ -111,10 +122,10 @@ fuzzer: system
 
 # Raft, gossip and whole datacenters in virtual time, while machines crash and lose each other.
 simulation: simulator
-	SIMULATION_FIRST=$(FIRST_SEED) .ci/unit_tests.py $(RELEASE)/$(TESTS).xctest
+	SIMULATION_ALL=1 SIMULATION_FIRST=$(FIRST_SEED) .ci/unit_tests.py $(RELEASE)/$(TESTS).xctest
 	nice -n 19 $(RELEASE)/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
 
-simulator: system
+simulator: sources
 	.ci/swift release --product simulate
 	.ci/swift release --product $(TESTS)
 
@@ -123,11 +134,11 @@ search: build simulator test-programs fuzzer programs former
 	.ci/search.py $(MINUTES)
 
 # Real agents beside real programs. The targets that end in -tests take the binary as it is.
-integration: build quick
-	$(MAKE) integration-tests library-examples library-tests
+integration: build
+	$(MAKE) integration-tests
 
 integration-tests: programs
-	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig'
+	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig and not planted'
 
 $(SUITES): build programs
 	$(PYTEST) -m $@
@@ -139,17 +150,24 @@ cluster ui: quick
 rig: build programs
 	PYTHONPATH=Tests/integration $(PYTHON) -m rig $(RIG_ARGUMENTS)
 
-# The fixed seeds of CI, and the planted bugs. Each is a datacenter under load, so there is one for each core.
+# The fixed seeds of CI. Each is a datacenter under load, so there is one for each core.
 rig-tests: programs
-	$(PYTEST) -m rig -n $$(nproc)
+	$(PYTEST) -m 'not planted' -n $$(nproc) Tests/integration/rig
 
-former: .build/former/proconsul
+# Shows that the checks find bugs, which only the unoptimised build has.
+planted: build quick programs
+	$(PYTEST) -m planted -n $$(nproc)
 
-.build/former/proconsul:
-	rm -rf .build/former
-	git clone --quiet --no-checkout . .build/former/source
+former: .build/former/$(FORMER)
+	ln -sf $(FORMER) .build/former/proconsul
+
+# Package.resolved gives a commit with open ranges the versions that we test. A later compiler's warnings are no errors there.
+.build/former/$(FORMER): | build
+	rm -rf .build/former/source
+	git -c advice.detachedHead=false clone --quiet --no-checkout . .build/former/source
 	git -C .build/former/source checkout --quiet $(FORMER)
-	BUILD_CACHE= $(MAKE) -C .build/former/source build
+	cp Package.resolved .build/former/source
+	env -u CI BUILD_CACHE= $(MAKE) -C .build/former/source build
 	install .build/former/source/$(BINARY) $@
 	rm -rf .build/former/source
 
@@ -158,7 +176,7 @@ speed: build
 	$(MAKE) speed-tests
 
 speed-tests: programs
-	$(PYTHON) -m pytest -q -s -m speed $(PYTEST_ARGUMENTS)
+	$(PYTHON) -m pytest -q -s $(PYTEST_ARGUMENTS) Tests/integration/speed
 
 # The examples of the Swift library, built as a package that depends on this one.
 library: build
@@ -207,7 +225,7 @@ package-programs: programs
 
 # The figures of docs/reference/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.
 PREVIOUS ?= .build/former/proconsul
-bench: build fleet programs $(PREVIOUS)
+bench: build fleet programs $(if $(filter .build/former/proconsul,$(PREVIOUS)),former)
 	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) --consul .build/consul/consul \
 	  $(PREVIOUS:%=--previous %) $(BENCH_ARGUMENTS)
 
@@ -273,7 +291,6 @@ bundle: system
 # Libraries that the build needs, and the tools that the tests talk to.
 system:
 	@.ci/install-system-packages
-	@.ci/link-cache
 
 python: system
 	@.ci/install-system-packages python

@@ -10,9 +10,9 @@ import PackageDescription
 
 /// The kinds of build that `.ci/swift` asks for. Without one, this is the package as its users build it.
 enum Variant: String {
-  /// Optimised: the binary that ships, and the simulations.
+  /// Optimised: the binary that ships. CI links the unit tests and the simulations with its modules.
   case release
-  /// Not optimised: the unit tests.
+  /// Not optimised, and with all assertions: for everyday work.
   case quick
   /// Like `quick`, with the modules that handle raw memory under AddressSanitizer.
   case sanitized
@@ -25,7 +25,7 @@ let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
 /// Modules that run once or rarely, and leave the heavy work to others.
 let cold: Set = [
   "ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthorities", "ProconsulCertificates",
-  "ProconsulCloudJoin", "ProconsulClusterTests", "ProconsulOutbound", "ProconsulProcesses", "ProconsulTestSupport",
+  "ProconsulCloudJoin", "ProconsulKubernetes", "ProconsulOutbound", "ProconsulProcesses",
 ]
 
 /// Modules without unsafe pointers, in which the sanitizer has nothing to find. `.ci/check_imports.py` checks that.
@@ -46,8 +46,11 @@ let shortenedTests: Set = [
   "ProconsulCodecTests", "ProconsulRPCFramingTests", "ProconsulStoreTests", "ProconsulSubjectsTests",
 ]
 
-/// The tests that run simulations, with all of their seeds only when they are optimised.
-let simulationTests: Set = ["ProconsulGossipTests", "ProconsulRaftTests"]
+/// The test code in which simulations and random tests spend their time. Optimising any other would take longer than running it.
+let optimisedTests: Set = [
+  "ProconsulAuthorizationTests", "ProconsulGossipTests", "ProconsulRaftTests", "ProconsulStoreTests",
+  "ProconsulSubjectTestSupport", "ProconsulTestSupport",
+]
 
 func compilerFlags(of name: String) -> [String] {
   // Without the second flag, each unoptimised module would be parsed and type-checked twice.
@@ -56,7 +59,8 @@ func compilerFlags(of name: String) -> [String] {
   let isTest = name.contains("Test")
   return switch variant {
   case nil: optimisation
-  case .release: optimisation + ["-enable-testing", "-DOPTIMISED"]
+  case .release where isTest && !optimisedTests.contains(name): unoptimised + ["-enable-testing"]
+  case .release: optimisation + ["-enable-testing"]
   case .sanitized where shortenedTests.contains(name): ["-DSANITIZED"]
   case .sanitized where !isTest && !memorySafe.contains(name): ["-sanitize=address"]
   case .quick where name == "ProconsulPlantedBugs": ["-DPLANTED_BUGS"]
@@ -201,10 +205,7 @@ let support: [Target] = [
     ["Basics", "Crypto", "ProconsulCodec", "ProconsulOutbound", "ProconsulXML"]),
   module(
     "ProconsulProcesses", at: "Sources/Support/Processes",
-    [
-      "Basics", "ProconsulCodec", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulSystem", "Subprocess",
-      "SystemPackage",
-    ]),
+    ["Basics", "ProconsulCodec", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulSystem", "Subprocess"]),
   .systemLibrary(name: "ProconsulLibYAML", path: yamlFolder, providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
   .systemLibrary(name: "ProconsulZlib", path: "Sources/Support/Zlib", providers: [.apt(["zlib1g-dev"])]),
 ]
@@ -750,8 +751,7 @@ let fuzzer: [Target] = [
 
 let checks: [Target] =
   switch variant {
-  case nil: unitTests + [datacenterTests, simulator, fleet]
-  case .release: unitTests.filter { simulationTests.contains($0.name) } + [datacenterTests, simulator, fleet]
+  case nil, .release: unitTests + [datacenterTests, simulator, fleet]
   case .quick: unitTests + [simulator, fleet]
   case .sanitized: unitTests.filter { sanitizedTests.contains($0.name) } + fuzzer
   case .fuzzing: fuzzer
@@ -843,3 +843,31 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
   ],
   targets: allTargets.filter { hasAgent || libraryModules.contains($0.name) })
+
+// MARK: The tested versions
+
+/// The packages that only our dependencies import, each with one of its products.
+let indirectDependencies: [(package: String, version: Version, product: String)] = [
+  ("swift-algorithms", "1.2.1", "Algorithms"),
+  ("swift-atomics", "1.3.0", "Atomics"),
+  ("swift-distributed-tracing", "1.7.3", "Tracing"),
+  ("swift-http-structured-headers", "1.7.0", "StructuredFieldValues"),
+  ("swift-http-types", "1.8.0", "HTTPTypes"),
+  ("swift-nio-transport-services", "1.28.0", "NIOTransportServices"),
+  ("swift-numerics", "1.1.1", "RealModule"),
+  ("swift-service-context", "1.5.1", "ServiceContextModule"),
+]
+
+// Builds through `make` take the lowest version of each range above, which is the tested one. Users of the library keep the ranges.
+if variant != nil {
+  package.dependencies = package.dependencies.map { dependency in
+    guard case .sourceControl(_, let url, .range(let versions)) = dependency.kind else { return dependency }
+    return .package(url: url, exact: versions.lowerBound, traits: dependency.traits)
+  }
+  for (name, version, product) in indirectDependencies {
+    let url = "https://github.com/apple/\(name).git"
+    package.dependencies.append(.package(url: url, exact: version))
+    // SwiftPM warns about a package that no target names. Under this condition, naming it compiles and links nothing.
+    system[0].dependencies.append(.product(name: product, package: name, condition: .when(platforms: [.wasi])))
+  }
+}

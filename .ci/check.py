@@ -79,7 +79,7 @@ def main() -> int:
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         lints = pool.map(is_clean, linters(files))
         results = [tests_pass(files), *lints]
-    print("Passed. `.ci/run` runs everything." if all(results) else "FAILED")
+    print("Passed. Run `.ci/run` before the change lands." if all(results) else "FAILED")
     return 0 if all(results) else 1
 
 

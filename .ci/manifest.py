@@ -1,9 +1,9 @@
-"""The targets of Package.swift."""
+"""Reads Package.swift."""
 import json
 import os
 import subprocess
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -22,16 +22,20 @@ class Target(NamedTuple):
         return [file for file in folder.rglob("*.swift") if not any(file.is_relative_to(folder / other) for other in self.excluded)]
 
 
-def targets(**variables: str) -> dict[str, Target]:
-    """By name, with these variables in the manifest's environment."""
+def manifest(**variables: str) -> Any:
+    """What SwiftPM makes of it, with these variables in the manifest's environment."""
     command = ["swift", "package", "--scratch-path", ".build-lint", "dump-package"]
     # SwiftPM keeps the result only for the same environment.
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("MAKE", "MFLAGS"))} | variables
     environment["PROCONSUL_DIRECT_IMPORTS"] = "1"
-    found = json.loads(subprocess.check_output(command, cwd=ROOT, env=environment))["targets"]
+    return json.loads(subprocess.check_output(command, cwd=ROOT, env=environment))
+
+
+def targets(**variables: str) -> dict[str, Target]:
+    """By name."""
     return {
         target["name"]: Target(
             target["path"], target["type"] == "test", "-sanitize=address" in json.dumps(target["settings"]),
             {next(iter(dependency.values()))[0] for dependency in target["dependencies"]}, target["exclude"])
-        for target in found
+        for target in manifest(**variables)["targets"]
     }

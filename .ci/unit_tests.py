@@ -41,7 +41,9 @@ SECONDS_MAX = 1800
 # Many tests wait for timers.
 PROCESSES = 3 * len(os.sched_getaffinity(0))
 # The modules that take longest begin first.
-LONGEST = [f"Proconsul{name}Tests" for name in ["Raft", "Agent", "Subjects", "Server", "Authorization", "Gossip", "Codec", "RPCFraming"]]
+LONGEST = [f"Proconsul{name}Tests" for name in ["Cluster", "Raft", "Agent", "Subjects", "Server", "Authorization", "Gossip", "Codec", "RPCFraming"]]
+# Its tests expect rare events, so they need all of their seeds. Only `make simulation` asks for those.
+NEEDS_ALL_SEEDS = "ProconsulClusterTests"
 
 
 @dataclasses.dataclass
@@ -86,6 +88,8 @@ class Runner:
     def modules(self) -> list[str]:
         tests = subprocess.check_output([*self.command, "--list-tests"], text=True).splitlines()
         modules = {test.split(".")[0] for test in tests}
+        if os.environ.get("SIMULATION_ALL") != "1":
+            modules.discard(NEEDS_ALL_SEEDS)
         return [module for module in LONGEST if module in modules] + sorted(modules.difference(LONGEST))
 
     def run(self, name: str, arguments: list[str]) -> Result:

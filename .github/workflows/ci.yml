@@ -4,19 +4,30 @@ name: CI
 on:
   push:
     branches: [main]
+    tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   all:
+    strategy:
+      fail-fast: false
+      matrix:
+        # The extended stages run every night, for tags and on request.
+        script: >-
+          ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag')
+          && '["run", "extended"]' || '["run"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.script == 'run' && 90 || 240 }}
     container:
       image: swift:6.3-bookworm
       # The tests make network namespaces, and run systemd, containers and Kubernetes. Overlay mounts need a real file system.
@@ -27,6 +38,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # The rolling upgrade builds an earlier commit.
+          fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -34,7 +47,7 @@ jobs:
       - name: Run all stages
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run
+          .ci/${{ matrix.script }}
         env:
           BUILD_CACHE: ""
 

@@ -7,6 +7,7 @@ import threading
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
+import costs
 import pytest
 import summary
 from harness import (
@@ -34,6 +35,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--first-mesh", type=int, default=0, help="the seed of the first of them")
     group.addoption("--debian", help="a folder that debootstrap has filled, from `make package-programs`")
     group.addoption("--packages", default=PROJECT / ".build/test-dist", help="the package and the tarball, from `make test-dist`")
+    group.addoption("--costs", type=int, default=0, help="lists so many tests that take the most processor time")
     group.addoption("--record-instructions", action="store_true", help="renews the figures of speed/instructions.json")
     group.addoption("--screenshots", action="store_true", help="renews the pictures of docs/guides/ui.md")
 
@@ -42,6 +44,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 @pytest.hookimpl(trylast=True)
 def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(summary.Summary())
+    if count := config.getoption("costs"):
+        config.pluginmanager.register(costs.Costs(count))
     is_controller = config.getoption("dist", "no") != "no" and not hasattr(config, "workerinput")
     if is_controller:
         if problem := _why_no_namespace():
@@ -84,6 +88,8 @@ def pytest_itemcollected(item: pytest.Item) -> None:
     item.add_marker(item.path.relative_to(HERE).parts[0])
     if "seed" in getattr(item, "fixturenames", ()):
         item.add_marker("seeded")
+    if "unoptimised" in getattr(item, "fixturenames", ()):
+        item.add_marker("planted")
     summary.allow_retry(item)
 
 

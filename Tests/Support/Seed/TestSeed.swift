@@ -9,15 +9,12 @@ package enum TestSeed {
 /// The seeds of a simulation: `SIMULATION_SEED=n` replays one, `SIMULATION_SEEDS=n` sets their number, and `SIMULATION_FIRST=n`
 /// the first one.
 package enum Seeds {
-  /// - Parameter slowdown: how many times longer a seed takes without optimisation. `make test` runs so many times fewer seeds than
-  ///   `make simulation`.
+  /// - Parameters:
+  ///   - defaultCount: how many seeds `make simulation` runs, which sets `SIMULATION_ALL=1`.
+  ///   - slowdown: how many times longer a seed takes without optimisation. `make test` runs so many times fewer seeds.
   package static func range(defaultCount: UInt64, slowdown: UInt64 = 10) -> Range<UInt64> {
     if let seed = number(in: "SIMULATION_SEED") { return seed..<seed &+ 1 }
-    #if OPTIMISED
-      let count = defaultCount
-    #else
-      let count = (defaultCount + slowdown - 1) / slowdown
-    #endif
+    let count = number(in: "SIMULATION_ALL") == 1 ? defaultCount : (defaultCount + slowdown - 1) / slowdown
     let first = number(in: "SIMULATION_FIRST") ?? 0
     return first..<first &+ (number(in: "SIMULATION_SEEDS") ?? count)
   }

@@ -64,6 +64,15 @@ def ending_processes() -> Iterator[None]:
                 os.kill(pid, signal.SIGKILL)
 
 
+def cpu_seconds_here() -> float:
+    """The processor time of this process and of all that it has started, including the children that these have waited for."""
+    ticks = 0
+    for pid in [os.getpid(), *_started_here()]:
+        with contextlib.suppress(OSError):
+            ticks += sum(map(int, Path(f"/proc/{pid}/stat").read_bytes().rsplit(b")", 1)[1].split()[11:15]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
 def _network_of(process: int | str) -> str:
     try:
         return os.readlink(f"/proc/{process}/ns/net")

@@ -1,5 +1,6 @@
 """The scripts that decide what is tested, and the workflow for GitHub Actions."""
 import importlib
+import json
 import subprocess
 
 import pytest
@@ -18,8 +19,30 @@ def script(monkeypatch):
 def test_actionlint_accepts_the_workflow_that_runs_all_stages():
     done = subprocess.run([conda_program("actionlint"), WORKFLOW], cwd=PROJECT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
-    last_step = yaml.safe_load(WORKFLOW.read_text())["jobs"]["all"]["steps"][-1]
-    assert last_step["run"].splitlines()[-1] == ".ci/run"
+    job = yaml.safe_load(WORKFLOW.read_text())["jobs"]["all"]
+    assert job["steps"][-1]["run"].splitlines()[-1] == ".ci/${{ matrix.script }}"
+    assert """'["run", "extended"]' || '["run"]'""" in job["strategy"]["matrix"]["script"]
+
+
+def test_make_takes_exact_versions_of_all_packages_and_the_library_keeps_ranges(script):
+    def requirements(**variables):
+        packages = [it["sourceControl"][0] for it in script("manifest").manifest(**variables)["dependencies"]]
+        return {package["identity"]: package["requirement"] for package in packages}
+
+    checkouts = json.loads((PROJECT / ".build/workspace-state.json").read_text())["object"]["dependencies"]
+    built = {it["packageRef"]["identity"]: {"exact": [it["state"]["checkoutState"]["version"]]} for it in checkouts}
+    assert requirements(PROCONSUL_VARIANT="release") == built
+    assert {kind for requirement in requirements().values() for kind in requirement} == {"range"}
+
+
+@pytest.mark.parametrize(("text", "is_refused"), [
+    ("import Subprocess\nimport SystemPackage", True),
+    ("import System", True),
+    ("import ProconsulProcesses\nimport Subprocess", False),
+    ("import SystemPackage", False),
+])
+def test_the_linter_refuses_imports_that_work_on_one_system_only(script, text, is_refused):
+    assert bool(list(script("check_imports").system_problems(PROJECT / "Sources/CLI/Command.swift", text))) == is_refused
 
 
 @pytest.mark.parametrize(("file", "expected"), [
