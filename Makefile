@@ -125,7 +125,8 @@ simulation: simulator
 	SIMULATION_ALL=1 SIMULATION_FIRST=$(FIRST_SEED) .ci/unit_tests.py $(RELEASE)/$(TESTS).xctest
 	nice -n 19 $(RELEASE)/simulate --first $(FIRST_SEED) --seeds $(SEEDS) --jobs $$(nproc) $(SIMULATION_ARGUMENTS)
 
-simulator: sources
+# Some unit tests start the binary.
+simulator: build
 	.ci/swift release --product simulate
 	.ci/swift release --product $(TESTS)
 
