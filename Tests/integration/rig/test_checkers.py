@@ -68,6 +68,9 @@ def attempt(time, is_granted):
 
 
 RESTORE = [op(RIG, "save", 2), op(RIG, "restore", 5)]
+# The agent leaves out an instance that was deregistered while no server answered.
+CORRECTED = [change(1, 1), change(1.2, 2), view(1.4, PERMANENT | {INSTANCE: False}), change(1.6, 3), *fault(2, 4), change(3, 4),
+             view(3.5, PERMANENT)]
 # For each record, the guarantee that it breaks.
 RECORDS = {
     "another team's value": ([op("namespaces", "read", 1, ["blue c.1"], namespace="red", mode="stale")], "namespaces stay apart"),
@@ -113,6 +116,11 @@ RECORDS = {
     "an instance that returns after a fault": (
         [*(change(stage, stage) for stage in (1, 2, 3, 4)), *fault(2.5, 4.2), view(4.5, PERMANENT | {INSTANCE: False}), view(5, PERMANENT),
          view(6, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
+    "a correction that outlasts its outage for a moment": ([*CORRECTED, view(4.2, PERMANENT), view(4.5, PERMANENT | {INSTANCE: True})], None),
+    "an instance that returns after news from the servers": (
+        [*CORRECTED, view(4.2, PERMANENT | {"10.52.200.1": True}), view(4.5, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
+    "an instance that returns long after its outage": (
+        [*CORRECTED, view(8.2, PERMANENT), view(8.4, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
     "an instance that DNS lacks for long": ([change(1, 1), view(20, PERMANENT, "dns")], "discovery converges"),
     "an instance whose node has failed": ([change(1, 1), view(20, {catalog.ALWAYS: True}, "dns")], None),
     "a token that outlasts a partition": ([op("access", "revoke", 1, token="t"), *fault(2, 20), attempt(19, True)], None),
