@@ -51,7 +51,7 @@ def is_granted(response: Response) -> bool:
 
 
 class Access(Workload):
-    members = frozenset({Members.CURRENT})
+    members = frozenset({Members.CURRENT, Members.UPGRADE})
 
     def start(self) -> None:
         self.tokens: list[Token] = []
