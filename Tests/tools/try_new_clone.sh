@@ -9,6 +9,7 @@ trap 'stop; rm -rf "$work"' EXIT
 fail() { echo "$1" >&2; exit 1; }
 http() { curl --fail --silent --noproxy '*' --max-time 10 "${@:2}" "http://127.0.0.1:8500$1"; }
 
+[ -e .git ] || fail 'This is not a Git repository, so it cannot be cloned.'
 # The checks below would otherwise write to somebody's agent, and take its answers for those of the clone.
 ! (: < /dev/tcp/127.0.0.1/8500) 2> /dev/null || fail 'Port 8500 is in use: stop the agent that runs on this machine.'
 git -c advice.detachedHead=false clone --quiet . "$work/main"

@@ -1,11 +1,14 @@
 """The scripts that decide what is tested, and the workflow for GitHub Actions."""
 import importlib
 import json
+import os
+import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
 import yaml
-from harness import PROJECT, conda_program
+from harness import PROJECT, conda_program, wait_until
 
 WORKFLOW = PROJECT / ".github/workflows/ci.yml"
 
@@ -14,6 +17,37 @@ WORKFLOW = PROJECT / ".github/workflows/ci.yml"
 def script(monkeypatch):
     monkeypatch.syspath_prepend(PROJECT / ".ci")
     return importlib.import_module
+
+
+@pytest.fixture
+def start(tmp_path):
+    """Starts a copy of a script, with shell code in place of make."""
+    scripts = shutil.copytree(PROJECT / ".ci", tmp_path / "main/.ci")
+    (tmp_path / "logs").mkdir()
+
+    def start(command, make):
+        for name, code in {"install-system-packages": "", "make": make}.items():
+            (scripts / name).write_text(f"#!/bin/sh\n{code}\n")
+            (scripts / name).chmod(0o755)
+        variables = {"PATH": f"{scripts}:{os.environ['PATH']}", "TMPDIR": str(tmp_path / "logs"), "BUILD_CACHE": ""}
+        return subprocess.Popen(f".ci/{command}".split(), cwd=scripts.parent, env=os.environ | variables)
+
+    return start
+
+
+@pytest.mark.parametrize(("command", "target"), [("run", "build"), ("run", "lint"), ("run", "test"), ("extended library planted", "library")])
+@pytest.mark.parametrize(("ending", "status"), [("exit 0", 0), ("exit 2", 1), ("kill -KILL $$", 1), ('rm -r "${TMPDIR:?}"/*; exit 2', 1)])
+def test_a_run_passes_only_if_every_stage_has_passed(start, command, target, ending, status):
+    assert start(command, f'[ "$1" = {target} ] || exit 0; {ending}').wait(60) == status
+
+
+def test_a_run_that_is_told_to_stop_ends_its_stages(start, tmp_path):
+    noted = tmp_path / "pid"
+    run = start("extended library", f"echo $$ > '{noted}'; exec sleep 600")
+    make = wait_until("make runs", lambda: noted.exists() and noted.read_text().strip())
+    run.terminate()
+    assert run.wait(60) != 0
+    wait_until("make has ended", lambda: not Path(f"/proc/{make}/exe").exists())
 
 
 def test_actionlint_accepts_the_workflow_that_runs_all_stages():
