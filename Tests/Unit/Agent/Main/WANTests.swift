@@ -75,6 +75,6 @@ import Testing
     _ = try await folder.until {
       folder.agents[3].output.contains("Join cluster failed, will retry: cluster=WAN") ? true : nil
     }
-    #expect(try await members(alone) == ["s1-dc4.dc4"])
+    #expect(try await folder.until { try await members(alone) } == ["s1-dc4.dc4"])
   }
 }
