@@ -13,6 +13,7 @@ import Synchronization
 final class CommandApplier: StateMachine {
   private let store: StateStore
   private let tasks: ServerTasks
+  private let compared: ComparedState?
   private let logger: Logger
   private let stop: @Sendable (_ reason: String) -> Never
   private let applied: @Sendable (AppliedBatch) -> Void
@@ -21,16 +22,18 @@ final class CommandApplier: StateMachine {
 
   /// - Parameters:
   ///   - tasks: those of `store`; by default they keep everything in memory.
+  ///   - compared: knows whether the state is damaged.
   ///   - logger: logs invalid entries.
   ///   - stop: ends the process if the log contains commands of another release. Nothing is changed then.
   ///   - applied: called after each batch, on the thread that applies it.
   init(
-    store: StateStore, tasks: ServerTasks? = nil, logger: Logger,
+    store: StateStore, tasks: ServerTasks? = nil, compared: ComparedState? = nil, logger: Logger,
     stop: @escaping @Sendable (_ reason: String) -> Never,
     applied: @escaping @Sendable (AppliedBatch) -> Void
   ) {
     self.store = store
     self.tasks = tasks ?? ServerTasks(ServerTaskContext(store: store))
+    self.compared = compared
     self.logger = logger
     self.stop = stop
     self.applied = applied
@@ -121,8 +124,15 @@ final class CommandApplier: StateMachine {
       try (prepared as? StreamingRestore)?.state().restored(at: index) ?? RestoredState(stored: reader, logger: logger)
     tasks.replaceState(with: state, snapshotIndex: index)
     chunks.withLock { $0 = ChunkedCommands(store.current.partialCommands) }
+    compared?.stateReplaced()
     ServerMetrics.restore.record(since: start)
     ServerMetrics.lastRestore.set(Int(clamping: (MetricClock.now &- start) / 1_000_000))
+  }
+
+  var isDamaged: Bool { compared?.isSuspended ?? false }
+
+  func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws {
+    try compared?.keep(store.current, replacedBy: snapshot)
   }
 }
 

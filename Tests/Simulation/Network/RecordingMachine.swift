@@ -8,13 +8,33 @@ final class RecordingMachine: SimulatedMachine {
     var commands: [[UInt8]] = []
     var lastIndex: LogIndex = 0
     var restoreCount = 0
+    var isWrong = false
+    var isBeingRepaired = false
   }
 
   let state = Mutex(State())
   /// Receives every entry before it is applied, and every restored state with its index.
   private let observer: (any MachineObserver)?
 
-  init(observer: (any MachineObserver)? = nil) { self.observer = observer }
+  /// Nil for a server whose memory never fails.
+  private let damage: SimulatedDamage?
+  /// The last command in a snapshot of a wrong state.
+  private static let wrongValue = Array("wrong".utf8)
+
+  init(observer: (any MachineObserver)? = nil, damage: SimulatedDamage? = nil) {
+    self.observer = observer
+    self.damage = damage
+  }
+
+  var isDamaged: Bool { damage?.isKnown.withLock { $0 } ?? false }
+
+  func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws { state.withLock { $0.isBeingRepaired = true } }
+
+  func failMemory() {
+    guard let damage else { return }
+    state.withLock { $0.isWrong = true }
+    damage.isKnown.withLock { $0 = true }
+  }
 
   var commands: [[UInt8]] { state.withLock { $0.commands } }
   var lastIndex: LogIndex { state.withLock { $0.lastIndex } }
@@ -42,12 +62,19 @@ final class RecordingMachine: SimulatedMachine {
       if count == 0 { break }
       bytes += buffer[0..<count]
     }
-    let commands = try Self.decode(bytes)
+    var commands = try Self.decode(bytes)
+    // At any other server, the observer finds a command that was never committed.
+    let isWrong = isDamaged && commands.last == Self.wrongValue
+    if isWrong { commands.removeLast() }
     observer?.restores(commands, index: reader.metadata.index, term: reader.metadata.term)
     state.withLock { state in
       state.commands = commands
       state.lastIndex = reader.metadata.index
       state.restoreCount += 1
+      state.isWrong = isWrong
+      guard exchange(&state.isBeingRepaired, with: false) else { return }
+      damage?.isKnown.withLock { $0 = false }
+      damage?.repairs.withLock { $0 += 1 }
     }
   }
 
@@ -79,7 +106,7 @@ final class RecordingMachine: SimulatedMachine {
 
   private struct Writer: StateSnapshotWriter {
     let state: State
-    func write(to sink: any SnapshotSink) throws { try sink.write(RecordingMachine.encode(state.commands)) }
+    func write(to sink: any SnapshotSink) throws { try sink.write(RecordingMachine.encode(state.commands + (state.isWrong ? [wrongValue] : []))) }
   }
 }
 

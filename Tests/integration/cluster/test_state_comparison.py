@@ -42,6 +42,7 @@ def test_a_server_that_differs_is_suspended_until_one_command_repairs_it(binary,
     lose_writes(wrong, unoptimised)
     with cluster:
         lead(cluster, wrong if role == "leader" else right)
+        client.put("/v1/kv/kept/key", "value")
         client.put("/v1/kv/lost/key", "value")
         wait_until("the leader notices", lambda: ALARM in wrong.log.read_text())
         assert "tables=KVS" in wrong.log.read_text()
@@ -65,9 +66,39 @@ def test_a_server_that_differs_is_suspended_until_one_command_repairs_it(binary,
         assert wrong.process is process and wrong.is_running
         assert set(statuses(client).values()) == {"equal"}
         wait_until("it forgets the difference", lambda: not (wrong.data_dir / "raft/differing-tables").exists())
+        [replaced] = wrong.data_dir.glob("raft/replaced-*.snap")
+        assert replaced.stat().st_mode & 0o077 == 0
+        former = client.cli("snapshot", "decode", str(replaced)).stdout
+        assert "kept/key" in former and "lost/key" not in former
         lead(cluster, wrong)
         assert wrong.get("/v1/kv/lost/key")
         assert ALARM not in client.cli("operator", "diagnose", check=False).stdout
+
+
+@pytest.mark.duration(30)
+def test_a_suspended_server_that_wins_an_election_passes_on_its_log_and_not_its_state(binary, unoptimised):
+    cluster = Cluster(binary, servers=3)
+    for server in cluster.servers:
+        server.config = {"autopilot": {"min_quorum": 3}, "raft_trailing_logs": 5, "raft_snapshot_threshold": 10, "raft_snapshot_interval": "1s"}
+    first, behind, wrong = cluster.servers
+    lose_writes(wrong, unoptimised)
+    with cluster:
+        lead(cluster, first)
+        first.put("/v1/kv/lost/key", "value")
+        assert statuses(first)[wrong.name] == "differs KVS"
+        wait_until("it is suspended", lambda: ALARM in wrong.log.read_text())
+        behind.kill()
+        for number in range(100):
+            first.put(f"/v1/kv/later/{number}", "value")
+        written = first.get("/v1/kv/later/50")[0]["ModifyIndex"]
+        wait_until("it has a snapshot", lambda: int(wrong.get("/v1/agent/self")["Stats"]["raft"]["last_snapshot_index"]) > written)
+        first.kill()
+        behind.start()
+        wait_until_passes("the two have a leader", lambda: behind.get("/v1/kv/later/99"))
+        assert behind.get("/v1/kv/lost/key")
+        first.start()
+        cluster.wait_until_whole()
+        wait_until("only one differs", lambda: statuses(first) == {first.name: "equal", behind.name: "equal", wrong.name: "differs KVS"})
 
 
 @pytest.mark.duration(15)

@@ -40,6 +40,7 @@ enum ServerSetup {
     settings.comparison.interval = configuration.raft.comparisonInterval
     settings.comparison.build = "\(Release.productVersion) \(Commit.revision)"
     settings.comparison.file = dataDirectory.map { SuspensionFile(dataDirectory: $0) }
+    settings.comparison.replacedStates = dataDirectory.map { ReplacedStates(dataDirectory: $0) }
     settings.overload = overload
     settings.peering = peering
     settings.hasTenancy = configuration.hasTenancy

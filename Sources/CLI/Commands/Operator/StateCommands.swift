@@ -45,7 +45,8 @@ enum StateCommands {
       usage: "Usage: consul operator state repair [options]",
       about: """
         Compares the states, sends a snapshot to each server that differs from the majority, and waits until it is equal.
-        No server restarts, and no other server is changed.
+        No server restarts, and no other server is changed. A repaired server keeps its former state as
+        raft/replaced-INDEX.snap in its data directory.
 
         Exits with 2 if no majority agrees, or a server is not repaired within ten minutes.
         """,

@@ -61,7 +61,9 @@ extension Replica {
     let log = core.log
     let count = log.lastIndex - log.baseIndex
     let average = max(1, UInt64(storage.log.retainedBytes) / max(count, 1))
-    let trailing = min(options.snapshots.trailingEntries, UInt64(options.snapshots.logBytesMax / 2) / average)
+    // The log is all that a server with a damaged state can give to a follower.
+    let wanted = machine.isDamaged ? .max : options.snapshots.trailingEntries
+    let trailing = min(wanted, UInt64(options.snapshots.logBytesMax / 2) / average)
     return log.lastIndex > trailing ? log.lastIndex - trailing : 0
   }
 
@@ -169,6 +171,12 @@ extension Replica {
   // MARK: Snapshots between servers
 
   func sendSnapshot(_ request: OutgoingRequest) {
+    if machine.isDamaged {
+      options.logger.error(
+        "a follower needs a snapshot, but this server's state is damaged: start a server that has the right state",
+        metadata: ["peer": "\(request.to.id)"])
+      return post(.response(.failure(.unreachable("damaged state")), from: request.to.id, request.context))
+    }
     guard let latest = latestSnapshot, latest.index == core.log.snapshotIndex else {
       return post(.response(.failure(.unreachable("no snapshot")), from: request.to.id, request.context))
     }
@@ -195,15 +203,17 @@ extension Replica {
       configurationIndex: request.configurationIndex)
     options.logger.info(
       "installing snapshot from leader", metadata: ["index": "\(position.index)", "bytes": "\(request.size)"])
-    emit(job: { [storage, post] in
-      let sink = Self.store(content, size: request.size, position: position, in: storage.snapshots)
+    emit(job: { [storage, machine, post] in
+      let sink = Self.store(content, size: request.size, position: position, in: storage.snapshots) {
+        if machine.isDamaged { try machine.keepDamagedState(replacedBy: position) }
+      }
       post(.snapshotReceived(token: token, request, sink))
     })
   }
 
   private static func store(
     _ content: any SnapshotContent, size: Int64, ending: [UInt8] = [], position: SnapshotPosition,
-    in storage: any SnapshotStorage
+    in storage: any SnapshotStorage, whenSealed: () throws -> Void = {}
   ) -> Result<any SnapshotSink, RaftError> {
     do {
       let sink = try storage.create(position)
@@ -211,6 +221,7 @@ extension Replica {
         try content.copy(to: sink, size: size)
         try sink.write(ending)
         _ = try sink.seal()
+        try whenSealed()
         return .success(sink)
       } catch {
         sink.abort()

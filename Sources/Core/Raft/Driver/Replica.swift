@@ -11,6 +11,8 @@ final class Replica {
 
   private(set) var core: RaftCore
   let storage: RaftStorage
+  /// Only for what any thread may ask of it. Everything else goes through `ApplyWork`.
+  let machine: any StateMachine
   private(set) var options: RaftOptions
   let progress: ApplyProgress
   /// Returns results of jobs to the driver. Called from any thread.
@@ -72,6 +74,7 @@ final class Replica {
   ) throws(RaftError) {
     self.options = options
     self.storage = storage
+    self.machine = machine
     self.progress = progress
     self.post = post
     self.now = now

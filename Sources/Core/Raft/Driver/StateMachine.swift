@@ -12,6 +12,18 @@ package protocol StateMachine: AnyObject, Sendable {
   ///
   /// - Parameter prepared: the state already built from the same content, if any; `reader` need not be read then.
   func restore(from reader: any SnapshotReader, prepared: (any PreparedState)?) throws
+
+  /// Whether the state is known to differ from that of the other servers. Unlike the calls above, this and the next one come
+  /// from any thread at any time.
+  var isDamaged: Bool { get }
+
+  /// Stores a copy of a damaged state. If this throws, the leader's snapshot is not installed.
+  func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws
+}
+
+extension StateMachine {
+  package var isDamaged: Bool { false }
+  package func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws {}
 }
 
 /// A state built from a snapshot's content while consensus stores that content.

@@ -9,8 +9,8 @@ import ProconsulStore
 import Synchronization
 
 /// Every server's part in a comparison: it hashes its state when the log says so, and is suspended while that differs from the
-/// majority's. A suspended server answers nothing from its own state and does not act as the leader. It still votes and stores
-/// the log.
+/// majority's. A suspended server answers nothing from its own state, sends no snapshot, and does not act as the leader. It
+/// still votes and stores the log.
 package final class ComparedState: Sendable {
   private struct State {
     var hashes = StateHashes()
@@ -18,6 +18,8 @@ package final class ComparedState: Sendable {
     /// Only the newest: a server that replays its log meets many.
     var waiting: StateToCompare?
     var isHashing = false
+    /// Whether a leader's snapshot is about to replace a state that differs.
+    var isBeingRepaired = false
     var lastComparison = NIODeadline.now()
   }
 
@@ -25,11 +27,14 @@ package final class ComparedState: Sendable {
   /// Outside the lock, because every read checks it.
   private let suspended: Atomic<Bool>
   private let file: SuspensionFile?
+  /// Locked, because a leader that loses patience sends its snapshot again.
+  private let replaced: Mutex<ReplacedStates?>
   private let logger: Logger
 
   init(_ settings: ComparisonSettings, logger: Logger) {
     self.logger = logger
     file = settings.file
+    replaced = Mutex(settings.replacedStates)
     var initial = State(differingTables: settings.file?.load() ?? [])
     initial.hashes.build = settings.build
     initial.hashes.process = .random(in: 1 ... .max)
@@ -60,6 +65,24 @@ package final class ComparedState: Sendable {
       if let verdict = command.verdicts.first(where: { $0.process == process }) { setDiffering(verdict.tables) }
     }
     return isSuspended && !wasSuspended
+  }
+
+  /// Called before a suspended server installs a leader's snapshot, on a thread that may block.
+  func keep(_ differing: StateSnapshot, replacedBy snapshot: SnapshotPosition) throws {
+    do {
+      if let path = try replaced.withLock({ try $0?.keep(differing, replacedBy: snapshot) }) {
+        logger.warning("saved the state that the leader's snapshot replaces", metadata: ["path": "\(path)"])
+      }
+    } catch {
+      throw StateMachineError("cannot save the state that the snapshot would replace: \(error)")
+    }
+    state.withLock { $0.isBeingRepaired = true }
+  }
+
+  /// Called after each restore. No leader sends a state that is known to differ, so its snapshot ends the suspension. The server's
+  /// own snapshot, which it restores at its start, does not.
+  func stateReplaced() {
+    if state.withLock({ exchange(&$0.isBeingRepaired, with: false) }) { setDiffering([]) }
   }
 
   private func hash(_ compared: StateToCompare) {

@@ -34,9 +34,9 @@ struct ComparisonRound: Sendable {
     var hashes: [ServerID: StateHashes] = [:]
     for case (let id, .hashes(let found)) in replies { hashes[id] = found }
     let ballots = configuration.servers.compactMap { server in
-      hashes[server.id].map { StateVote.Ballot(server: server, tables: $0.tables) }
+      hashes[server.id].map { StateVote.Ballot(server: server, tables: $0.tables, isSuspended: $0.isSuspended) }
     }
-    let vote = StateVote(ballots, quorum: configuration.quorum)
+    let vote = StateVote(ballots, voters: configuration.voters.count)
 
     var comparison = StateComparison()
     comparison.index = index
@@ -58,6 +58,19 @@ struct ComparisonRound: Sendable {
     if !announcement.verdicts.isEmpty { _ = try await log(announcement) }
     return comparison
   }
+
+  /// Waits until the followers that differ have applied their verdict. Only then do they keep the state that a snapshot replaces.
+  func suspendedServers(of comparison: StateComparison) async -> Set<ServerID> {
+    let differing = Set(comparison.servers(.differs).map(\.id)).subtracting([raft.options.id])
+    var suspended: Set<ServerID> = []
+    for server in raft.configuration.servers.servers where differing.contains(server.id) {
+      let reply = await reply(until: .now + Self.patience, when: \.isSuspended) { try await ask?(address(of: server)) }
+      if case .hashes = reply { suspended.insert(server.id) }
+    }
+    return suspended
+  }
+
+  private func address(of server: RaftServer) -> String { members.server(id: server.id)?.rpcAddress ?? server.address }
 
   private func obstacle(_ configuration: RaftConfiguration) -> String? {
     if configuration.servers.count < 2 { return "it is the only server" }
@@ -87,24 +100,24 @@ struct ComparisonRound: Sendable {
 
   private func replies(of servers: [RaftServer], at index: UInt64) async -> [ServerID: Reply] {
     let start = ContinuousClock.now
-    let ownReply = await reply(at: index, until: start + Self.hashingMax) { own.hashes }
+    let isHashed = { @Sendable (hashes: StateHashes) in hashes.index == index }
+    let ownReply = await reply(until: start + Self.hashingMax, when: isHashed) { own.hashes }
     let deadline = ContinuousClock.now + Self.patience + start.duration(to: .now) * 2
     return await withTaskGroup { group in
       for server in servers where server.id != raft.options.id {
-        let address = members.server(id: server.id)?.rpcAddress ?? server.address
-        group.addTask { (server.id, await reply(at: index, until: deadline) { try await ask?(address) }) }
+        group.addTask { (server.id, await reply(until: deadline, when: isHashed) { try await ask?(address(of: server)) }) }
       }
       return await group.reduce(into: [raft.options.id: ownReply]) { $0[$1.0] = $1.1 }
     }
   }
 
   private func reply(
-    at index: UInt64, until deadline: ContinuousClock.Instant, _ fetch: () async throws -> StateHashes?
+    until deadline: ContinuousClock.Instant, when isReady: (StateHashes) -> Bool, _ fetch: () async throws -> StateHashes?
   ) async -> Reply {
     do {
       while ContinuousClock.now < deadline, let hashes = try await fetch() {
         guard hashes.build == own.hashes.build else { return .skipped(reason: "it runs another release") }
-        if hashes.index == index { return .hashes(hashes) }
+        if isReady(hashes) { return .hashes(hashes) }
         try await Task.sleep(for: Self.pollInterval)
       }
       return .skipped(reason: "it is behind the leader")

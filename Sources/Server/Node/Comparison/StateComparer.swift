@@ -14,6 +14,8 @@ package struct ComparisonSettings: Sendable {
   package var build = Release.productVersion
   /// Nil without a data directory.
   package var file: SuspensionFile?
+  /// Nil without a data directory.
+  package var replacedStates: ReplacedStates?
 }
 
 /// The leader's part in a comparison: it logs an entry as of which all servers hash their state, collects the hashes, and logs
@@ -89,8 +91,9 @@ package final class StateComparer: StateComparing {
         await previous?.value
         guard let raft else { return completion(.failure(.shuttingDown)) }
         do throws(ServerError) {
-          let comparison = try await ComparisonRound(own: own, raft: raft, members: members, ask: ask).run()
-          conclude(comparison, repairing: repairing, raft)
+          let round = ComparisonRound(own: own, raft: raft, members: members, ask: ask)
+          let comparison = try await round.run()
+          conclude(comparison, repairing: repairing ? await round.suspendedServers(of: comparison) : [], raft)
           completion(.success(comparison))
         } catch {
           completion(.failure(error))
@@ -99,14 +102,14 @@ package final class StateComparer: StateComparing {
     }
   }
 
-  private func conclude(_ comparison: StateComparison, repairing: Bool, _ raft: RaftNode) {
+  private func conclude(_ comparison: StateComparison, repairing: Set<ServerID>, _ raft: RaftNode) {
     if comparison.index > 0 { ServerMetrics.comparisons.increment() }
     for server in comparison.servers(.differs) {
       let fields: Logger.Metadata = [
         "node": "\(server.node)", "tables": "\(server.tables.joined(separator: ","))", "index": "\(comparison.index)",
       ]
       logger.error("a server's state differs from that of the majority", metadata: fields)
-      guard repairing, !own.isSuspended else { continue }
+      guard repairing.contains(server.id), !own.isSuspended else { continue }
       logger.info("replacing a server's state by a snapshot", metadata: fields)
       raft.replaceState(of: server.id)
     }

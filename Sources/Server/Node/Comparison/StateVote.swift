@@ -6,17 +6,21 @@ struct StateVote {
   struct Ballot {
     var server: RaftServer
     var tables: [String: UInt64]
+    var isSuspended = false
   }
 
   private let ballots: [Ballot]
   /// The hashes that a majority of all voters has, if any. The leader's count no more than those of others.
   private let agreed: [String: UInt64]?
 
-  /// - Parameter quorum: of all voters, also those without a ballot.
-  init(_ ballots: [Ballot], quorum: Int) {
+  /// - Parameter voters: the number of all voters, also those without a ballot.
+  init(_ ballots: [Ballot], voters: Int) {
     self.ballots = ballots
-    let votes = ballots.filter { $0.server.suffrage == .voter }.map(\.tables)
-    agreed = votes.first { candidate in votes.count { $0 == candidate } >= quorum }
+    let cast = ballots.filter { $0.server.suffrage == .voter }
+    // A state that was found wrong must not outvote another, or be cleared by a copy of itself while the other is away.
+    let isUnanimous = cast.count == voters && cast.allSatisfy { $0.tables == cast.first?.tables }
+    let votes = cast.filter { isUnanimous || !$0.isSuspended }.map(\.tables)
+    agreed = votes.first { candidate in votes.count { $0 == candidate } > voters / 2 }
   }
 
   /// Whether servers may act on the outcome.

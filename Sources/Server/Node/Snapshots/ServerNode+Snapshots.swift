@@ -139,16 +139,7 @@ private final class ArchiveProduction: SnapshotArchiveStream {
   private let worker = WorkerThread(name: "archive")
 
   init(_ reader: any SnapshotReader) throws(SnapshotArchiveError) {
-    let milliseconds = WallClock.nanoseconds / 1_000_000
-    let position = reader.metadata.position
-    let servers = position.configuration.servers.map {
-      SnapshotArchiveMetadata.Server(id: $0.id, address: $0.address, isVoter: $0.suffrage == .voter)
-    }
-    let metadata = SnapshotArchiveMetadata(
-      index: position.index, term: position.term, servers: servers, configurationIndex: position.configurationIndex,
-      size: Int64(clamping: reader.metadata.size),
-      milliseconds: milliseconds)
-    writer = Mutex(try SnapshotArchiveWriter(metadata, modified: milliseconds / 1000) { try reader.read(into: $0) })
+    writer = Mutex(try SnapshotArchiveWriter(reader, size: reader.metadata.size, at: reader.metadata.position))
   }
 
   func next(
@@ -163,5 +154,18 @@ private final class ArchiveProduction: SnapshotArchiveStream {
       }
       loop.execute { completion(result) }
     }
+  }
+}
+
+extension SnapshotArchiveWriter {
+  convenience init(_ state: any SnapshotContent, size: UInt64, at position: SnapshotPosition) throws(SnapshotArchiveError) {
+    let milliseconds = WallClock.nanoseconds / 1_000_000
+    let servers = position.configuration.servers.map {
+      SnapshotArchiveMetadata.Server(id: $0.id, address: $0.address, isVoter: $0.suffrage == .voter)
+    }
+    let metadata = SnapshotArchiveMetadata(
+      index: position.index, term: position.term, servers: servers, configurationIndex: position.configurationIndex,
+      size: Int64(clamping: size), milliseconds: milliseconds)
+    try self.init(metadata, modified: milliseconds / 1000) { try state.read(into: $0) }
   }
 }

@@ -32,6 +32,10 @@ import Testing
     try run(plan)
   }
 
+  @Test func aDamagedStateReachesNoOtherServer() throws {
+    try run(.init(spares: 0, changesMembership: false, damagesState: true))
+  }
+
   @Test func aSeedReplaysExactly() throws {
     for seed in Seeds.range(defaultCount: 20) {
       var first = ClusterSimulation(seed: seed, plan: .init())
@@ -49,6 +53,7 @@ import Testing
     var transferred = 0
     var installed = 0
     var restored = 0
+    var repaired = 0
     for seed in Seeds.range(defaultCount: 60) {
       var simulation = ClusterSimulation(seed: seed, plan: plan)
       try simulation.run()
@@ -58,10 +63,12 @@ import Testing
       transferred += simulation.transferredCount
       installed += simulation.snapshotsInstalled
       restored += simulation.restoredCount
+      repaired += simulation.repairedCount
     }
     // A simulation without events proves nothing.
     #expect(acknowledged > 0 && verified > 0)
     #expect(restored > 0 || !plan.restores)
+    #expect(repaired > 0 || !plan.damagesState)
     print(
       "acknowledged \(acknowledged), verified \(verified), changes \(changed), transfers \(transferred), "
         + "snapshots installed \(installed), restored \(restored)")

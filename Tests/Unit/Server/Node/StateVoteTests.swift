@@ -18,8 +18,17 @@ struct StateVoteTests {
         server: RaftServer(id: "\(number)", address: "", suffrage: letter.isUppercase ? .nonVoter : .voter),
         tables: ["KVS": UInt64(letter.lowercased().utf8.first ?? 0), "Session": 7])
     }
-    let outcomes = ballots.map(StateVote(ballots, quorum: quorum).outcome)
+    let outcomes = ballots.map(StateVote(ballots, voters: 2 * quorum - 1).outcome)
     #expect(outcomes.map(\.status.rawValue).joined(separator: " ") == expected)
     #expect(outcomes.allSatisfy { $0.tables == ($0.status == .equal ? [] : ["KVS"]) })
+  }
+
+  /// The first server is suspended.
+  @Test(arguments: [("baa", 3, true), ("bba", 3, false), ("bb", 3, false), ("aaa", 3, true), ("aa", 2, true)])
+  func `A suspended server completes a majority only if all voters agree`(hashes: String, voters: Int, decides: Bool) {
+    let ballots = hashes.utf8.enumerated().map { number, hash in
+      StateVote.Ballot(server: RaftServer(id: "\(number)", address: ""), tables: ["KVS": UInt64(hash)], isSuspended: number == 0)
+    }
+    #expect(StateVote(ballots, voters: voters).hasMajority == decides)
   }
 }

@@ -14,6 +14,8 @@ struct ClusterSimulation {
     var changesMembership = true
     /// Whether operators restore snapshots at the same time.
     var restores = false
+    /// Whether the state of one server is damaged again and again.
+    var damagesState = false
     /// Disk faults besides lost unsynced writes.
     var faults = SimulatedDisk.Faults()
   }
@@ -22,6 +24,7 @@ struct ClusterSimulation {
   private var cluster: SimulatedCluster<RecordingMachine>
   private var nextCommand: UInt64 = 0
   private let answers = Answers()
+  private let damage = SimulatedDamage(of: "s0")
 
   final class Answers: Sendable {
     struct State: Sendable {
@@ -41,9 +44,11 @@ struct ClusterSimulation {
     layout.founders = plan.founders
     layout.spares = plan.spares
     layout.faults = plan.faults
+    // A server with a damaged state keeps as much of its log as this allows.
+    if plan.damagesState { layout.snapshots.logBytesMax = 4 << 10 }
     let checker = SafetyChecker()
-    cluster = SimulatedCluster(seed: seed, layout: layout, checker: checker) { _, _, _ in
-      RecordingMachine(observer: checker)
+    cluster = SimulatedCluster(seed: seed, layout: layout, checker: checker) { [damage] name, _, _ in
+      RecordingMachine(observer: checker, damage: name == damage.server ? damage : nil)
     }
   }
 
@@ -52,6 +57,7 @@ struct ClusterSimulation {
   var changedCount: Int { answers.state.withLock { $0.changed } }
   var transferredCount: Int { answers.state.withLock { $0.transferred } }
   var restoredCount: Int { answers.state.withLock { $0.restored } }
+  var repairedCount: Int { damage.repairs.withLock { $0 } }
   var snapshotsInstalled: Int { cluster.snapshotsInstalled }
 
   /// Equal for runs that went the same way.
@@ -88,6 +94,7 @@ struct ClusterSimulation {
       }
     case 94..<96: cluster.takeSnapshot()
     case 96..<97 where plan.restores: restore()
+    case 97... where plan.damagesState: for server in cluster.running { server.machine.failMemory() }
     default:
       guard plan.changesMembership else { return }
       cluster.changeMembership { [answers] result in
@@ -175,6 +182,10 @@ struct ClusterSimulation {
       try cluster.advance()
       if let index = marker.index.withLock({ $0 }) { proposed = index }
       for position in cluster.servers.indices where !cluster.servers[position].isRunning { try cluster.start(position) }
+      if cluster.now >= nextTry, cluster.leaders.contains(where: \.machine.isDamaged) {
+        nextTry = cluster.now + 500_000_000
+        cluster.transfer { _ in }
+      }
       if proposed == nil, marker.isFree, cluster.now >= nextTry, let leader = cluster.leaders.first {
         marker.take()
         nextTry = cluster.now + 50_000_000

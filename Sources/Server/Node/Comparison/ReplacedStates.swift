@@ -1,0 +1,52 @@
+import ProconsulKernel
+package import ProconsulRaft
+import ProconsulSnapshotArchive
+import ProconsulStore
+import ProconsulSubjects
+
+/// The states that repairs have replaced, as archives that `consul snapshot` reads. A majority can be wrong, and then such a state
+/// is the last right copy. Only an operator deletes them.
+package struct ReplacedStates: Sendable {
+  private let disk: any Disk
+  private let folder: String
+
+  package init(dataDirectory: String, disk: any Disk = FileSystemDisk()) {
+    self.disk = disk
+    folder = dataDirectory + "/raft"
+  }
+
+  /// Blocks until the archive is durable.
+  ///
+  /// - Parameter successor: the snapshot that replaces the state. The archive gets its term and servers, which a restore ignores.
+  /// - Returns: the path of the archive.
+  func keep(_ state: StateSnapshot, replacedBy successor: SnapshotPosition) throws -> String {
+    // An archive begins with the size of its state.
+    let content = try SpoolFile(in: folder)
+    var size: UInt64 = 0
+    try state.write(Subjects.snapshotFormat) { piece in
+      try piece.withUnsafeBytes { try content.write($0) }
+      size += UInt64(piece.count)
+    }
+    try content.rewind()
+    var position = successor
+    position.index = state.appliedIndex
+    let archive = try SnapshotArchiveWriter(content, size: size, at: position)
+
+    let temporary = "\(folder)/replaced.tmp"
+    let file = try disk.open(temporary, .create)
+    defer {
+      file.close()
+      try? disk.remove(temporary)
+    }
+    var offset: UInt64 = 0
+    while let piece = try archive.next() {
+      try file.writePaced(piece, at: offset)
+      offset += UInt64(piece.count)
+    }
+    try file.synchronize()
+    let path = "\(folder)/replaced-\(position.index).snap"
+    try disk.rename(temporary, to: path)
+    try disk.synchronizeDirectory(folder)
+    return path
+  }
+}
