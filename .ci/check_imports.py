@@ -7,6 +7,7 @@
 - Only Sources/System knows the operating system, and the client library needs nothing that only the agent has.
 - Nothing uses a private part of a library, and raw memory is under the sanitizer.
 - Few types are Sendable without the compiler's check, and each says why.
+- No error is recognised by a substring, which could be part of a key or a name.
 """
 import re
 import sys
@@ -32,6 +33,7 @@ IMPORT = re.compile(r"^\s*(?:@\w+ )*(?:package |public )?import (?:(?:struct|cla
 # Members that begin with an underscore may change in any release of a library.
 PRIVATE_MEMBER = re.compile(r"^(?!\s*//)[^\"\n]*(\._[a-z]\w+|Mirror\(reflecting:|@_spi)", re.MULTILINE)
 RAW_MEMORY = re.compile(r"Unsafe|\bunsafe[A-Z]|Unmanaged|\bwith(?:Bytes|UTF8|CString)\b")
+SEARCHED_PHRASE = re.compile(r"\.(?:contains|hasSuffix|firstRange)\((?:of: )?\s*[\"\\(]*MatchedPhrase")
 SYSTEM_FOLDER = ROOT / "Sources/System"
 SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl", "System"}
 LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
@@ -94,6 +96,8 @@ def main() -> int:
                 problems.add(f"{target.path} imports {module}, which Package.swift does not declare for it")
             for member in PRIVATE_MEMBER.findall(text) if is_source else []:
                 problems.add(f"{file.relative_to(ROOT)} uses {member}, which is not public API")
+            if is_source and SEARCHED_PHRASE.search(text):
+                problems.add(f"{file.relative_to(ROOT)} searches an error for a phrase: use its type, or ErrorChain")
             if is_source and not target.is_sanitized and RAW_MEMORY.search(text):
                 problems.add(f"{file.relative_to(ROOT)} handles raw memory: take its module out of `memorySafe` in Package.swift")
     for problem in sorted(problems):

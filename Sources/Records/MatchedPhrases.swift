@@ -1,6 +1,6 @@
 /// The wording that is part of Consul's protocol, and therefore must not change.
 ///
-/// Errors travel between agents as strings, and their receivers recognize them by substring. Everything that a program matches
+/// Consul's errors travel as strings, in which it looks for substrings; we use `ErrorChain`. Everything that a program matches
 /// or that is stored is listed here, with who depends on it. All other messages are written for people and may change.
 /// "Scenarios" are the conformance scenarios recorded against Consul (Tests/conformance.txt).
 package enum MatchedPhrase {

@@ -249,7 +249,7 @@ package final class AnswerKeeper: Sendable {
     let probe = servers.query(HealthNodeChecks(node: "_probe"), options, on: loop) { result in
       guard case .failure(let error) = result else { return wasAnswered.succeed(true) }
       if case .rejected = error { return wasAnswered.succeed(false) }
-      wasAnswered.succeed(!error.meansNoServerAnswers)
+      wasAnswered.succeed(error != .shuttingDown && !error.meansNoServerAnswers)
     }
     let timer = loop.scheduleTask(in: timeout) { wasAnswered.succeed(false) }
     timer.futureResult.whenFailure { _ in wasAnswered.succeed(true) }

@@ -145,13 +145,13 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
   /// Parses a description; nil for other strings. Servers exchange errors as strings, so the wording up to the resource's
   /// name is the same as Consul's.
   package init?(described text: String) {
-    guard let start = text.firstRange(of: "\(MatchedPhrase.permissionDenied): ") else { return nil }
-    var rest = text[start.upperBound...]
+    var rest = text[...]
     func skip(_ words: String) -> Bool {
       guard rest.hasPrefix(words) else { return false }
       rest.removeFirst(words.count)
       return true
     }
+    guard skip("\(MatchedPhrase.permissionDenied): ") else { return nil }
     accessor = ""
     isAnonymous = skip("anonymous token ")
     if !isAnonymous {

@@ -55,7 +55,7 @@ package protocol ReadQuery: Sendable {
   /// Whether the result is expensive to encode.
   static func isLong(_ reply: Reply) -> Bool
   /// The result that servers report with this error message; nil for real errors.
-  static func reply(error: String) -> Reply?
+  static func reply(error: ErrorChain) -> Reply?
   /// The query metadata of a response that has any.
   static func meta(of response: Response) -> RPCQueryMeta?
   static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
@@ -119,7 +119,7 @@ extension ReadQuery {
   package static var isReplicated: Bool { false }
   package func forPrimary(_ here: ForwardingContext) -> Self? { nil }
   package func count(_ answer: Reply) {}
-  package static func reply(error: String) -> Reply? { nil }
+  package static func reply(error: ErrorChain) -> Reply? { nil }
   package static func meta(of response: Response) -> RPCQueryMeta? { nil }
   package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
   package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}

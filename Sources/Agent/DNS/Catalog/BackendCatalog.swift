@@ -117,7 +117,7 @@ package struct BackendCatalog: DNSCatalog {
   ) {
     let query = CatalogByAddress(address: address.description)
     let whenAnswered: @Sendable (CatalogAnswer) -> Void = { answer in
-      guard case .failed(let reason) = answer, reason.contains(MatchedPhrase.unknownMethod) else {
+      guard case .failed(let reason) = answer, ErrorChain(reason).has(MatchedPhrase.unknownMethod) else {
         return completion(answer)
       }
       let whenSearched: @Sendable (CatalogAnswer) -> Void = { answer in

@@ -186,7 +186,7 @@ package final class ExternalChecks: Sendable {
       switch $0 {
       case .failure(let error): warn(error.description, check)
       case .success(let outcome):
-        guard let reason = outcome.response.errors.first?.what, reason.contains(MatchedPhrase.permissionDenied) else {
+        guard let reason = outcome.response.errors.first?.what, ErrorChain(reason).has(MatchedPhrase.permissionDenied) else {
           return
         }
         warn(reason, check)

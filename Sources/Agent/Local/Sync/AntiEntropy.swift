@@ -339,7 +339,7 @@ extension ServerError {
   fileprivate var refusesNode: Bool {
     switch self {
     case .invalid: true
-    case .rejected(let text): text.contains(MatchedPhrase.nodeRejected)
+    case .rejected(let text): ErrorChain(text).has(MatchedPhrase.nodeRejected)
     default: false
     }
   }
@@ -348,6 +348,6 @@ extension ServerError {
   /// catalog, so that the check would need the permission for the node.
   fileprivate var leavesFallback: Bool {
     guard case .rejected(let text) = self else { return isDenial }
-    return text.contains(MatchedPhrase.unknownServiceID) || text.contains(MatchedPhrase.missingService)
+    return ErrorChain(text).has(MatchedPhrase.unknownServiceID) || ErrorChain(text).has(MatchedPhrase.missingService)
   }
 }

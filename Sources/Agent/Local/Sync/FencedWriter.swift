@@ -56,7 +56,7 @@ final class FencedWriter: Sendable {
         }
         self.write(write, in: scope, token: token, attempt: attempt + 1, on: loop, completion)
       // During an upgrade, the server that forwards the write may not know the field.
-      case .failure(.rejected(let text)) where isFenced && text.contains(Fenced<Write>.epochField):
+      case .failure(.rejected(let text)) where isFenced && ErrorChain(text).refusesField(Fenced<Write>.epochField):
         self.write(write, in: scope, token: token, attempt: attempt, isFenced: false, on: loop, completion)
       case .failure(let error):
         if error.leavesWriteUncertain { epoch.withLock { $0 = Epoch(number: 0, version: $0.version + 1) } }

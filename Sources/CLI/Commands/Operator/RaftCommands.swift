@@ -35,7 +35,7 @@ enum RaftCommands {
 
   static func isWithoutLeader(_ error: any Error) -> Bool {
     guard case ClientError.unexpectedStatus(_, let body)? = error as? ClientError else { return false }
-    return body.contains(MatchedPhrase.noLeader)
+    return ErrorChain(body).has(MatchedPhrase.noLeader)
   }
 
   /// Unknown values are shown as "-": only the leader knows the log indexes of the other servers.

@@ -89,7 +89,7 @@ struct LoginTransport: Transport {
     var request = request
     request.headers.append(("X-Consul-Token", token))
     let response = try await inner.send(request)
-    let isTokenUnknown = response.status == 403 && response.text.contains(MatchedPhrase.aclNotFound)
+    let isTokenUnknown = response.status == 403 && ErrorChain(response.text).has(MatchedPhrase.aclNotFound)
     if isTokenUnknown { await session.forget(token) }
     return (response, isTokenUnknown)
   }

@@ -24,12 +24,15 @@ package struct SnapshotRequest: RPCRequest {
 package struct SnapshotResponse: Record {
   /// "" for success; after an error no archive follows.
   package var error = ""
+  /// Ours, as in the body of other error responses (wire/rpc.md, section 6).
+  package var errorCode = ""
   package var meta = RPCQueryMeta()
 
   package init() {}
 
   package static let schema = Schema<SnapshotResponse>("structs.SnapshotResponse") {
     $0.field("Error", \.error)
+    $0.field("ErrorCode", \.errorCode, .omitEmptyOnWire)
     $0.embed(\.meta)
   }
 }

@@ -73,9 +73,7 @@ package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
   package static func isDescription(_ text: String) -> Bool { phrases.contains(where: text.hasPrefix) }
 
   /// The description in an error that has passed other servers; nil if it has none.
-  package static func description(in text: String) -> String? {
-    phrases.lazy.compactMap { text.firstRange(of: $0) }.first.map { String(text[$0.lowerBound...]) }
-  }
+  package static func description(in error: ErrorChain) -> String? { phrases.lazy.compactMap(error.cause).first }
 }
 
 extension Tables {

@@ -46,7 +46,7 @@ package struct RPCResponseHeader: Record {
 
 /// Empty bodies.
 package enum RPCBody {
-  /// The body of calls without an argument, and of responses without a result or with an error: an empty map.
+  /// The body of calls without an argument, and of responses without a result: an empty map.
   package static let empty: [UInt8] = [0x80]
 }
 

@@ -35,7 +35,7 @@ package struct HTTPError: Error, Equatable {
     case .rejected(let text) where text.hasPrefix(MatchedPhrase.unwritableNamespace): self.init(.badRequest, text)
     case .rejected(let text) where text.hasPrefix(MatchedPhrase.overBudget): self.init(.insufficientStorage, text)
     case .rejected(let text) where text.hasPrefix(MatchedPhrase.overWriteRate): self.init(.tooManyRequests, text)
-    case .rejected(let text) where text.contains(MatchedPhrase.unknownMethod):
+    case .rejected(let text) where ErrorChain(text).has(MatchedPhrase.unknownMethod):
       self.init(.internalServerError, "\(text): the server that had to answer runs a release without this feature")
     default: self.init(.internalServerError, error.description)
     }

@@ -10,6 +10,8 @@ package import ProconsulTelemetry
 package final class RequestObserver: ResponseObserver {
   /// Longer responses to writes are not audited: they identify nothing that the request does not.
   private static let responseBytesMax = 16 << 10
+  /// Within a string of JSON, such as a quoted key, the first quote would be escaped.
+  private static let deniedOperations = [":", ": "].map { "\"What\"\($0)\"\(MatchedPhrase.permissionDenied)" }
 
   package let span: OpenSpan?
   package let audited: AuditedRequest?
@@ -63,7 +65,7 @@ package final class RequestObserver: ResponseObserver {
       case .notFound where method.isSafe: .allowed
       case .forbidden: .denied
       // A transaction lists its denied operations.
-      case .conflict where String(decoding: answer, as: UTF8.self).contains(MatchedPhrase.permissionDenied): .denied
+      case .conflict where Self.deniedOperations.contains(where: { answer.contains($0.utf8) }): .denied
       default: .failed
       }
     audited.ended(decision, status: Int(status.code), answer: answer)

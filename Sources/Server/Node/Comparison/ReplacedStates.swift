@@ -24,7 +24,7 @@ package struct ReplacedStates: Sendable {
     let content = try SpoolFile(in: folder)
     var size: UInt64 = 0
     try state.write(Subjects.snapshotFormat) { piece in
-      try piece.withUnsafeBytes { try content.write($0) }
+      try content.write(piece)
       size += UInt64(piece.count)
     }
     try content.rewind()

@@ -282,12 +282,10 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     let text = message.header.error
     guard text.isEmpty else {
       close(id)
-      call.finish(.failure(.remote(text)))
+      let error = RemoteError(text, coded: try? CodedError(decoding: message.body))
+      call.finish(.failure(.remote(error)))
       endIfDone()
-      // The server has lost a connection of its own.
-      if text.hasSuffix("EOF") || text.hasSuffix("stream closed") || text.hasSuffix("session shutdown") {
-        end(.connecting("session shutdown"))
-      }
+      if error.isLostConnection { end(.connecting("session shutdown")) }
       return
     }
     if isOver { close(id) } else { keep(id) }

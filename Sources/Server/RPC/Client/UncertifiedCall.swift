@@ -90,7 +90,8 @@ private final class SingleAnswerHandler: ChannelInboundHandler {
     do throws(MessageFramingError) {
       guard let message = try decoder.next() else { return }
       let error = message.header.error
-      finish(error.isEmpty ? .success(message.body) : .failure(.remote(error)))
+      if error.isEmpty { return finish(.success(message.body)) }
+      finish(.failure(.remote(RemoteError(error, coded: try? CodedError(decoding: message.body)))))
     } catch {
       finish(.failure(.malformed("\(error)")))
     }

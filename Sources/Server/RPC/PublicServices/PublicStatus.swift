@@ -25,15 +25,15 @@ extension GRPCStatus {
   }
 
   private static func code(of text: String) -> Code? {
-    if preconditions.contains(where: { text.contains($0) }) { return .failedPrecondition }
-    return outages.contains { text.contains($0) } ? .unavailable : nil
+    let chain = ErrorChain(text)
+    if preconditions.contains(where: chain.has) { return .failedPrecondition }
+    return outages.contains(where: chain.has) ? .unavailable : nil
   }
 
   private static let preconditions = [MatchedPhrase.aclDisabled, ForwardingContext.needsTokenReplication.description]
 
   private static let outages = [
-    MatchedPhrase.noPathToDatacenter, MatchedPhrase.notLeader, ServerError.datacenterUnreachable("").description,
-    ServerError.shuttingDown.description, ServerError(RaftError.leadershipLost).description,
+    MatchedPhrase.notLeader, ServerError(RaftError.leadershipLost).description,
     RPCError.connecting("").description, RPCError.timeout.description, RPCError.uncertainWrite,
     RPCError.broken("EOF").description,
   ]

@@ -83,8 +83,8 @@ extension ClusterBackend {
     case .failure(let status) where status.code == .unimplemented:
       return .success(.failure(.invalid("the servers do not support \(method); upgrade them (\(status.message))")))
     case .failure(let status) where status.isFromServer:
-      let error = ServerError(RPCError.remote(status.message))
-      guard case .rejected = error else { return .failure(.remote(status.message)) }
+      let error = RemoteError(status.message)
+      guard case .rejected = error.meaning else { return .failure(.remote(error)) }
       return switch status.code {
       case .permissionDenied: .success(.failure(.peerRefused(status.message)))
       case .unavailable: .success(.failure(.peerUnreachable(status.message)))

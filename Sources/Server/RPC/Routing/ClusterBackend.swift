@@ -119,9 +119,12 @@ package final class ClusterBackend: Sendable {
     case .connecting, .broken, .timeout:
       ServerMetrics.callsFailed.increment()
       servers.failed(address)
-    case .remote(let text) where text.contains(MatchedPhrase.tryAnotherServer) || text.contains(MatchedPhrase.noLeader):
-      servers.failed(address)
-    case .remote, .malformed, .rateLimited, .shutDown: break
+    case .remote(let error):
+      switch error.meaning {
+      case .noLeader, .shuttingDown, .rateLimited(elsewhere: true), .overloaded(elsewhere: true): servers.failed(address)
+      default: break
+      }
+    case .malformed, .rateLimited, .shutDown: break
     }
   }
 
@@ -265,7 +268,7 @@ extension ClusterBackend: Backend {
           timeout: timeout(of: requirements), on: loop
         ) { result in
           // Some results are sent as errors.
-          if case .failure(.remote(let text)) = result, let answer = Self.answer(to: Query.self, error: text) {
+          if case .failure(.remote(let error)) = result, let answer = Self.answer(to: Query.self, error: error.text) {
             return done(.success(.evaluated(answer)))
           }
           done(result.map { .received($0) })
@@ -304,7 +307,7 @@ extension ClusterBackend: Backend {
 
   @inline(never)
   private static func answer<Query: ReadQuery>(to query: Query.Type, error: String) -> (any Sendable)? {
-    Query.reply(error: error).map { Answer(value: $0, index: .max) }
+    Query.reply(error: ErrorChain(error)).map { Answer(value: $0, index: .max) }
   }
 
   private static func complete<Query: ReadQuery>(

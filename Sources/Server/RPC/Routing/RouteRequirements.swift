@@ -97,12 +97,13 @@ enum RouteError: Error, Equatable {
     case .local: false
     case .remote(.connecting): true
     case .remote(.broken): requirements.isRepeatable
-    case .remote(.remote(let text)):
-      text.contains(MatchedPhrase.noLeader) || text.contains(MatchedPhrase.notLeader)
-        || text.contains(MatchedPhrase.resubmitChunks)
-        || text.contains(
-          byClient ? "try again later or against a different server" : "can only be performed by the leader")
-        || (requirements.isRead && text.hasSuffix("EOF"))
+    case .remote(.remote(let error)):
+      switch error.meaning {
+      case .noLeader: true
+      case .rateLimited(let elsewhere), .overloaded(let elsewhere): elsewhere == byClient
+      case .shuttingDown: requirements.isRepeatable
+      default: error.asksForRetry || (requirements.isRead && error.isLostConnection)
+      }
     case .remote: false
     }
   }
@@ -127,7 +128,7 @@ enum RouteError: Error, Equatable {
   var failure: RPCFailure {
     switch self {
     case .local(let error): RPCFailure(error)
-    case .remote(let error): RPCFailure(error.description)
+    case .remote(let error): RPCFailure(forwarded: error)
     }
   }
 }

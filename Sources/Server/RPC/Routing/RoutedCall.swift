@@ -129,7 +129,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, ServerUser, @unchecked Se
 
   private func giveUp(at address: String) {
     current?.cancel()
-    let reason = "server \(address) is unresponsive or has lost the leader; \(RPCError.uncertainWrite)"
+    let reason = "\(RPCError.uncertainWrite): server \(address) is unresponsive or has lost the leader"
     finish(.failure(.remote(.broken(reason))))
   }
 

@@ -55,15 +55,16 @@ struct CallObserver: Sendable {
     }
   }
 
-  /// - Parameter error: nil for success.
-  func ended(error: String?) {
+  /// - Parameter failure: nil for success.
+  func ended(_ failure: RPCFailure?) {
+    let error = failure?.text
     span?.end(error: error)
     if let labels {
       MetricsRegistry.shared.sample("rpc.server.call", labels + [MetricLabel("errored", String(error != nil))]).record(
         since: start)
     }
     audited?.ended(
-      error.map { ServerError(RPCError.remote($0)).isRefusal ? .denied : .failed } ?? .allowed,
+      failure.map { $0.meaning.isRefusal ? .denied : .failed } ?? .allowed,
       answer: Array((error ?? "").utf8))
   }
 }

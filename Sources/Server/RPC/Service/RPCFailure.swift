@@ -7,16 +7,31 @@ struct RPCFailure: Error, Equatable {
   var text: String
   /// Whether the session ends because the request was not understood.
   var endsSession = false
+  var coded: CodedError?
+
+  /// Errors may quote the request, and callers reject oversized headers.
+  private static let textBytesMax = 32 << 10
 
   init(_ text: String, endsSession: Bool = false) {
+    let text = text.shortened(to: Self.textBytesMax)
     self.text = text.hasSuffix("EOF") ? text + "." : text
     self.endsSession = endsSession
   }
 
   init(_ error: ServerError) {
     self.init(error.description)
+    coded = CodedError(error)
     if case .rateLimited = error { endsSession = true }
   }
+
+  /// The failure of a call that this server has forwarded.
+  init(forwarded error: RPCError) {
+    self.init(error.description)
+    if case .remote(let remote) = error { coded = remote.coded }
+  }
+
+  /// What the caller makes of it.
+  var meaning: ServerError { RemoteError(text, coded: coded).meaning }
 
   static func unknownService(_ method: String) -> RPCFailure {
     RPCFailure("rpc: can't find service \(method)", endsSession: true)

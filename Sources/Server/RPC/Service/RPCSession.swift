@@ -133,9 +133,9 @@ final class RPCSession {
     let observer = CallObserver(header, method.name, body, from: peer, methods)
     let done: RPCMethods.Completion = loop.confined { [self] result in
       if case .failure(let failure) = result {
-        observer?.ended(error: failure.text)
+        observer?.ended(failure)
       } else {
-        observer?.ended(error: nil)
+        observer?.ended(nil)
       }
       answer(header, result)
     }
@@ -179,9 +179,8 @@ final class RPCSession {
       bytes.writeRPCMessage(response, body: body)
     case .failure(let failure):
       ServerMetrics.requestError.increment()
-      // Errors may quote the request, and callers reject oversized headers.
-      response.error = failure.text.shortened(to: 32 << 10)
-      bytes.writeRPCMessage(response, body: RPCBody.empty)
+      response.error = failure.text
+      bytes.writeRPCMessage(response, body: failure.coded?.messagePack ?? RPCBody.empty)
       state = failure.endsSession ? .over : .idle
     }
     send(bytes)

@@ -84,7 +84,7 @@ final class SnapshotHandler: ChannelInboundHandler {
       // The state contains all tokens.
       try backend.server?.require(.aclWrite, token: request.token)
     } catch {
-      return fail(error.description)
+      return fail(error)
     }
     switch request.op {
     case SnapshotRequest.save: save(request)
@@ -124,7 +124,7 @@ final class SnapshotHandler: ChannelInboundHandler {
       options, on: loop,
       channel.eventLoop.confined { [self] result in
         switch result {
-        case .failure(let error): fail(error.description)
+        case .failure(let error): fail(error)
         case .success(let answer):
           var response = SnapshotResponse()
           response.meta = RPCQueryMeta(answer)
@@ -197,16 +197,19 @@ final class SnapshotHandler: ChannelInboundHandler {
       archive, datacenter: request.datacenter, token: request.token, on: channel.eventLoop,
       channel.eventLoop.confined { [self] result in
         switch result {
-        case .failure(let error): fail(error.description)
+        case .failure(let error): fail(error)
         case .success: finish(SnapshotResponse())
         }
       })
   }
 
-  private func fail(_ text: String) {
+  private func fail(_ error: ServerError) { fail(error.description, code: CodedError(error).code) }
+
+  private func fail(_ text: String, code: String = "") {
     state = .answering
     var response = SnapshotResponse()
     response.error = text
+    response.errorCode = code
     finish(response)
   }
 

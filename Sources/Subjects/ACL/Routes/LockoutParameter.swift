@@ -1,3 +1,4 @@
+import Model
 import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulRoutes
@@ -21,10 +22,10 @@ extension ACL {
     ) { result in
       switch result {
       case .success(let reply): answer(reply)
-      case .failure(let error) where error.description.hasSuffix(ServerError.lockout.description):
+      case .failure(let error) where ErrorChain(error.description).has(ServerError.lockout.description):
         exchange.fail(HTTPError(.conflict, ServerError.lockout.description))
       // A leader of an earlier release refuses the field that it does not know.
-      case .failure(let error) where error.description.contains(keepsManagementField):
+      case .failure(let error) where ErrorChain(error.description).refusesField(keepsManagementField):
         exchange.write(write, datacenter: datacenter, answer)
       case .failure(let error): exchange.fail(HTTPError(error))
       }

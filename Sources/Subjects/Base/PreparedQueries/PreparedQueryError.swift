@@ -27,8 +27,8 @@ package enum PreparedQueryError: Error, Equatable, CustomStringConvertible {
   }
 
   /// Recognizes the error in another server's response; nil for other errors.
-  init?(remote text: String) {
-    guard text.hasSuffix(PreparedQueryError.notFound.description) else { return nil }
+  init?(remote error: ErrorChain) {
+    guard error.has(PreparedQueryError.notFound.description) else { return nil }
     self = .notFound
   }
 }
@@ -43,5 +43,5 @@ extension ReadQuery where Response: SingleValueReply, Reply == Result<Response.V
   }
 
   package static func reply(_ response: Response) -> Reply { .success(response.value) }
-  package static func reply(error: String) -> Reply? { PreparedQueryError(remote: error).map { .failure($0) } }
+  package static func reply(error: ErrorChain) -> Reply? { PreparedQueryError(remote: error).map { .failure($0) } }
 }

@@ -58,7 +58,7 @@ package struct PreparedQueryGet: DescribedQuery {
   }
 
   package static func reply(_ response: IndexedPreparedQueries) -> Row<PreparedQuery>? { response.value.first }
-  package static func reply(error: String) -> Row<PreparedQuery>?? {
+  package static func reply(error: ErrorChain) -> Row<PreparedQuery>?? {
     PreparedQueryError(remote: error) == nil ? nil : .some(nil)
   }
 }

@@ -192,7 +192,7 @@ package final class LeafCertificates: Sendable {
         [self] result in
         // A restore has replaced the CA, and this agent's roots are outdated.
         if !refreshesRoots, case .failure(let error) = result,
-          error.description.contains(MatchedPhrase.differentTrustDomain)
+          ErrorChain(error.description).mentions(MatchedPhrase.differentTrustDomain)
         {
           return issue(wanted, refreshesRoots: true, completion)
         }

@@ -20,12 +20,12 @@ import Testing
     (ForwardingContext.needsTokenReplication, .failedPrecondition), (.invalid("the token has expired"), .outOfRange),
   ])
   func anErrorHasOneStatusWhereverItArose(error: ServerError, code: GRPCStatus.Code) {
-    let received = ServerError(RPCError.remote(error.description))
+    let received = RemoteError(error.description).meaning
     #expect([error, received].map { GRPCStatus(public: $0, invalid: .outOfRange).code } == [code, code])
   }
 
   @Test(arguments: [
-    RPCError.connecting("refused"), .broken("EOF"), .broken("it is stuck; \(RPCError.uncertainWrite)"), .timeout,
+    RPCError.connecting("refused"), .broken("EOF"), .broken("\(RPCError.uncertainWrite): it is stuck"), .timeout,
     .shutDown,
   ])
   func aLostServerIsNotBlamedOnTheCredentials(error: RPCError) {

@@ -159,22 +159,22 @@ import Testing
   // MARK: Errors
 
   @Test(arguments: [
-    (RPCError.remote("rpc error making call: No cluster leader"), ServerError.noLeader),
-    (.remote("ACL not found"), .tokenNotFound),
-    (.remote("rpc error making call: \(ServerError.notBootstrapped)"), .notBootstrapped),
+    (RPCError.remote(RemoteError("rpc error making call: No cluster leader")), ServerError.noLeader),
+    (.remote(RemoteError("ACL not found")), .tokenNotFound),
+    (.remote(RemoteError("rpc error making call: \(ServerError.notBootstrapped)")), .notBootstrapped),
     (
-      .remote("rpc error making call: Permission denied: token lacks 'key:read'"),
+      .remote(RemoteError("rpc error making call: Permission denied: token lacks 'key:read'")),
       .permissionDenied("token lacks 'key:read'")
     ),
-    (.remote("Permission denied"), .permissionDenied("")),
-    (.remote("rate limit exceeded, try again later or against a different server"), .rateLimited(elsewhere: true)),
+    (.remote(RemoteError("Permission denied")), .permissionDenied("")),
+    (.remote(RemoteError("rate limit exceeded, try again later or against a different server")), .rateLimited(elsewhere: true)),
     (
-      .remote("rate limit exceeded for operation that can only be performed by the leader, try again later"),
+      .remote(RemoteError("rate limit exceeded for operation that can only be performed by the leader, try again later")),
       .rateLimited(elsewhere: false)
     ),
     (.rateLimited, .tooManyCalls),
-    (.remote("rpc error making call: RPC rate limit exceeded"), .tooManyCalls),
-    (.remote("Must provide key"), .rejected("rpc error making call: Must provide key")),
+    (.remote(RemoteError("rpc error making call: RPC rate limit exceeded")), .tooManyCalls),
+    (.remote(RemoteError("Must provide key")), .rejected("rpc error making call: Must provide key")),
     (.timeout, .rejected("rpc error making call: i/o deadline reached")),
   ])
   func errorsOfOtherServersAreTheSameHere(error: RPCError, expected: ServerError) {
@@ -187,8 +187,8 @@ import Testing
     let cases: [(RouteError, read: Bool, write: Bool)] = [
       (.local(.noLeader), true, true), (.local(.rejected("x")), false, false), (.remote(.connecting("x")), true, true),
       (.remote(.broken("EOF")), true, false), (.remote(.timeout), false, false),
-      (.remote(.remote("No cluster leader")), true, true), (.remote(.remote("Must provide key")), false, false),
-      (.remote(.remote("leadership lost while committing log")), false, false),
+      (.remote(.remote(RemoteError("No cluster leader"))), true, true), (.remote(.remote(RemoteError("Must provide key"))), false, false),
+      (.remote(.remote(RemoteError("leadership lost while committing log"))), false, false),
     ]
     for (error, isRead, isWrite) in cases {
       for byClient in [true, false] {

@@ -183,7 +183,8 @@ import Testing
         let answer = try await server.client.call(
           call.method, Self.impatient(call), to: server.address, on: server.loop)
         #expect(try Self.shape(answer) == Self.shape(call.response), "\(call.method)")
-      } catch RPCError.remote(let text) {
+      } catch RPCError.remote(let error) {
+        let text = error.text
         if text.contains("can't find") { unknown.insert(call.method) } else { Self.check(text, call) }
       }
     }

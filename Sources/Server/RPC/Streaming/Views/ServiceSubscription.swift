@@ -380,7 +380,7 @@ extension ServerError {
   init(_ status: GRPCStatus) {
     switch status.code {
     case .unavailable where status.message == ServerError.noLeader.description: self = .noLeader
-    case .permissionDenied, .unauthenticated, .resourceExhausted: self = ServerError(RPCError.remote(status.message))
+    case .permissionDenied, .unauthenticated, .resourceExhausted: self = RemoteError(status.message).meaning
     default: self = .rejected(status.description)
     }
   }

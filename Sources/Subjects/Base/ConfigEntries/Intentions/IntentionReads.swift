@@ -127,7 +127,7 @@ package struct IntentionGet: NamespacedQuery {
   }
 
   package static func reply(_ response: IndexedIntentions) -> Intention? { response.intentions.first }
-  package static func reply(error: String) -> Intention?? { error.hasSuffix(notFound) ? .some(nil) : nil }
+  package static func reply(error: ErrorChain) -> Intention?? { error.has(notFound) ? .some(nil) : nil }
 }
 
 /// The matching intentions for each service, in order of precedence.

@@ -73,7 +73,7 @@ package struct GroupServiceNodes: CacheableQuery, NamespacedQuery {
     HealthServiceNodes.reply(response)
   }
 
-  package static func reply(error: String) -> [ServiceInstance]?? { error.hasSuffix(noGroup) ? .some(nil) : nil }
+  package static func reply(error: ErrorChain) -> [ServiceInstance]?? { error.has(noGroup) ? .some(nil) : nil }
 }
 
 package struct GroupServiceRequest: RPCReadRequest {

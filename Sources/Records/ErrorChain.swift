@@ -1,0 +1,42 @@
+/// An error that has arrived as text, such as `rpc error making call: raft apply failed: invalid session "a"`.
+///
+/// Messages quote keys and names, so a phrase means something only at the start, or behind the words with which a caller has
+/// wrapped the error. Nothing else may search an error for a `MatchedPhrase`; `make lint` checks that.
+package struct ErrorChain {
+  /// The whole text, and what is left behind each wrapper.
+  private var causes: [Substring]
+
+  package init(_ text: String) {
+    causes = [text[...]]
+    while let cause = causes.last.flatMap(Self.unwrapped) { causes.append(cause) }
+  }
+
+  /// The error without any wrapper.
+  package var root: Substring { causes[causes.count - 1] }
+
+  /// The outermost cause that begins with a phrase.
+  package func cause(_ phrase: String) -> String? {
+    causes.first { $0.utf8.starts(with: phrase.utf8) }.map(String.init)
+  }
+
+  package func has(_ phrase: String) -> Bool { cause(phrase) != nil }
+
+  /// Whether a phrase is among the words in front of anything that the error may quote.
+  package func mentions(_ phrase: String) -> Bool { Self.words(of: root).contains(phrase) }
+
+  /// Whether a server of an earlier release has refused a field of the request.
+  package func refusesField(_ name: String) -> Bool { has("unknown field \(name.goQuoted)") }
+
+  /// A wrapper says that a step has failed, and quotes nothing.
+  private static let wrapperWords: Set = ["rpc", "error", "failed", "exist", "unauthenticated"]
+
+  private static func words(of text: Substring) -> Substring { text.prefix { $0.isASCII && ($0.isLetter || $0 == " ") } }
+
+  private static func unwrapped(_ text: Substring) -> Substring? {
+    if text.hasPrefix("code = "), let mark = text.firstRange(of: " desc = ") { return text[mark.upperBound...] }
+    let words = words(of: text)
+    let rest = text[words.endIndex...]
+    let isWrapper = rest.hasPrefix(": ") && words.split(separator: " ").contains { wrapperWords.contains($0.lowercased()) }
+    return isWrapper ? rest.dropFirst(2) : nil
+  }
+}

@@ -1,0 +1,117 @@
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+
+/// The error that another server has returned. It gets its type here and nowhere else (wire/rpc.md, section 6).
+package struct RemoteError: Sendable, Equatable {
+  /// What each server that forwards a call puts in front of its error.
+  static let hopPrefix = "rpc error making call: "
+
+  /// As it has arrived.
+  let text: String
+  /// Nil from Consul and from earlier releases, and if a server has failed to forward the call.
+  let coded: CodedError?
+  let meaning: ServerError
+
+  init(_ text: String, coded: CodedError? = nil) {
+    self.text = text
+    self.coded = coded?.code.isEmpty == false ? coded : nil
+    meaning = self.coded?.meaning ?? Self.meaning(of: ErrorChain(text)) ?? .rejected(Self.hopPrefix + text)
+  }
+
+  /// Whether a server of Consul has lost the leadership before it logged the request.
+  var asksForRetry: Bool {
+    coded == nil && [MatchedPhrase.notLeader, MatchedPhrase.resubmitChunks].contains(where: ErrorChain(text).has)
+  }
+
+  /// Whether a server of Consul has lost its own connection to another one.
+  var isLostConnection: Bool {
+    coded == nil && ["EOF", "unexpected EOF", "stream closed", "session shutdown"].contains(ErrorChain(text).root)
+  }
+
+  private static func meaning(of chain: ErrorChain) -> ServerError? {
+    if let text = chain.cause(MatchedPhrase.permissionDenied) {
+      return AccessRefusal(described: text).map { .denied($0) } ?? .permissionDenied(described: text)
+    }
+    if let text = chain.cause("\(MatchedPhrase.aclNotFound): ") { return .accessObjectNotFound(described: text) }
+    if let error = ServerError.withFixedMessages.first(where: { chain.has($0.description) }) { return error }
+    if chain.has(MatchedPhrase.rateLimitExceeded) { return .rateLimited(elsewhere: false) }
+    return NamespaceRefusal.description(in: chain).map { .rejected($0) }
+  }
+}
+
+/// The body of an error response, which Consul ignores: the error as it was on the server where it arose.
+struct CodedError: Record {
+  var code = ""
+  var message = ""
+
+  init() {}
+
+  init(code: String, message: String) {
+    self.code = code
+    self.message = message
+  }
+
+  init(_ error: ServerError) { self.init(code: error.code, message: error.description) }
+
+  /// Nil for the code of a later release.
+  var meaning: ServerError? {
+    let refusal = AccessRefusal(described: message).flatMap { $0.description == message ? $0 : nil }
+    let candidates: [ServerError] = [
+      refusal.map { .denied($0) } ?? .permissionDenied(described: message), .accessObjectNotFound(described: message),
+      .invalid(message), .rejected(message), .storage(message), .peerRefused(message), .peerUnreachable(message),
+    ]
+    return (candidates + ServerError.withFixedMessages).first { $0.code == code }
+  }
+
+  static let schema = Schema<CodedError>("CodedError") {
+    $0.field("Code", \.code)
+    $0.field("Message", \.message)
+  }
+}
+
+extension ServerError {
+  /// Part of the protocol between releases.
+  fileprivate var code: String {
+    switch self {
+    case .noLeader: "no-leader"
+    case .noServers: "no-servers"
+    case .noPathToDatacenter: "unknown-datacenter"
+    case .datacenterUnreachable: "datacenter-unreachable"
+    case .permissionDenied, .denied: "denied"
+    case .tokenNotFound: "unknown-token"
+    case .notBootstrapped: "not-bootstrapped"
+    case .accessObjectNotFound: "unknown-acl-object"
+    case .invalid: "invalid"
+    case .rejected: "rejected"
+    case .storage: "storage"
+    case .shuttingDown: "shutting-down"
+    case .rateLimited(let elsewhere): elsewhere ? "server-rate" : "leader-rate"
+    case .overloaded(let elsewhere): elsewhere ? "server-overloaded" : "leader-overloaded"
+    case .throttled: "throttled"
+    case .signingLimit: "signing-rate"
+    case .meshDisabled: "mesh-disabled"
+    case .tooManyCalls: "agent-rate"
+    case .peerRefused: "peer-refused"
+    case .peerUnreachable: "peer-unreachable"
+    }
+  }
+
+  fileprivate static let withFixedMessages: [ServerError] = [
+    .noLeader, .noServers, .noPathToDatacenter(""), .datacenterUnreachable(""), .tokenNotFound, .notBootstrapped,
+    .shuttingDown, .rateLimited(elsewhere: true), .rateLimited(elsewhere: false), .overloaded(elsewhere: true),
+    .overloaded(elsewhere: false), .throttled, .signingLimit, .meshDisabled, .tooManyCalls,
+  ]
+
+  fileprivate static func permissionDenied(described text: String) -> ServerError {
+    .permissionDenied(detail(of: text, after: MatchedPhrase.permissionDenied))
+  }
+
+  fileprivate static func accessObjectNotFound(described text: String) -> ServerError {
+    .accessObjectNotFound(detail(of: text, after: MatchedPhrase.aclNotFound))
+  }
+
+  private static func detail(of text: String, after phrase: String) -> String {
+    String(text.dropFirst(phrase.count).drop { $0 == ":" || $0 == " " })
+  }
+}
