@@ -29,7 +29,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--binary", default=PROJECT / ".build/release/proconsul", help="the program under test")
     group.addoption("--unoptimised", default=PROJECT / ".build/quick/release/proconsul", help="the build that has planted bugs")
     group.addoption("--consul", default=PROJECT / ".build/consul/consul", help="a real Consul, from Tests/integration/download.sh")
-    group.addoption("--rounds", type=int, help="rounds of changing addresses (default: 21)")
+    group.addoption("--rounds", type=int, help="rounds of changing addresses (default: 21), and of planned restarts (9)")
     group.addoption("--seed", type=int, default=0, help="determines the random choices of tests")
     group.addoption("--meshes", type=int, default=20, help="how many random meshes the differential test runs")
     group.addoption("--first-mesh", type=int, default=0, help="the seed of the first of them")

@@ -292,6 +292,7 @@ package final class Agent: Sendable {
 
   /// Stops everything in reverse order. Acknowledged writes are on disk when this returns.
   func stop() async {
+    await cluster.drain()
     await watches.stop()
     state.withLock { $0.externalChecks }?.stop()
     await state.withLock { $0.remoteExecutor }?.stop()

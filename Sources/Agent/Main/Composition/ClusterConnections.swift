@@ -284,8 +284,13 @@ struct ClusterConnections: Sendable {
   }
 
   /// Closes the port and all connections to other servers.
-  func stop() async {
+  /// The first step of stopping: a server finishes the calls of other agents.
+  func drain() async {
     backend.server?.willShutDown()
+    await listener?.drain()
+  }
+
+  func stop() async {
     encryption?.stop()
     serverCredentials?.stop()
     await listener?.stop()

@@ -176,13 +176,14 @@ extension RaftCore {
     advanceTransfer(now: now)
   }
 
-  /// Sends TimeoutNow once the target's log is up to date, and no heartbeat could arrive after it.
+  /// Sends TimeoutNow once the target's log is up to date, and no heartbeat could arrive after it. A write that was not committed by
+  /// then would fail, although the next leader commits it.
   mutating func advanceTransfer(now: MonotonicInstant) {
     guard let leadership, let transfer = leadership.transfer, !transfer.timeoutNowSent,
       let position = leadership.position(of: transfer.target)
     else { return }
     let progress = leadership.progress[position]
-    guard progress.matchIndex == log.lastIndex, progress.heartbeatsInFlight == 0 else { return }
+    guard progress.matchIndex == log.lastIndex, commitIndex == log.lastIndex, progress.heartbeatsInFlight == 0 else { return }
     self.leadership?.transfer?.timeoutNowSent = true
     emit(
       .send(OutgoingRequest(to: progress.server, term: term, body: .timeoutNow, context: .timeoutNow(term: term))))

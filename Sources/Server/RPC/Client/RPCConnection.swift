@@ -72,7 +72,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   private func begin(_ call: RPCCall) {
     if call.isOver { return }
-    if case .over = state { return call.finish(.failure(.connecting("connection is closed"))) }
+    if isOver { return call.finish(.failure(.connecting("connection is closed"))) }
     checkTimeouts(at: call.deadline)
     if case .connected(let handler, _) = state {
       send(call, handler)
@@ -246,6 +246,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
       handler.close(id)
       call?.finish(.failure(.broken("EOF")))
       sendWaiting()
+      endIfDone()
     case .goneAway:
       // Pending calls are still answered; new ones use a new connection.
       over.store(true, ordering: .releasing)

@@ -67,6 +67,10 @@ package final class ServerListener: Sendable {
     package init() {}
   }
 
+  private static let drainTimeMax = Duration.seconds(5)
+  /// Our agents close their connections when they are done. Those of Consul get this time to be turned away.
+  private static let lingerTime = Duration.milliseconds(500)
+
   private let group: any EventLoopGroup
   private let settings: Settings
   private let protocols: ServerProtocols
@@ -76,6 +80,7 @@ package final class ServerListener: Sendable {
 
   private struct OpenChannels {
     var isStopping = false
+    var listening: (any Channel)?
     var channels: [ObjectIdentifier: any Channel] = [:]
   }
 
@@ -114,6 +119,7 @@ package final class ServerListener: Sendable {
       }
       .bind(host: host, port: port).get()
     if !track(listening) { listening.close(promise: nil) }
+    open.withLock { $0.listening = listening }
     return listening.localAddress
   }
 
@@ -137,6 +143,23 @@ package final class ServerListener: Sendable {
     if isStopping { return false }
     channel.closeFuture.whenComplete { [weak self] _ in self?.open.withLock { $0.channels[id] = nil } }
     return true
+  }
+
+  /// Closes the port, sends callers to other servers, and waits for the writes that this server has taken. A write whose connection
+  /// breaks cannot be retried, since it may have been applied.
+  package func drain() async {
+    try? await open.withLock { $0.listening }?.close()
+    let start = ContinuousClock.now
+    var lastCall = start
+    while start.duration(to: .now) < Self.drainTimeMax, lastCall.duration(to: .now) < Self.lingerTime {
+      var hasConnections = false
+      for asked in open.withLock({ Array($0.channels.values) }).map({ $0.drain() }) {
+        guard let calls = try? await asked.get() else { continue }
+        if calls > 0 { lastCall = .now }
+        hasConnections = true
+      }
+      guard hasConnections, (try? await Task.sleep(for: .milliseconds(20))) != nil else { return }
+    }
   }
 
   /// Closes the port and all connections.

@@ -9,10 +9,13 @@ protocol YamuxDelegate: AnyObject {
   func yamuxClosed(_ handler: YamuxHandler, _ reason: String)
   /// Input was processed. The peer may have accepted streams, which is no event but makes room to open others.
   func yamuxReadComplete(_ handler: YamuxHandler)
+  /// This side is about to stop. Returns the number of streams that still have work to finish.
+  func yamuxDrain() -> Int
 }
 
 extension YamuxDelegate {
   func yamuxReadComplete(_ handler: YamuxHandler) {}
+  func yamuxDrain() -> Int { 0 }
 }
 
 /// Runs a yamux session on a connection: input, output, timers, and the timeout for a peer that does not read.
@@ -29,6 +32,7 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
   private var delegate: (any YamuxDelegate)?
   private var context: ChannelHandlerContext?
   private var isReading = false
+  private(set) var isDraining = false
   private var isFlushScheduled = false
   private var unflushedMessages = 0
   private var timer: (deadline: UInt64, task: Scheduled<Void>)?
@@ -70,6 +74,17 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
   func reset(_ stream: UInt32) {
     session.reset(stream)
     scheduleFlush()
+  }
+
+  /// Asks the peer to open no more streams.
+  ///
+  /// - Returns: the number of streams that still have work to finish.
+  func drain() -> Int {
+    if !exchange(&isDraining, with: true) {
+      session.goAway(.normal)
+      flush()
+    }
+    return delegate?.yamuxDrain() ?? 0
   }
 
   /// Closes the connection and tells the delegate.

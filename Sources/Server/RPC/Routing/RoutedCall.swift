@@ -160,7 +160,7 @@ final class RoutedCall<Value: Sendable>: PendingQuery, ServerUser, @unchecked Se
     failed.append((destination, .distantFuture))
     let next = backend.destination(of: requirements, tried: tried)
     guard
-      error.isConnectionFailure(for: requirements), case .server = next,
+      error.isConnectionFailure(for: requirements) || error.serverError == .noLeader, case .server = next,
       !failed.contains(where: { $0.destination == next })
     else { return finish(.failure(error)) }
     tryNow()

@@ -34,6 +34,7 @@ package final class RPCMethods: Sendable {
   let backend: ClusterBackend
   private let methods: [String: NamespacedMethod]
   private let services: Set<String>
+  let reads: Set<String>
   /// The reads that may be refused under overload.
   let dispensable: Set<String>
 
@@ -43,6 +44,7 @@ package final class RPCMethods: Sendable {
     var table = RPCMethodTable(backend: backend, server: server)
     table.registerAll()
     if let vitals = settings.vitals { table.registerVitals(vitals) }
+    reads = table.reads
     // Client agents that cannot resolve tokens would deny every request.
     dispensable = table.reads.filter { !$0.hasPrefix("ACL.") }
     methods = table.methods
@@ -62,6 +64,7 @@ package final class RPCMethods: Sendable {
     table.registerUncertified(settings)
     methods = table.methods
     services = []
+    reads = []
     dispensable = []
   }
 

@@ -33,6 +33,9 @@ final class RPCSession {
   /// Received bytes that are not acknowledged yet, because a request is being executed.
   private var unconsumed = 0
   private var isHandling = false
+  private var isDraining = false
+  /// That of the current or the last request.
+  private var methodName = ""
   /// Runs while a request is partly received.
   private var deadline: Scheduled<Void>?
   /// Bytes that arrived since the deadline was set.
@@ -77,6 +80,18 @@ final class RPCSession {
     if case .over = state { return }
     cancel()
     end()
+  }
+
+  /// Turns further requests away, and ends a waiting read, which its caller repeats at another server.
+  ///
+  /// - Returns: whether a request is still being executed.
+  func drain() -> Bool {
+    isDraining = true
+    guard case .busy(let waiting) = state else { return false }
+    guard waiting != nil, methods.reads.contains(methodName) else { return true }
+    cancel()
+    end()
+    return false
   }
 
   /// Cancels the current request.
@@ -129,7 +144,10 @@ final class RPCSession {
   }
 
   private func handle(_ header: RPCRequestHeader, _ body: ByteBuffer) {
+    // The one error after which the agents of every release repeat a write.
+    if isDraining { return answer(header, .failure(RPCFailure(.noLeader))) }
     let method = ScopedMethod(received: header.method)
+    methodName = method.name
     let observer = CallObserver(header, method.name, body, from: peer, methods)
     let done: RPCMethods.Completion = loop.confined { [self] result in
       if case .failure(let failure) = result {

@@ -33,6 +33,9 @@ final class RPCSessionHandler: ChannelInboundHandler {
     channel.setOption(.autoRead, value: mayRead).whenFailure { _ in }
   }
 
+  /// - Returns: the number of unfinished calls.
+  func drain() -> Int { session?.drain() == true ? 1 : 0 }
+
   func handlerRemoved(context: ChannelHandlerContext) {
     session?.cancel()
     session = nil
@@ -71,6 +74,7 @@ final class RPCStreams: YamuxDelegate {
         consume: { handler.consume($0, of: stream) },
         violation: { [channel] in channel.pipeline.fireUserInboundEventTriggered(ProtocolViolation(reason: $0)) },
         end: { handler.close(stream) })
+      if handler.isDraining { _ = sessions[stream]?.drain() }
     case .data(let stream, let bytes): sessions[stream]?.receive(bytes)
     case .ended(let stream):
       sessions.removeValue(forKey: stream)?.callerEnded()
@@ -79,6 +83,8 @@ final class RPCStreams: YamuxDelegate {
     case .goneAway: break
     }
   }
+
+  func yamuxDrain() -> Int { Array(sessions.values).count { $0.drain() } }
 
   func yamuxClosed(_ handler: YamuxHandler, _ reason: String) {
     let ended = sessions.values
