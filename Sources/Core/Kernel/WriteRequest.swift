@@ -27,6 +27,8 @@ package protocol WriteRequest: Sendable {
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool
   /// If there is one and its epoch is stale, the command is not logged, and its result is a `StaleEpoch`.
   var fence: WriteFence? { get }
+  /// Whether `prepare` has to see the result of every earlier write for which this is true.
+  var waitsForItsTurn: Bool { get }
 
   /// Whether it is a `NamespacedWrite`. All others are refused outside the default namespace.
   static var isNamespaced: Bool { get }
@@ -55,6 +57,7 @@ extension WriteRequest {
   package static var isPartitioned: Bool { false }
   package static var isOpenToOutsiders: Bool { false }
   package var fence: WriteFence? { nil }
+  package var waitsForItsTurn: Bool { false }
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { false }
 }
 

@@ -280,10 +280,27 @@ extension ServerNode: Backend {
     }
   }
 
-  private func prepare<Request: WriteRequest>(
+  @inline(never)
+  private func prepareInTurn<Request: WriteRequest>(
     _ request: Request, in scope: Scope, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
+    let finish = { @Sendable [turns] (result: Result<Request.Reply, ServerError>) in
+      turns.finished()
+      completion(result)
+    }
+    let isQueued = turns.add(on: loop) { [self] in
+      guard isLeader else { return finish(.failure(.noLeader)) }
+      prepare(request, in: scope, token: token, hasTurn: true, on: loop, finish)
+    }
+    if !isQueued { completion(.failure(.overloaded(elsewhere: false))) }
+  }
+
+  private func prepare<Request: WriteRequest>(
+    _ request: Request, in scope: Scope, token: String, hasTurn: Bool = false, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    if request.waitsForItsTurn, !hasTurn { return prepareInTurn(request, in: scope, token: token, on: loop, completion) }
     let start = MetricClock.now
     do throws(ServerError) {
       let prepared = try request.authorized(writeContext(token: token, in: scope))

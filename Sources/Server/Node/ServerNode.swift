@@ -91,6 +91,8 @@ package final class ServerNode: Sendable {
   package let callers = CallerSamples()
   let watchTurns = LoopTurns.forWatches()
   let syncQueue = SyncQueue()
+  /// For `WriteRequest.waitsForItsTurn`.
+  let turns = SyncQueue(runningMax: 1)
   /// Resolves tokens from this server's state; nil without ACLs.
   package let tokens: TokenResolver?
   /// The link to the primary datacenter; nil in the primary itself.

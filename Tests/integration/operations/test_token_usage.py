@@ -1,6 +1,7 @@
 """Operators learn which tokens are in use and what they need, and tighten them without locking themselves out."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import Agent, Cluster, wait_until
@@ -223,3 +224,16 @@ def test_the_last_management_token_is_taken_away_only_with_a_flag(agent):
     # The API stays as Consul has it.
     assert agent.call("DELETE", f"/v1/acl/token/{root}", token=other)
     wait_until("both are logged", lambda: agent.logs().count("no lasting management token") == 2)
+
+
+def test_concurrent_changes_leave_one_management_token(agent):
+    holders = [accessor_of(agent, ROOT_TOKEN)]
+    agent.token = create_token(agent, 'acl = "write"')
+    with ThreadPoolExecutor(8) as threads:
+        for _ in range(20):
+            holders += [agent.put("/v1/acl/token", {"Policies": [{"Name": "global-management"}]})["AccessorID"] for _ in range(7)]
+            changes = [threads.submit(agent.request, method, f"/v1/acl/token/{holder}?keep-management", {})
+                       for method, holder in zip(["DELETE", "PUT"] * 4, holders, strict=True)]
+            statuses = [change.result().status for change in changes]
+            assert sorted(statuses) == [200] * 7 + [409]
+            holders = [holders[statuses.index(409)]]

@@ -108,7 +108,7 @@ package struct AuthMethodDelete: DescribedWrite, NamespacedWrite, LockoutChecked
   package static let method = "ACL.AuthMethodDelete"
   package static let duration = RequestMetrics.duration("acl.authmethod.delete")
   package var name = ""
-  var keepsManagement = false
+  package var keepsManagement = false
 
   package init() {}
   package init(name: String) { self.name = name }

@@ -6,7 +6,7 @@ import ProconsulStore
 import ProconsulTelemetry
 
 /// A write that can take away the last management token. Consul allows that, so only a caller that asks for it is refused.
-protocol LockoutCheckedWrite: WriteRequest {
+package protocol LockoutCheckedWrite: WriteRequest {
   var keepsManagement: Bool { get set }
 }
 
@@ -20,6 +20,9 @@ extension ServerError {
 }
 
 extension LockoutCheckedWrite {
+  /// Two changes at once could each rely on the token that the other one removes.
+  package var waitsForItsTurn: Bool { keepsManagement }
+
   /// Tries the command on a copy of the state.
   ///
   /// - Returns: the write, which logs a warning if it takes away the last management token.

@@ -112,7 +112,7 @@ package struct PolicySet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.PolicySet"
   package static let duration = RequestMetrics.duration("acl.policy.upsert")
   package var policy = ACLPolicy()
-  var keepsManagement = false
+  package var keepsManagement = false
 
   package init() {}
 

@@ -99,7 +99,7 @@ package struct RoleSet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.RoleSet"
   package static let duration = RequestMetrics.duration("acl.role.upsert")
   package var role = ACLRole()
-  var keepsManagement = false
+  package var keepsManagement = false
 
   package init() {}
 
@@ -157,7 +157,7 @@ package struct RoleDelete: DescribedWrite, NamespacedWrite, LockoutCheckedWrite 
   package static let method = "ACL.RoleDelete"
   package static let duration = RequestMetrics.duration("acl.role.delete")
   package var id = ""
-  var keepsManagement = false
+  package var keepsManagement = false
 
   package init() {}
   package init(id: String) { self.id = id }

@@ -13,7 +13,7 @@ package struct TokenSet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package var token = ACLToken()
   /// Whether the token must not exist yet; otherwise it has to.
   package var creates = false
-  var keepsManagement = false
+  package var keepsManagement = false
 
   package init() {}
   package init(_ token: ACLToken, creates: Bool) {
@@ -206,7 +206,7 @@ package struct TokenDelete: DescribedWrite, NamespacedWrite, LockoutCheckedWrite
   package var accessor = ""
   /// The secret that the request carries: a token cannot delete itself.
   package var requester = Secret()
-  var keepsManagement = false
+  package var keepsManagement = false
 
   package init() {}
   package init(accessor: String, requester: Secret) {
