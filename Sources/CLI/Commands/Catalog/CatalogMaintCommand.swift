@@ -13,8 +13,8 @@ enum CatalogMaintCommand {
     Command(
       usage: "Usage: consul catalog maint [options]",
       about: """
-        Takes a node, or one instance on it, out of DNS and the list of healthy instances. Unlike consul maint, it works
-        through any agent, also if that of the node is dead.
+        Takes a node, or one instance on it, out of DNS, the mesh and the list of healthy instances. Unlike consul maint,
+        it works through any agent, also if that of the node is dead.
 
             $ consul catalog maint -enable -node=worker-3 -reason="bad disk"
             $ consul catalog maint -disable -node=worker-3

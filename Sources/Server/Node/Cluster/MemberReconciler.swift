@@ -197,6 +197,9 @@ final class MemberReconciler: Sendable {
     case .alive: settings.logger.info("member joined, marking health alive", metadata: fields)
     case .failed: settings.logger.info("member failed, marking health critical", metadata: fields)
     case .left, nil:
+      if store.current.in(scope).hasCentralMaintenance(on: name) {
+        return settings.logger.info("member left during central maintenance, marking health critical", metadata: fields)
+      }
       fields["reason"] = member == nil ? "reaped" : "left"
       settings.logger.info("deregistering member", metadata: fields)
     case .leaving?, ClusterMember.Status.none?: break

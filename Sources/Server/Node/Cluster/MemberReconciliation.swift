@@ -41,7 +41,7 @@ struct MemberReconciliation: Sendable {
     let known = Set(members.map { $0.name.folded })
     return state.checks(state: "any").value.compactMap { row in
       guard row.value.checkID == CheckID.serfHealth, !known.contains(row.value.node.folded) else { return nil }
-      return state.node(named: row.value.node).flatMap { removal(of: $0.value) }
+      return state.node(named: row.value.node).flatMap { removal(of: $0.value, in: state) }
     }
   }
 
@@ -121,11 +121,14 @@ struct MemberReconciliation: Sendable {
 
   private func removal(of member: ClusterMember, in state: StateSnapshot) -> [Command] {
     guard let node = state.node(named: member.name)?.value, isAgent(node, member, in: state) else { return [] }
-    return removal(of: node).map { [$0] } ?? []
+    return removal(of: node, in: state).map { [$0] } ?? []
   }
 
-  private func removal(of node: Node) -> Command? {
-    node.node.isSameName(as: ownName) ? nil : transaction([TxnOp(TxnNodeOp(.deleteCAS, node))])
+  private func removal(of node: Node, in state: StateSnapshot) -> Command? {
+    if node.node.isSameName(as: ownName) { return nil }
+    guard state.hasCentralMaintenance(on: node.node) else { return transaction([TxnOp(TxnNodeOp(.deleteCAS, node))]) }
+    // Agents are stopped during maintenance, which would end with the node. It stays, as a failed one.
+    return Self.status(of: node, in: state) == CheckStatus.critical.rawValue ? nil : transaction([Self.failure(of: node)])
   }
 
   private func transaction(_ ops: [TxnOp]) -> Command {

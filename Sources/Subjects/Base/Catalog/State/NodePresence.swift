@@ -29,6 +29,11 @@ extension Tables {
   package func isPresent(on node: NodeKey) -> Bool {
     scope.isDefaultNamespace || self[ofPartition: Schemas.nodePresences][node.bytes(of: scope.namespace)] != nil
   }
+
+  /// The namespaces of this partition that have anything on the node.
+  func scopes(on node: NodeKey) -> [Scope] {
+    [scope.defaultNamespace] + self[ofPartition: Schemas.nodePresences].rows.values(prefix: node.prefix).map(\.scope)
+  }
 }
 
 extension StateTransaction {
