@@ -34,6 +34,26 @@ extension LocalAgent {
     return permissions(for: [request(nil, [registration])])
   }
 
+  /// The tokens with which the node, the services and the checks are synced, and what a full sync needs of each.
+  package var heldTokens: [HeldToken] {
+    let (services, checks, tokens) = core.withLock { (Array($0.state.presentServices), Array($0.state.presentChecks), $0.tokens) }
+    let ofServices = services.map { entry in
+      HeldToken(tokens.token(entry.token, entry.origin), in: scope) { [self] in
+        // The code of a proxy needs this permission whenever the catalog does not have it yet.
+        permissions(for: [request(entry.service, [])]) + (entry.service.proxyCode.isEmpty ? [] : [.meshWrite])
+      }
+    }
+    let ofChecks = checks.map { entry in
+      HeldToken(tokens.token(entry.token, entry.origin), in: scope) { [self] in
+        [service(entry.check.serviceID).map { .serviceWrite($0.service) } ?? .nodeWrite(nodeName)]
+      }
+    }
+    let ofNode = HeldToken(tokens.agent.isEmpty ? tokens.user : tokens.agent, in: scope) { [nodeName] in
+      [.nodeWrite(nodeName)] + services.map { .serviceRead($0.service.service) }
+    }
+    return ofServices + ofChecks + [ofNode]
+  }
+
   private func request(_ service: NodeService?, _ checks: [CheckRegistration]) -> RegisterRequest {
     var request = RegisterRequest()
     request.node = nodeName

@@ -15,11 +15,6 @@ extension LocalAgent {
   /// All checks of the node and its services, in the byte order of their ids.
   package func checks() -> [HealthCheck] { core.withLock { $0.state.presentChecks.map(\.check) } }
 
-  /// The tokens with which the services and checks are synced.
-  package var registeredTokens: [String] {
-    core.withLock { $0.state.presentServices.map(\.token) + $0.state.presentChecks.map(\.token) }
-  }
-
   package func check(_ id: String) -> HealthCheck? { core.withLock { $0.state.check(id)?.check } }
 
   /// A service with its health; nil if it does not exist.

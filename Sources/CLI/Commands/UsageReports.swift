@@ -12,6 +12,7 @@ extension ReportGaps {
     if !missingDatacenters.isEmpty {
       console.warn("Some datacenters gave no answer: \(missingDatacenters.joined(separator: ", "))")
     }
+    for caveat in caveats { console.warn(caveat) }
   }
 }
 

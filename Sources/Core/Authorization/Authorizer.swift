@@ -20,6 +20,8 @@ package protocol Authorizer: Sendable {
   func allows(_ permission: Permission) -> Bool
   /// The same for a caller that only asks, so that no recording counts it as a use.
   func wouldAllow(_ permission: Permission) -> Bool
+  /// Tells a recording of the token what its holder will need when it starts again. Without one, `permissions` is not called.
+  func willNeed(_ permissions: () -> [Permission])
   /// Whether all keys with this prefix may be read, or none; nil if it depends on the key or is unknown.
   func allowsReadingKeys(under prefix: String) -> Bool?
 
@@ -38,6 +40,7 @@ extension Authorizer {
   package var isUnlimited: Bool { false }
   package var identity: RulesIdentity? { nil }
   package func wouldAllow(_ permission: Permission) -> Bool { isUnlimited || allows(permission) }
+  package func willNeed(_ permissions: () -> [Permission]) {}
   package func allowsReadingKeys(under prefix: String) -> Bool? { isUnlimited ? true : nil }
   /// - Parameter scope: the namespace that this authorizer is for.
   package func isOutsider(in scope: Scope) -> Bool { namespaceAccess == .outsider && scope != ownScope }

@@ -1,6 +1,7 @@
 package import Model
 import ProconsulACL
 package import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 
@@ -87,6 +88,26 @@ struct RecordingReport: DescribedWrite {
   typealias Response = Bool
 }
 
+/// Asks since when the tokens that an agent holds are recorded. The time is unset for the others. It goes the way of the reports,
+/// and needs only the secrets.
+struct RecordingCheck: DescribedWrite {
+  static let method = "ACL.RecordingCheck"
+  static var authorizesItself: Bool { true }
+
+  var tokens: [Secret] = []
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<[Timestamp]> {
+    guard tokens.count <= TokenUseReport.tokensMax else { throw .invalid("the request has too many tokens") }
+    return .immediate(tokens.map { context.state.aclTokenRow(secret: $0)?.value.recording?.since ?? Timestamp() })
+  }
+
+  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { !here.allowsLocalTokens }
+
+  static let arguments = describe("RecordingCheck") { $0.field("Tokens", \.write.tokens, .secret) }
+
+  typealias Response = [Timestamp]
+}
+
 /// What one datacenter has recorded of a token.
 struct RecordingRead: DescribedQuery, ACLQuery {
   static let method = "ACL.RecordingRead"
@@ -114,9 +135,19 @@ struct RecordingRead: DescribedQuery, ACLQuery {
     var found = Found()
     if state.aclToken(accessor: accessor).value != nil {
       found.recorded = RecordedPermissions(accessor.folded, in: state)
+      let held = found.recorded?.uses.flatMap { Self.usesOfLock(behind: $0, in: state) } ?? []
+      found.recorded?.uses += held
     }
     found.gaps.silentAgents = silentAgents
     return .immediate(found)
+  }
+
+  /// Whoever reads a locked key may hold the lock with a session that it never renews, or wait for its turn.
+  private static func usesOfLock(behind use: PermissionUse, in state: StateSnapshot) -> [PermissionUse] {
+    guard let (name, scope) = use.singleKey, let key = state.in(scope).kvEntry(name).value?.value, !key.session.isEmpty,
+      let session = state.in(scope).session(key.session).value?.value
+    else { return [] }
+    return session.permissions(toLock: key).compactMap { PermissionUse($0, in: scope) }
   }
 
   func forPrimary(_ here: ForwardingContext) -> RecordingRead? { here.allowsLocalTokens ? nil : self }

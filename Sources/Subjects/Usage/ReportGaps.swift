@@ -10,16 +10,20 @@ package struct ReportGaps: Record {
   package var silentAgents: [String] = []
   /// Those that did not answer, or refused the token.
   package var missingDatacenters: [String] = []
+  /// Other reasons, as sentences for the operator.
+  package var caveats: [String] = []
 
   package init() {}
 
   init(joining parts: [ReportGaps]) {
     for name in parts.flatMap(\.silentAgents) where !silentAgents.contains(name) { silentAgents.append(name) }
+    for text in parts.flatMap(\.caveats) where !caveats.contains(text) { caveats.append(text) }
   }
 
   package static let schema = Schema<ReportGaps>("ReportGaps") {
     $0.field("SilentAgents", \.silentAgents, .omitEmpty)
     $0.field("MissingDatacenters", \.missingDatacenters, .omitEmpty)
+    $0.field("Caveats", \.caveats, .omitEmpty)
   }
 }
 

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import NIOPosix
@@ -10,6 +11,9 @@ import ProconsulRoutes
 /// `/v1/acl/token-uses` and `/v1/acl/least-policy/`.
 enum TokenUsageEndpoints {
   private static let read = Route.Authorization.requires { _, _ in .aclRead }
+
+  /// A holder of a lock renews its session every 7.5 seconds, and its agent reports within 5 more.
+  private static let reportingTime = GoDuration.seconds(15)
 
   static let all: [Endpoint] = [
     Endpoint(
@@ -34,6 +38,16 @@ enum TokenUsageEndpoints {
       all.gaps.missingDatacenters = missing
       if !missing.isEmpty { all.trackedSince = Timestamp() }
       exchange.json { all.encodeJSON(&$0) }
+    }
+  }
+
+  private static func sources(of found: TokenRead.Found, in datacenter: String) -> [PolicySource] {
+    [(found.policies, false), (found.defaults, true)].flatMap { policies, areDefaults in
+      policies.filter { $0.isValid(in: datacenter) }.compactMap { policy in
+        var source = try? PolicySource(policy)
+        source?.isNamespaceDefault = areDefaults
+        return source
+      }
     }
   }
 
@@ -67,10 +81,20 @@ enum TokenUsageEndpoints {
           report.since = since
           report.isRecording = found.token.recording != nil
           report.isIncomplete = latest.contains(where: \.isIncomplete)
-          report.policy = LeastPolicy(for: uses, of: authorizer, found.policies.compactMap { try? PolicySource($0) })
+          report.policy = LeastPolicy(for: uses, of: authorizer, sources(of: found, in: datacenter), hasTenancy: api.hasTenancy)
           report.gaps = ReportGaps(joining: parts.map(\.gaps))
           // Other datacenters do not know a local token.
           if !found.token.local { report.gaps.missingDatacenters = missing }
+          if WallClock.now().since(since) < reportingTime {
+            report.gaps.caveats.append("The recording has only just begun, and the agents have yet to report")
+          } else if uses.isEmpty {
+            report.gaps.caveats.append("Nothing was recorded, so this policy would take every permission away")
+          }
+          if parts.count > 1, !found.token.local, found.policies.contains(where: { !$0.datacenters.isEmpty }) {
+            report.gaps.caveats.append(
+              "The token's rules differ between datacenters, and this policy is for \(datacenter). Ask each with -datacenter, and "
+                + "create the policies with -valid-datacenter")
+          }
           return report
         }
         exchange.respond(made) { report in exchange.json { report.encodeJSON(&$0) } }

@@ -14,11 +14,11 @@ package actor UsageReporter {
     /// Whether servers are known, and all of them take reports. Others end the session at an unknown method.
     package var takesReports: @Sendable () -> Bool
     /// The tokens that the agent keeps for itself and its services. It may need them at any time, so they count as used.
-    package var heldTokens: @Sendable () -> [String]
+    package var heldTokens: @Sendable () -> [HeldToken]
 
     package init(
       agentCount: @escaping @Sendable () -> Int, takesReports: @escaping @Sendable () -> Bool,
-      heldTokens: @escaping @Sendable () -> [String]
+      heldTokens: @escaping @Sendable () -> [HeldToken]
     ) {
       self.agentCount = agentCount
       self.takesReports = takesReports
@@ -30,7 +30,8 @@ package actor UsageReporter {
   private static let interval = Duration.seconds(5)
   /// Of all agents together, if each has something new.
   private static let roundsPerSecond = 25
-  private static let heldTokensInterval = Duration.seconds(60)
+  /// After the servers have refused the question about recordings, as those of an earlier release do.
+  private static let refusedCheckPause = Duration.seconds(60)
   private static let backoff = Backoff(from: interval, upTo: .seconds(120))
 
   private let tokens: UsageJournal?
@@ -40,6 +41,7 @@ package actor UsageReporter {
   private let loop: any EventLoop
   private let logger: Logger
   private var backlog: UsageBacklog
+  private var checkRecordingsAt = ContinuousClock.now
 
   /// - Parameter tokens: nil without ACLs.
   package init(
@@ -58,21 +60,37 @@ package actor UsageReporter {
   /// Runs until it is cancelled.
   package func run() async {
     var reportAt = ContinuousClock.now + pause * Double.random(in: 0...1)
-    var heldTokensAt = ContinuousClock.now
     var failures = 0
     while (try? await Task.sleep(for: Self.interval * Double.random(in: 0.5...1))) != nil {
-      if let tokens, heldTokensAt <= .now {
-        heldTokensAt = .now + Self.heldTokensInterval
-        for token in environment.heldTokens() where !token.isEmpty { tokens.note(token) }
-      }
       collect()
       guard reportAt <= .now else { continue }
+      if let tokens { await noteHeldTokens(in: tokens) }
       failures = await report() ? 0 : failures + 1
       reportAt = .now + pause + (failures == 0 ? .zero : Self.backoff.delay(after: failures, jitter: 0.5...1))
     }
   }
 
   private var pause: Duration { .seconds(environment.agentCount() / Self.roundsPerSecond) }
+
+  /// Notes each as used, and for those that are recorded, what they are held for.
+  private func noteHeldTokens(in journal: UsageJournal) async {
+    let held = Array(Dictionary(grouping: environment.heldTokens(), by: \.secret))
+    for (token, _) in held where !token.isEmpty { journal.note(token) }
+    guard checkRecordingsAt <= .now, environment.takesReports() else { return }
+    for start in stride(from: 0, to: held.count, by: TokenUseReport.tokensMax) {
+      let batch = held[start...].prefix(TokenUseReport.tokensMax)
+      let secrets = batch.map { $0.key.isEmpty ? ACLToken.anonymousSecret : Secret($0.key) }
+      do throws(ServerError) {
+        for ((secret, entry), since) in zip(zip(secrets, batch), try await send(RecordingCheck(tokens: secrets))) where !since.isUnset {
+          let recording = UsageJournal.Recording(token: secret.revealed, since: since)
+          for use in entry.value.flatMap(\.uses) { journal.note(use, in: recording) }
+        }
+      } catch {
+        if ErrorChain(error.description).has(MatchedPhrase.unknownMethod) { checkRecordingsAt = .now + Self.refusedCheckPause }
+        return logger.debug("cannot ask which tokens are recorded", metadata: ["error": "\(error)"])
+      }
+    }
+  }
 
   private func collect() {
     if let tokens { backlog.add(tokens.take(), at: WallClock.now()) }
@@ -120,13 +138,14 @@ package actor UsageReporter {
     return !hasFailed
   }
 
-  private func send(_ report: some WriteRequest, in scope: Scope = .default, token: String = "")
-    async throws(ServerError)
+  @discardableResult
+  private func send<Report: WriteRequest>(_ report: Report, in scope: Scope = .default, token: String = "")
+    async throws(ServerError) -> Report.Reply
   {
     if Task.isCancelled { throw .shuttingDown }
-    _ = try await CancellableCall<Bool>().result { [backend, loop] completion in
+    return try await CancellableCall<Report.Reply>().result { [backend, loop] completion in
       loop.execute {
-        backend.write(report, in: scope, datacenter: "", token: token, on: loop) { completion($0.map { _ in true }) }
+        backend.write(report, in: scope, datacenter: "", token: token, on: loop, completion)
       }
       return nil
     }

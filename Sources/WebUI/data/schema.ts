@@ -156,6 +156,7 @@ export interface AuditReport {
   Calls: AuditedCall[];
   SilentAgents?: string[];
   MissingDatacenters?: string[];
+  Caveats?: string[];
 }
 
 export interface AuditedCall {
@@ -597,6 +598,7 @@ export interface LeastPolicyReport {
   Added: Difference[];
   SilentAgents?: string[];
   MissingDatacenters?: string[];
+  Caveats?: string[];
 }
 
 export interface LeastRequestConfig {
@@ -1010,6 +1012,7 @@ export interface TokenUses {
   Uses: TokenUse[];
   SilentAgents?: string[];
   MissingDatacenters?: string[];
+  Caveats?: string[];
 }
 
 export interface TransparentProxyConfig {

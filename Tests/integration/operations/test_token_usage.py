@@ -35,7 +35,7 @@ def last_use(agent, accessor):
 
 
 def least_policy(agent, accessor, *flags):
-    return agent.cli("acl", "token", "least-policy", f"-accessor-id={accessor}", *flags).stdout.splitlines()[1:]
+    return agent.cli("acl", "token", "least-policy", f"-accessor-id={accessor}", *flags, check=False).stdout.splitlines()[1:]
 
 
 @pytest.mark.duration(30)

@@ -71,6 +71,8 @@ enum ProxySnapshots {
       let permission = Permission.serviceWrite(service.representedService ?? service.service)
       try exchange.permissions.require(permission)
       if service.representedService == nil { throw .notFound("service \(wanted.id) is not a proxy") }
+      // At its start, a proxy looks up its registration.
+      exchange.permissions.willNeed { [.serviceRead(service.service)] }
       var request = wanted
       if let report {
         guard let parsed = try? ProxyReport(json: report.utf8) else { throw .badRequest("the report cannot be read") }

@@ -2,10 +2,13 @@ import Model
 import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
+import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulRPC
 import ProconsulServer
+import ProconsulStore
 import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
@@ -36,8 +39,9 @@ extension Agent {
       members.datacenterSize
     } takesReports: { [members] in
       members.allServersKnow(.usageReports)
-    } heldTokens: { [local, credentials] in
-      credentials.own + local.inAllNamespaces.flatMap(\.registeredTokens)
+    } heldTokens: { [local, credentials, server] in
+      let ofQueries = server?.isLeader == true ? server?.store.current.tokensOfPreparedQueries : nil
+      return credentials.own.map { HeldToken($0) } + local.inAllNamespaces.flatMap(\.heldTokens) + (ofQueries ?? [])
     }
     let reporter = UsageReporter(
       tokens: usage, calls: auditedCalls, agent: configuration.nodeName, backend: cluster.backend, environment,

@@ -116,8 +116,8 @@ final class AgentCredentials: Sendable {
   /// For the agent's own requests; defaults to the default token.
   var agent: String { tokens.withOwn { $0.agent.isEmpty ? $0.default : $0.agent } }
 
-  /// Those that the agent uses without a request.
-  var own: [String] { [agent, tokens.withOwn { $0.replication }] }
+  /// Those that the agent may need at any time.
+  var own: [String] { tokens.withOwn { [$0.agent, $0.default, $0.dns, $0.replication, $0.configFileServiceRegistration] } }
   /// For DNS lookups.
   var dns: String { tokens.withOwn { $0.dns.isEmpty ? $0.default : $0.dns } }
 }

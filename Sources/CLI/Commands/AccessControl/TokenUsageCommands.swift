@@ -38,7 +38,7 @@ enum TokenUsageCommands {
       usage: "Usage: consul acl token least-policy [options] -accessor-id TOKEN",
       about: """
         Prints the smallest policy that allows what a token has used since `consul acl token record`. It never grants more than the token has.
-        The exit code is 2 if the policy may lack something, because a part of the datacenters or of the recording is missing.
+        If the policy may lack something, a warning says why, and the exit code is 2.
 
             $ consul acl token least-policy -accessor-id 986193 -diff
             $ consul acl token least-policy -accessor-id 986193 -key-depth 2 -all-nodes > web.hcl

@@ -50,6 +50,10 @@ package final class PolicyAuthorizer: Authorizer {
     return true
   }
 
+  package func willNeed(_ permissions: () -> [Permission]) {
+    if recorder != nil { for permission in permissions() { _ = allows(permission) } }
+  }
+
   package func wouldAllow(_ permission: Permission) -> Bool { rules.isUnlimited || rules.allows(permission) }
 
   package func allowsReadingKeys(under prefix: String) -> Bool? {

@@ -35,14 +35,17 @@ package struct LeastPolicy: Record {
   /// - Parameters:
   ///   - uses: those that `authorizer` does not grant are left out: whoever holds the token could have made them up.
   ///   - policies: the sources of `authorizer`.
-  package init(for uses: [PermissionUse], of authorizer: PolicyAuthorizer, _ policies: [PolicySource]) {
+  package init(for uses: [PermissionUse], of authorizer: PolicyAuthorizer, _ policies: [PolicySource], hasTenancy: Bool = false) {
     let uses = Self.named(uses.filter { $0.isGranted(by: authorizer) }, authorizer).minimal()
     var kept: Set<Origin> = []
     var used: Set<Origin> = []
+    var grants: [Rule] = []
     for (scope, uses) in Dictionary(grouping: uses, by: \.scope).sorted(by: { $0.key < $1.key }) {
       for (rule, uses) in Self.rules(for: uses, within: authorizer.rules(in: scope)) {
         var difference = Difference()
-        difference.rule = Self.text(of: rule, in: scope, from: authorizer.ownScope)
+        let placed = rule.placed(in: scope, from: authorizer.ownScope)
+        grants.append(placed)
+        difference.rule = placed.textInBlocks
         rules += difference.rule + "\n"
         var isNew = true
         for use in uses {
@@ -58,6 +61,9 @@ package struct LeastPolicy: Record {
         if isNew { added.append(difference) }
       }
     }
+    if authorizer.rules.fallback == .allow || policies.contains(where: \.isNamespaceDefault) {
+      kept.formUnion(keep(KeptRefusals(own: authorizer.ownScope, hasTenancy: hasTenancy, grants: grants), of: policies))
+    }
     for policy in policies where !policy.isNamespaceDefault {
       for rule in policy.rules where !kept.contains(Origin(policy.id, rule)) {
         var difference = Difference()
@@ -68,6 +74,24 @@ package struct LeastPolicy: Record {
         removed.append(difference)
       }
     }
+  }
+
+  /// - Returns: the rules that stay as they are.
+  private mutating func keep(_ refusals: KeptRefusals, of policies: [PolicySource]) -> [Origin] {
+    var unchanged: [Origin] = []
+    var written: Set<[UInt8]> = []
+    for policy in policies where !policy.isNamespaceDefault {
+      for rule in policy.rules {
+        guard let denial = refusals.denial(for: rule, of: policy) else { continue }
+        if denial.text == rule.text { unchanged.append(Origin(policy.id, rule)) }
+        var difference = Difference()
+        difference.rule = denial.textInBlocks
+        guard written.insert(Array(difference.rule.utf8)).inserted else { continue }
+        rules += difference.rule + "\n"
+        if denial.text != rule.text { added.append(difference) }
+      }
+    }
+    return unchanged
   }
 
   private struct Origin: Hashable {
@@ -160,16 +184,6 @@ package struct LeastPolicy: Record {
     guard rules.contains(where: { $0.rule.resource == .operator }) else { return rules }
     let unused = [RuleResource.mesh, .peering].filter { resource in !rules.contains { $0.rule.resource == resource } }
     return rules + unused.map { (Rule($0, .deny), []) }
-  }
-
-  private static func text(of rule: Rule, in scope: Scope, from own: Scope) -> String {
-    var text = rule.text
-    let isElsewhere = !rule.resource.isOfDatacenter && !scope.isInSamePartition(as: own)
-    if rule.resource.isNamespaced, scope.namespace != own.namespace {
-      text =
-        (scope.isAllNamespaces ? "namespace_prefix \"\"" : "namespace \(scope.namespace.hclQuoted)") + " { \(text) }"
-    }
-    return isElsewhere ? "partition \(scope.partition.hclQuoted) { \(text) }" : text
   }
 
   package static let schema = Schema<LeastPolicy>("LeastPolicy") {

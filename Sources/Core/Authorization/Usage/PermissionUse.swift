@@ -60,6 +60,17 @@ package struct PermissionUse: Record, Hashable {
     }
   }
 
+  /// The key and its namespace, if this is about a single one.
+  package var singleKey: (name: String, scope: Scope)? { resource == .key && extent == .exact ? (name, scope) : nil }
+
+  /// The folder in front of a UUID in a key. Semaphores and `consul exec` name keys after their session, which is new each time.
+  var folderOfGeneratedName: String? {
+    guard resource == .key else { return nil }
+    let parts = name.wireBytes.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+    guard let place = parts.firstIndex(where: { Identifier.isValid(String(wire: Array($0))) }), place > 0 else { return nil }
+    return String(wire: parts[..<place].flatMap { $0 + "/".utf8 })
+  }
+
   private var readsKeyPrefix: Bool { resource == .key && level == .read && extent == .prefix }
 
   func isGranted(by authorizer: PolicyAuthorizer) -> Bool {
@@ -133,10 +144,17 @@ extension [PermissionUse] {
 
   /// Replaces keys by their folders, and nodes that are read by all nodes, wherever the token has that permission too.
   ///
-  /// - Parameter keyDepth: the number of slashes in those folders; nil leaves the keys as they are.
+  /// - Parameter keyDepth: the number of slashes in those folders; nil replaces only keys with generated names.
   package func widened(keyDepth: Int?, toAllNodes: Bool, within authorizer: PolicyAuthorizer) -> [PermissionUse] {
     var verdicts: [PermissionUse: Bool] = [:]
+    func ifGranted(_ wider: PermissionUse?) -> PermissionUse? {
+      guard let wider else { return nil }
+      let isGranted = verdicts[wider] ?? wider.isGranted(by: authorizer)
+      verdicts[wider] = isGranted
+      return isGranted ? wider : nil
+    }
     return map { use in
+      let use = ifGranted(use.folderOfGeneratedName.map(use.widened)) ?? use
       var wider: PermissionUse?
       if use.resource == .key, let keyDepth {
         let parts = use.name.wireBytes.split(
@@ -145,10 +163,7 @@ extension [PermissionUse] {
       } else if use.resource == .node, toAllNodes {
         wider = use.widened(to: "")
       }
-      guard let wider else { return use }
-      let isGranted = verdicts[wider] ?? wider.isGranted(by: authorizer)
-      verdicts[wider] = isGranted
-      return isGranted ? wider : use
+      return ifGranted(wider) ?? use
     }.minimal()
   }
 }

@@ -57,7 +57,7 @@ package final class UsageJournal: Sendable {
     }
   }
 
-  fileprivate func note(_ use: PermissionUse, in recording: Recording) {
+  package func note(_ use: PermissionUse, in recording: Recording) {
     entries.withOwn { entries in
       if entries.permissions[recording, default: []].count < Self.countMax {
         entries.permissions[recording, default: []].insert(use)

@@ -126,6 +126,7 @@ package struct Reader: Sendable {
 
   /// See `Authorizer.wouldAllow`.
   package func wouldAllow(_ permission: Permission) -> Bool { authorizer.wouldAllow(permission) }
+  package func willNeed(_ permissions: () -> [Permission]) { authorizer.willNeed(permissions) }
 
   /// The same for nodes and services that may be imported from a peer. Imported ones are visible all or none,
   /// regardless of their names (Consul documentation, "Establish cluster peering connections").

@@ -33,6 +33,9 @@ struct ProxyAccess: Sendable {
     resolver.find(token) { loop.execute { completion(refusal(of: permission)) } }
   }
 
+  /// See `Authorizer.willNeed`.
+  func willNeed(_ permissions: () -> [Permission]) { (try? resolver.authorizer(for: token))?.in(scope).willNeed(permissions) }
+
   /// The same from memory, for a token that `check` has fetched.
   func refusal(of permission: Permission?) -> GRPCStatus? {
     do throws(AccessControlError) {

@@ -328,8 +328,10 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   func check() {
     call.onLoop { [self] in
       guard call.isOpen else { return }
-      access.check(shared.withLock { $0.allowed }, on: call.loop) { [call] in
-        if let refusal = $0 { call.finish(refusal) }
+      access.check(shared.withLock { $0.allowed }, on: call.loop) { [self] refusal in
+        if let refusal { return call.finish(refusal) }
+        // `consul connect envoy` reads the registration, and asks the agent for its gRPC port.
+        access.willNeed { shared.withLock { $0.registration }.map { [.serviceRead($0.service.service), .agentRead(plane.settings.node)] } ?? [] }
       }
       if let refusedAt = confined.refusedAt,
         NIODeadline.now() - refusedAt > TimeAmount(Self.backoff.delay(after: confined.retries + 1))

@@ -38,8 +38,8 @@ struct CallObserver: Sendable {
         MetricLabel("method", method), MetricLabel("rpc_type", "net/rpc"),
         MetricLabel("leader", String(server?.isLeader == true)),
       ] : nil
-    // Agents ping servers and report coordinates constantly.
-    let isRoutine = method.hasPrefix("Status.") || method == CoordinateUpdate.method
+    // Agents ping servers, report coordinates and ask about recordings constantly.
+    let isRoutine = method.hasPrefix("Status.") || method == CoordinateUpdate.method || method == "ACL.RecordingCheck"
     audited = (isRoutine ? nil : methods.settings.audit).map { log in
       var event = AuditEvent(.rpc, header.method, from: peer)
       event.body = Array(body.readableBytesView)

@@ -73,7 +73,7 @@ extension Reader {
 }
 
 extension ACLPolicy {
-  func isValid(in datacenter: String) -> Bool { datacenters.isEmpty || datacenters.contains(datacenter) }
+  package func isValid(in datacenter: String) -> Bool { datacenters.isEmpty || datacenters.contains(datacenter) }
 }
 
 extension CompiledRules {

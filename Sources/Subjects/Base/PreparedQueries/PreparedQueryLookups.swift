@@ -1,4 +1,5 @@
 package import Model
+package import ProconsulAuthorization
 package import ProconsulStore
 
 extension StateSnapshot {
@@ -47,5 +48,15 @@ extension StateSnapshot {
 extension PreparedQueryEntry {
   fileprivate func query(named name: String, segment: String) throws(StateError) -> PreparedQuery {
     try template?.render(name: name, segment: segment) ?? row.value
+  }
+}
+
+extension StateSnapshot {
+  /// The tokens with which queries run. A query for a failover may not be executed for months.
+  package var tokensOfPreparedQueries: [HeldToken] {
+    tables.allScopes.flatMap { self.in($0).preparedQueries().value }.map(\.value).filter { !$0.token.isEmpty }.map { query in
+      let name = query.service.service
+      return HeldToken(query.token, in: query.service.scope) { [.nodeReadAll, name.contains("${") ? .serviceReadAll : .serviceRead(name)] }
+    }
   }
 }

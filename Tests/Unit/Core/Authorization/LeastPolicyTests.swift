@@ -26,8 +26,8 @@ import Testing
     }
   }
 
-  private func compiled(_ text: some StringProtocol) throws -> CompiledRules {
-    CompiledRules([try PolicySource(text: String(text), readsBlocks: true)], fallback: .deny)
+  private func compiled(_ text: some StringProtocol, fallback: CompiledRules.Fallback = .deny) throws -> CompiledRules {
+    CompiledRules([try PolicySource(text: String(text), readsBlocks: true)], fallback: fallback)
   }
 
   @Test(arguments: [UInt64(1), 2])
@@ -43,11 +43,12 @@ import Testing
       // "Any name" can be granted by a rule that a stronger one hides.
       let named = used.filter { ![.serviceWriteAny, .intentionRead("*")].contains($0) }
       try #require(named.allSatisfy(least.allows), what)
+      let applied = try compiled(text, fallback: token.authorizer.rules.fallback)
       for permission in (0..<60).map({ _ in random.permission() }) {
-        try #require(!least.allows(permission) || token.authorizer.wouldAllow(permission), "\(permission): \(what)")
+        try #require(!applied.allows(permission) || token.authorizer.wouldAllow(permission), "\(permission): \(what)")
       }
       let lines = text.split(separator: "\n")
-      for line in lines where !line.hasSuffix(#"= "deny""#) {
+      for line in lines where !line.hasSuffix(#"= "deny""#) && !line.hasSuffix(#"policy = "deny" }"#) {
         // Without a rule, these two would follow the operator's.
         let denial = ["mesh", "peering"].filter(line.hasPrefix).map { Substring(#"\#($0) = "deny""#) }
         let others = try compiled((lines.filter { $0 != line } + denial).joined(separator: "\n"))
@@ -60,7 +61,9 @@ import Testing
     let rules = """
       key_prefix "app/" { policy = "write" }
       service "web" { policy = "write" }
+      key_prefix "secret/" { policy = "read" }
       operator = "read"
+      keyring = "deny"
       """
     let token = Recorded([try PolicySource(text: rules)], fallback: .allow)
     for permission in [Permission.keyRead("app/port"), .serviceWrite("web"), .intentionRead("web"), .nodeRead("n1")] {
@@ -68,10 +71,11 @@ import Testing
     }
     #expect(token.authorizer.wouldAllow(.operatorRead))
     let policy = token.leastPolicy()
-    #expect(policy.removed.map { "\($0.line) \($0.isUsed)" } == ["1 true", "3 false"])
+    #expect(policy.removed.map { "\($0.line) \($0.isUsed)" } == ["1 true", "3 false", "4 false"])
     #expect(
       policy.added.map { "\($0.rule) \($0.isByDefault)" } == [
         #"key "app/port" { policy = "read" } false"#, #"node "n1" { policy = "read" } true"#,
+        #"key_prefix "secret/" { policy = "deny" } false"#, #"operator = "deny" false"#,
       ])
   }
 
@@ -114,6 +118,20 @@ import Testing
     let token = Recorded([], fallback: .allow)
     #expect(token.authorizer.allows(.keyRead(key)))
     #expect(try compiled(token.leastPolicy().rules).allows(.keyRead(key)))
+  }
+
+  @Test func refusalsStayInTheirNamespaces() throws {
+    let rules = """
+      namespace_prefix "" { key_glob "team/*/secret" { policy = "deny" } }
+      partition "east" { namespace "shop" { service "db" { policy = "read" } } }
+      """
+    let token = Recorded([try PolicySource(text: rules, readsBlocks: true)], fallback: .allow)
+    let shop = Scope(namespace: "shop", partition: "default")
+    #expect(token.authorizer.in(shop).allows(.keyWrite("team/a/port")))
+    let least = try compiled(token.leastPolicy().rules, fallback: .allow)
+    #expect(least.in(shop).allows(.keyWrite("team/a/port")))
+    #expect(!least.in(shop).allows(.keyRead("team/a/secret")) && !least.allows(.keyRead("team/a/secret")))
+    #expect(!least.in(Scope(namespace: "shop", partition: "east")).allows(.serviceWrite("db")))
   }
 
   @Test func aReportedUseThatTheTokenLacksIsLeftOut() throws {

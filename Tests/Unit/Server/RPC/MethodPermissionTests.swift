@@ -310,7 +310,7 @@ import Testing
     write([.operatorWrite]) { _ in CompareStates() },
     read([.operatorRead], .denied, secret: "") { _ in ThrottleList() },
     // Whoever knows a secret may say that it was used. `RoutePermissionTests` has the filtering of audited calls.
-    open("ACL.TokenUseReport"), open("ACL.RecordingReport"), open("Intention.AuditList"),
+    open("ACL.TokenUseReport"), open("ACL.RecordingReport"), open("ACL.RecordingCheck"), open("Intention.AuditList"),
     read([.aclRead], .denied, secret: "") { _ in TokenUseList() },
     read([.aclRead], .denied, secret: "") { RecordingRead(accessor: $0.token) },
     write([.aclWrite], failure: "needs every server") { world in
