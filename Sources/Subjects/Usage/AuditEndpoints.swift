@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProconsulAuthorization
 import ProconsulHTTPServer
@@ -29,6 +30,7 @@ enum AuditEndpoints {
     exchange.readEverywhere(AuditedCallList(), request.readOptions(exchange)) { parts, missing in
       var all = AuditReport(joining: parts)
       all.gaps.missingDatacenters = missing
+      all.gaps.caveats += AuditBlindSpot.caveats(all.blindSpots, now: WallClock.now())
       exchange.json { all.encodeJSON(&$0) }
     }
   }

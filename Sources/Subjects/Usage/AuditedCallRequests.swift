@@ -11,7 +11,7 @@ extension AuditedCall: ObservationRecord {
   /// Begins with the key of its destination. Names are hashed, since they may have any character and keys ignore case.
   var key: String { Self.key(of: destination) + Identifier.derived(from: ends.map(\.goQuoted).joined()) }
 
-  fileprivate static func key(of destination: ServiceName) -> String {
+  static func key(of destination: ServiceName) -> String {
     key(of: destination.scope) + Identifier.derived(from: destination.name) + "/"
   }
 
@@ -52,7 +52,11 @@ struct AuditedCallReport: DescribedWrite, NamespacedWrite {
         call.first = min(call.first, now)
         let stored = draft[AuditedCall.self, call.key]
         let others = draft.state.observations(prefix: AuditedCall.keyPrefix + AuditedCall.key(of: call.destination))
-        guard stored != nil || others.count(where: { _ in true }) < AuditedCalls.countMax else { continue }
+        guard stored != nil || others.count(where: { _ in true }) < AuditedCalls.countMax else {
+          let spot = AuditBlindSpot(.tooManySources, of: call.destination, now: now)
+          draft[AuditBlindSpot.self, spot.key] = spot
+          continue
+        }
         var sum =
           stored.flatMap { draft.state.auditedDenials(of: $0).remaining }
           ?? AuditedCall(from: call.source, peer: call.sourcePeer, to: call.destination)
@@ -71,6 +75,8 @@ struct AuditedCallReport: DescribedWrite, NamespacedWrite {
 package struct AuditReport: RPCReply, GuardedReply {
   package var auditsDefaultDeny = false
   package var calls: [AuditedCall] = []
+  /// The agent that answers turns them into caveats.
+  var blindSpots: [AuditBlindSpot] = []
   package var gaps = ReportGaps()
   package var meta = RPCQueryMeta()
 
@@ -85,6 +91,7 @@ package struct AuditReport: RPCReply, GuardedReply {
       return sum
     }
     calls = sums.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
+    blindSpots = parts.flatMap(\.blindSpots)
     gaps = ReportGaps(joining: parts.map(\.gaps))
   }
 
@@ -92,12 +99,16 @@ package struct AuditReport: RPCReply, GuardedReply {
     if !reader.allows(.nodeReadAll), !gaps.silentAgents.isEmpty {
       gaps.silentAgents = ["some that the token may not read"]
     }
-    return calls.limit(to: reader)
+    blindSpots.removeAll { !reader.allows(.intentionRead($0.destination.name)) }
+    guard calls.limit(to: reader) else { return false }
+    gaps.caveats.append("The token may not read the intentions of some services, so their calls are left out")
+    return true
   }
 
   package static let schema = Schema<AuditReport>("AuditReport") {
     $0.field("AuditDefaultDeny", \.auditsDefaultDeny)
     $0.field("Calls", \.calls, .neverNil)
+    $0.field("BlindSpots", \.blindSpots, .onlyOnWire)
     $0.embed(\.gaps)
     $0.field("QueryMeta", \.meta, .onlyOnWire)
   }
@@ -119,6 +130,9 @@ struct AuditedCallList: PlainQuery, NamespacedQuery {
       found in
       AuditedCall(stored: found.value).flatMap { state.auditedDenials(of: $0).remaining }
     }
+    report.blindSpots = state.observations(prefix: AuditBlindSpot.keyPrefix + AuditedCall.key(of: state.scope))
+      .compactMap { AuditBlindSpot(stored: $0.value) }
+      .filter { report.auditsDefaultDeny || state.intentions(about: $0.destination.name, as: .destination).value.contains(where: \.isAudited) }
     report.gaps.silentAgents = silentAgents
     return .immediate(report)
   }

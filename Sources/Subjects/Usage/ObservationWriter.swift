@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import NIOPosix
@@ -146,7 +147,7 @@ final class ObservationWriter: LeaderTask {
     Self.sweep(found, from: &draft)
   }
 
-  /// Removes the observations of deleted tokens, and of calls that would no longer be cut.
+  /// Removes the observations of deleted tokens, of past blind spots, and of calls that would no longer be cut.
   static func sweep(_ found: [StateSnapshot.Observation], from draft: inout ObservationDraft) {
     let current = draft.state
     for (key, value, _) in found {
@@ -158,6 +159,9 @@ final class ObservationWriter: LeaderTask {
       }
       if let accessor = name(as: RecordedPermissions.self), !current.hasToken(accessor: accessor) {
         draft[RecordedPermissions.self, accessor] = nil
+      }
+      if let name = name(as: AuditBlindSpot.self), let spot = AuditBlindSpot(stored: value), spot.until < WallClock.now() {
+        draft[AuditBlindSpot.self, name] = nil
       }
       if let name = name(as: AuditedCall.self), let call = AuditedCall(stored: value),
         current.auditedDenials(of: call).remaining == nil

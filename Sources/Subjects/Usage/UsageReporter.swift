@@ -101,6 +101,7 @@ package actor UsageReporter {
   package func report() async -> Bool {
     collect()
     guard environment.takesReports() else { return true }
+    await reportBlindSpots()
     let areCallsSent = await reportCalls()
     do throws(ServerError) {
       while let report = backlog.nextTokens {
@@ -115,6 +116,18 @@ package actor UsageReporter {
     } catch {
       logger.debug("cannot report the use of tokens", metadata: ["error": "\(error)"])
       return false
+    }
+  }
+
+  private func reportBlindSpots() async {
+    var hasFailed = false
+    for (spot, token) in calls.takeBlindSpots() where spot.until > WallClock.now() {
+      do throws(ServerError) {
+        if !hasFailed { try await send(BlindSpotReport(spot: spot), in: spot.destination.scope, token: token) }
+      } catch {
+        hasFailed = !error.isRefusal
+      }
+      if hasFailed { calls.note(spot, token: token) }
     }
   }
 

@@ -164,3 +164,36 @@ def test_the_intentions_of_all_namespaces_are_written_at_once(start_mesh):
     for namespace in namespaces:
         [source] = agent.get(f"/v1/config/service-intentions/db?ns={namespace}")["Sources"]
         assert (source["Name"], source.get("Namespace", "default")) == ("web", "default")
+
+
+@pytest.mark.duration(15)
+@pytest.mark.parametrize("kind", ["builtin"])
+@pytest.mark.parametrize(("requests", "written"), [([("GET", f"/{n}") for n in range(70)], 64), ([("GET", "/a"), ("PROPFIND", "/b")], 1)])
+def test_requests_that_no_permission_was_written_for_keep_the_report_incomplete(mesh, requests, written):
+    mesh.speak("api")
+    mesh.configure({"Kind": "service-intentions", "Name": "api", "Sources": [{"Name": "web", "Permissions": [AUDITED | {"HTTP": {"PathPrefix": "/"}}]}]})
+    call = {"SourceName": "web", "DestinationName": "api", "Requests": [{"Method": method, "Path": path} for method, path in requests]}
+    assert mesh.agent.request("POST", "/v1/agent/connect/audit", [call]).status == 200
+    wait_until("they are reported", lambda: reported(mesh.agent))
+    for flags in [], ["-write"], [], ["-write"]:
+        result = mesh.agent.cli("intention", "audit", *flags, check=False)
+        assert result.returncode == 2 and "enforcing may cut them" in result.stderr and "No reported call" not in result.stdout
+    *allowed, _ = mesh.agent.get("/v1/config/service-intentions/api")["Sources"][0]["Permissions"]
+    assert [permission["HTTP"]["Methods"] for permission in allowed] == [["GET"]] * written
+
+
+@pytest.mark.duration(20)
+def test_a_pooled_connection_from_before_the_audit_is_reported_or_warned_of(mesh, kind):
+    mesh.speak("api")
+    mesh.service("api", 8081)
+    mesh.service("web", 8080, upstreams={"api": 9191})
+    mesh.sidecars("api", "web")
+    wait_until("web reaches api", lambda: who(mesh.at(9191)) == "api")
+    mesh.consul("intention", "audit", "-start")
+    if kind == "builtin":
+        wait_until("it is reported", lambda: who(mesh.at(9191)) and reported(mesh.agent))
+        assert "Caveats" not in mesh.agent.get(AUDIT)
+        return
+    wait_until("the agent has told", lambda: "Caveats" in mesh.agent.get(AUDIT))
+    result = mesh.agent.cli("intention", "audit", check=False)
+    assert result.returncode == 2 and "calls to api, web may be missing" in result.stderr and "No reported call" not in result.stdout

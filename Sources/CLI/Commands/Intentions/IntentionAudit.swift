@@ -18,7 +18,8 @@ enum IntentionAudit {
     Command(
       usage: "Usage: consul intention audit [options]",
       about: """
-        Lists the calls that the denials in audit mode would cut. Proxies let those calls pass, and report them.
+        Lists the calls that the denials in audit mode would cut. Proxies let those calls pass, and report them. If the
+        list may be incomplete, a warning says why, and the exit code is 2.
 
             $ consul intention audit -start
             $ consul intention create -deny -audit web db
@@ -40,14 +41,31 @@ enum IntentionAudit {
         invocation.console.out("Default deny is \(invocation[start] ? "in" : "not in") audit mode.")
         return 0
       }
-      var report = try await invocation.record(
-        AuditReport.self, APIRequest("GET", path, invocation.queryOptions), orFail: "Error listing the audited calls")
+      var report = try await Self.report(invocation)
+      var isComplete = report.gaps.isEmptyValue
       report.gaps.warn(on: invocation.console)
-      if let age = invocation[since] { report.calls.removeAll { WallClock.now().since($0.last) > age } }
-      if invocation[write] { return try await allow(report.calls, invocation) }
-      invocation.console.out(isJSON ? ACLFormat.json(report).prettyText : text(of: report))
-      return 0
+      if invocation[write] {
+        guard try await allow(report.calls, invocation) else { return 1 }
+        if report.calls.isEmpty { invocation.console.out("No intention is needed\(isComplete ? "" : " for the calls that were reported").") }
+        if report.calls.contains(where: \.hasUnnamedRequests) { report = try await Self.report(invocation) }
+      } else {
+        invocation.console.out(isJSON ? ACLFormat.json(report).prettyText : text(of: report))
+      }
+      for call in report.calls where call.hasUnnamedRequests {
+        isComplete = false
+        invocation.console.warn(
+          "\(call.shownSource) => \(call.destination.label) has requests whose path or method is not listed, and enforcing may "
+            + "cut them. Allow them by a prefix, or wait for further reports; -since hides a pair that is no longer reported")
+      }
+      return isComplete ? 0 : 2
     }
+  }
+
+  private static func report(_ invocation: Invocation) async throws -> AuditReport {
+    var report = try await invocation.record(
+      AuditReport.self, APIRequest("GET", path, invocation.queryOptions), orFail: "Error listing the audited calls")
+    if let age = invocation[since] { report.calls.removeAll { WallClock.now().since($0.last) > age } }
+    return report
   }
 
   private static func auditDefaultDeny(_ isOn: Bool, _ client: ConsulClient) async throws {
@@ -64,7 +82,9 @@ enum IntentionAudit {
   }
 
   /// Goes on after a call that no intention can be written for.
-  private static func allow(_ calls: [AuditedCall], _ invocation: Invocation) async throws -> Int32 {
+  ///
+  /// - Returns: false after a failure, except for calls that no permission can name.
+  private static func allow(_ calls: [AuditedCall], _ invocation: Invocation) async throws -> Bool {
     let client = try invocation.client()
     var hasFailed = false
     for call in calls {
@@ -75,19 +95,19 @@ enum IntentionAudit {
         }
       } catch let error as ClientError {
         invocation.console.err("Error allowing \(call.shownSource) => \(call.destination.label): \(describe(error))")
-        hasFailed = true
+        if call.requests.isEmpty || call.requests.contains(where: \.canBeNamed) { hasFailed = true }
       }
     }
-    if calls.isEmpty { invocation.console.out("No intention is needed.") }
-    return hasFailed ? 1 : 0
+    return !hasFailed
   }
 
   private static func text(of report: AuditReport) -> String {
     if report.calls.isEmpty {
-      return "No reported call would be cut." + (report.auditsDefaultDeny ? "" : " Default deny is not in audit mode.")
+      let verdict = report.gaps.isEmptyValue ? "No reported call would be cut." : "The list is empty, but may be incomplete."
+      return verdict + (report.auditsDefaultDeny ? "" : " Default deny is not in audit mode.")
     }
     let rows = report.calls.flatMap { call in
-      let requests = call.requests.map { $0.path.isEmpty ? "(further paths)" : "\($0.method) \($0.path)".trimmed }
+      let requests = call.requests.map { $0.path.isEmpty ? "(further paths)" : "\($0.method.isEmpty ? "(other method)" : $0.method) \($0.path)" }
       let last = Timestamp(seconds: call.last.seconds).description
       return [[call.shownSource, call.destination.label, String(max(call.count, 1)), last, requests.first ?? "all"]]
         + requests.dropFirst().map { ["", "", "", "", $0] }
@@ -97,5 +117,7 @@ enum IntentionAudit {
 }
 
 extension AuditedCall {
+  fileprivate var hasUnnamedRequests: Bool { !requests.allSatisfy(\.canBeNamed) }
+
   fileprivate var shownSource: String { sourcePeer.isEmpty ? source.label : "peer:\(sourcePeer)/\(source.label)" }
 }

@@ -21,6 +21,9 @@ package struct AuditedCall: Record {
       if httpMethods.contains(method) { self.method = method }
     }
 
+    /// Whether a permission can allow it without allowing others.
+    package var canBeNamed: Bool { !method.isEmpty && !path.isEmpty }
+
     package static let schema = Schema<Request>("AuditedRequest") {
       $0.field("Method", \.method)
       $0.field("Path", \.path)
@@ -125,6 +128,7 @@ package struct AuditedCalls: Sendable {
 /// The audited calls that an agent has heard of since its last report.
 package final class AuditJournal: Sendable {
   private let byToken = Mutex<[String: AuditedCalls]>([:])
+  private let blindSpots = Mutex<[[String]: (spot: AuditBlindSpot, token: String)]>([:])
 
   package init() {}
 
@@ -138,6 +142,17 @@ package final class AuditJournal: Sendable {
     }
   }
 
-  /// Removes everything.
+  /// - Parameter token: that of the proxy, which may write the destination.
+  package func note(_ spot: AuditBlindSpot, token: String) {
+    let key = [spot.destination.scope.description, spot.destination.name, spot.cause.rawValue]
+    blindSpots.withLock { if $0[key]?.spot.until ?? Timestamp() <= spot.until { $0[key] = (spot, token) } }
+  }
+
+  /// Removes them.
+  package func takeBlindSpots() -> [(spot: AuditBlindSpot, token: String)] {
+    Array(blindSpots.withLock { exchange(&$0, with: [:]) }.values)
+  }
+
+  /// Removes the calls.
   package func take() -> [String: AuditedCalls] { byToken.withLock { exchange(&$0, with: [:]) } }
 }

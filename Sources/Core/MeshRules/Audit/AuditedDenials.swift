@@ -45,10 +45,8 @@ package struct AuditedDenials {
     }
     if deciding.auditsDenial { return call }
     guard deciding.isAudited || auditsDefaultDeny else { return nil }
-    let listed = call.requests.filter { !$0.path.isEmpty }
-    let denied = listed.filter { !denials(of: $0, in: deciding.permissions).isEmpty }
-    // Once the permissions have changed, the unlisted requests are reported anew.
-    if denied.count < listed.count { call.requests = denied }
+    // Nobody knows the paths of the unlisted requests, so no permission is known to allow them.
+    call.requests.removeAll { !$0.path.isEmpty && denials(of: $0, in: deciding.permissions).isEmpty }
     return call.requests.isEmpty ? nil : call
   }
 
@@ -75,7 +73,7 @@ package struct AuditedDenials {
       source.action = Intention.allow
       return source
     }
-    for request in remaining.requests where !request.path.isEmpty {
+    for request in remaining.requests where request.canBeNamed {
       for index in denials(of: request, in: source.permissions).reversed() {
         // A copy of the audited permission keeps its other conditions.
         var permission = index < source.permissions.count ? source.permissions[index] : IntentionPermission()
@@ -83,7 +81,7 @@ package struct AuditedDenials {
         var http = IntentionHTTPPermission()
         http.pathExact = request.path
         http.header = permission.http?.header ?? []
-        http.methods = request.method.isEmpty ? permission.http?.methods ?? [] : [request.method]
+        http.methods = [request.method]
         permission.action = Intention.allow
         permission.auditsDenial = false
         permission.http = http
@@ -92,7 +90,7 @@ package struct AuditedDenials {
     }
     guard source.permissions != deciding?.permissions || deciding?.auditsDenial == true else {
       throw ConfigEntryError(
-        "no exact path allows the remaining requests of \(call.source.label.goQuoted); write a permission by hand")
+        "no method and exact path allow the remaining requests of \(call.source.label.goQuoted); write a permission by hand")
     }
     return source
   }

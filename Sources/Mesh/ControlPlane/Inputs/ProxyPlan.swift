@@ -18,12 +18,15 @@ struct ProxyPlan: Sendable {
   var closed: [String] = []
   /// Whether the proxy must keep its resources that are not in `resources`.
   var isIncomplete = false
+  /// The intentions of each service that has a denial in audit mode.
+  var audits: [ServiceName: CallerPolicy] = [:]
 
   init(
     _ snapshot: ProxySnapshot, without refusals: Refusals, abilities: EnvoyAbilities, encoder: inout IncrementalEncoder
   ) {
     kind = snapshot.kind
     service = snapshot.service
+    snapshot.forEachChain { if let service = $0.callers?.auditedService { audits[service] = $0.callers } }
     let configuration = EnvoyConfiguration(snapshot, without: refusals, abilities: abilities, encoder: &encoder)
     problems = configuration.problems
     closed = configuration.closed

@@ -5,6 +5,7 @@ import NIOCore
 import ProconsulAuthorization
 import ProconsulGRPC
 import ProconsulKernel
+import ProconsulMeshRules
 import ProconsulProxyConfiguration
 import ProconsulProxySpec
 import ProconsulTelemetry
@@ -39,6 +40,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     var registration: (any PendingQuery)?
     var computation: Computation<PlanResult>?
     var delivery = ResourceDelivery()
+    var audit = AuditCoverage()
     /// The next configuration, held back until the endpoints of all its clusters are known.
     var next: ProxyPlan?
     /// The desired resources. Released once the proxy has them all, to save memory, and rebuilt on demand.
@@ -94,6 +96,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       }
       begin(node)
     }
+    if !request.initialVersions.isEmpty { confined.audit.mayHaveConnections = true }
     if let verdict = confined.delivery.received(request) { note(verdict) }
     deliver()
   }
@@ -193,12 +196,17 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     } else {
       show(problems: plan.problems, closed: plan.closed)
     }
+    report(confined.audit.blindSpots(changingTo: plan.audits, now: WallClock.now()))
     confined.next = plan
     followEndpoints(of: plan)
     let refused = EnvoyResourceType.allCases.filter { !confined.delivery[$0].refused.isEmpty }
     want()
     // A rejected resource may no longer be desired, in which case no response would refresh its status.
     for type in refused { update(type) { _ in } }
+  }
+
+  private func report(_ spots: [AuditBlindSpot]) {
+    for spot in spots { plane.settings.auditedCalls.note(spot, token: caller.token) }
   }
 
   private func followEndpoints(of plan: ProxyPlan) {
@@ -333,6 +341,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
         // `consul connect envoy` reads the registration, and asks the agent for its gRPC port.
         access.willNeed { shared.withLock { $0.registration }.map { [.serviceRead($0.service.service), .agentRead(plane.settings.node)] } ?? [] }
       }
+      if !status.node.isEmpty { report(confined.audit.blindSpotsWithoutAgent(now: WallClock.now())) }
       if let refusedAt = confined.refusedAt,
         NIODeadline.now() - refusedAt > TimeAmount(Self.backoff.delay(after: confined.retries + 1))
       {

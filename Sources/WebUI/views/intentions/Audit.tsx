@@ -59,7 +59,11 @@ export function Audit(): JSX.Element {
               id={title}
               text={title}
               needs={[["intention"]]}
-              empty="No reported call would be cut."
+              empty={
+                report?.Caveats || report?.SilentAgents || report?.MissingDatacenters
+                  ? "The list is empty, but may be incomplete."
+                  : "No reported call would be cut."
+              }
               row={(call) => ({
                 to: originOf(call)
                   ? page("peers", call.SourcePeer ?? "")

@@ -58,7 +58,7 @@ import Testing
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
     "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
     "Operator.AutopilotSetConfiguration", "Operator.ThrottleApply", "ACL.TokenRecord", "Intention.AuditReport",
-    "Intention.AuditAllow", "Internal.AssignManualServiceVIPs",
+    "Intention.AuditAllow", "Intention.AuditBlindSpot", "Internal.AssignManualServiceVIPs",
     "FederationState.Apply",
     "Operator.CompareStates", "Namespace.Write", "Namespace.Delete", "Partition.Write", "Partition.Delete",
   ]
@@ -320,6 +320,9 @@ import Testing
     },
     write([.serviceWrite("secret")], failure: "needs every server") { _ in
       AuditedCallReport(calls: [AuditedCall(from: ServiceName("a"), to: ServiceName("secret"))])
+    },
+    write([.serviceWrite("secret")], failure: "needs every server") { _ in
+      BlindSpotReport(spot: AuditBlindSpot(.openConnections, of: ServiceName("secret"), now: Timestamp()))
     },
     write([.intentionWrite("secret")]) { _ in
       AuditedCallAllow(call: AuditedCall(from: ServiceName("a"), to: ServiceName("secret")))
