@@ -59,11 +59,11 @@ package struct CatalogCheckup {
   private var alive: [Member] { members.filter(\.isAlive) }
 
   /// Nodes whose agent has failed according to both the leader and gossip. External nodes have no agent, and so no
-  /// `serfHealth`.
+  /// `serfHealth`. During central maintenance an agent is expected to be away, and removing its node would end the maintenance.
   package var abandoned: [Entry] {
     let names = Set(alive.map { $0.name.folded })
     return nodes.filter { node in
-      !names.contains(node.name.folded)
+      !names.contains(node.name.folded) && !node.checks.contains(where: \.isCentralMaintenance)
         && node.checks.contains { $0.checkID == "serfHealth" && $0.status == "critical" }
     }
   }

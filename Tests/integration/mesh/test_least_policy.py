@@ -34,7 +34,7 @@ def test_programs_that_were_idle_during_the_recording_work_after_a_restart(binar
                      for n in "12"]
             wait_until("both locks are held", lambda: len(list(client.folder.glob(f"{run}-?"))) == 2)
             wait_until("web reaches api", lambda: who(mesh.at(9191)) == "api")
-            return [*proxies, *locks]
+            return [proxy.process for proxy in proxies] + locks
 
         def least(accessor):
             return server.cli("acl", "token", "least-policy", f"-accessor-id={accessor}", check=False)

@@ -72,7 +72,7 @@ enum ProxySnapshots {
       try exchange.permissions.require(permission)
       if service.representedService == nil { throw .notFound("service \(wanted.id) is not a proxy") }
       // At its start, a proxy looks up its registration.
-      exchange.permissions.willNeed { [.serviceRead(service.service)] }
+      exchange.permissions.authorizer.willNeed { [.serviceRead(service.service)] }
       var request = wanted
       if let report {
         guard let parsed = try? ProxyReport(json: report.utf8) else { throw .badRequest("the report cannot be read") }

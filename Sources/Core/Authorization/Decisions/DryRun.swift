@@ -88,6 +88,7 @@ package final class DryRunResolver: AuthorizerResolver {
     var accessorID: String { inner.accessorID }
     var isUnlimited: Bool { inner.isUnlimited }
     var identity: RulesIdentity? { inner.identity }
+    func willNeed(_ permissions: () -> [Permission]) { inner.willNeed(permissions) }
 
     func allows(_ permission: Permission) -> Bool {
       if inner.allows(permission) { return true }

@@ -339,7 +339,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       access.check(shared.withLock { $0.allowed }, on: call.loop) { [self] refusal in
         if let refusal { return call.finish(refusal) }
         // `consul connect envoy` reads the registration, and asks the agent for its gRPC port.
-        access.willNeed { shared.withLock { $0.registration }.map { [.serviceRead($0.service.service), .agentRead(plane.settings.node)] } ?? [] }
+        access.willNeed { shared.withLock { $0.registration }.map { [.serviceRead($0.service.service), .agentRead(plane.settings.nodeName)] } ?? [] }
       }
       if !status.node.isEmpty { report(confined.audit.blindSpotsWithoutAgent(now: WallClock.now())) }
       if let refusedAt = confined.refusedAt,

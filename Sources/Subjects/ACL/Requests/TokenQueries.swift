@@ -19,7 +19,7 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
     package var policies: [ACLPolicy]
     package var roles: [ACLRole]
     /// The policies that it has as defaults of its namespace, and the links that lead to them.
-    var defaults: [ACLPolicy] = []
+    package var defaults: [ACLPolicy] = []
     var defaultLinks = Namespace.Defaults()
     /// The datacenter that stores the token; "" from releases that do not report it.
     package var sourceDatacenter = ""
