@@ -16,6 +16,8 @@ public struct CheckType: Record {
   public var proxyHTTP = ""
   public var proxyGRPC = ""
   public var outputMaxSize = 0
+  /// Always empty. Libraries send `ServiceID` inside a service too, where the check belongs to that service whatever it says.
+  private var ignoredServiceID = ""
 
   public init() {}
 
@@ -38,6 +40,7 @@ public struct CheckType: Record {
     $0.field("ProxyHTTP", \.proxyHTTP, .omitEmpty)
     $0.field("ProxyGRPC", \.proxyGRPC, .omitEmpty)
     $0.field("OutputMaxSize", \.outputMaxSize, .omitEmpty, aliases: ["output_max_size"])
+    $0.field("ServiceID", \.ignoredServiceID, [.readOnly, .hiddenInJSON, .notOnWire, .notSelectable])
     $0.order([
       "CheckID", "Name", "Status", "Notes", "ScriptArgs", "HTTP", "H2PING", "H2PingUseTLS", "Header", "Method", "Body",
       "DisableRedirects", "TCP", "TCPUseTLS", "UDP", "Interval", "AliasNode", "AliasService", "DockerContainerID",

@@ -53,7 +53,7 @@ public struct NodeService: Record {
     $0.field("Weights", \.weights, number: 8)
     $0.field("EnableTagOverride", \.enableTagOverride, number: 9)
     $0.field("Proxy", \.proxy, number: 11)
-    $0.field("Connect", \.connect, number: 12)
+    $0.field("Connect", \.connect, .skipsUnknown, number: 12)
     $0.field("Locality", \.locality, [.omitEmpty, .notSelectable], number: 19)
     $0.field("LocallyRegisteredAsSidecar", \.locallyRegisteredAsSidecar, [.hiddenInJSON, .notSelectable], number: 13)
     $0.field("PeerName", \.peerName, number: 18)

@@ -40,7 +40,7 @@ public struct ServiceDefinition: Record {
     $0.field("Token", \.token, .omitEmpty, number: 11)
     $0.field("EnableTagOverride", \.enableTagOverride, .omitEmpty, number: 12)
     $0.field("Proxy", \.proxy, .omitEmpty, number: 14)
-    $0.field("Connect", \.connect, .omitEmpty, number: 15)
+    $0.field("Connect", \.connect, [.omitEmpty, .skipsUnknown], number: 15)
     $0.field("Locality", \.locality, .omitEmpty, number: 19)
     $0.scope(\.scope)
     $0.message.emptyMessage(17)

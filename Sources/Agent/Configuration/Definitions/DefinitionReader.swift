@@ -102,7 +102,7 @@ struct DefinitionReader {
     case .strings: strings(value, path)
     case .map:
       guard let block = value.singleObject else { return mismatches.append(ExpectedValue.block.mismatch(path, value)) }
-      for (key, value) in block where value.string == nil {
+      for (key, value) in block where value.string == nil && value != .null {
         mismatches.append(ExpectedValue.text.mismatch("\(path)[\(key)]", value))
       }
     case .string, .int, .uint, .double, .bool: scalar(value, field, path)
@@ -126,7 +126,7 @@ struct DefinitionReader {
     guard let elements = value.array else {
       return mismatches.append(ExpectedValue.list.mismatch(path, value))
     }
-    for (index, element) in elements.enumerated() where element.string == nil {
+    for (index, element) in elements.enumerated() where element.string == nil && element != .null {
       mismatches.append(ExpectedValue.text.mismatch("\(path)[\(index)]", element))
     }
   }

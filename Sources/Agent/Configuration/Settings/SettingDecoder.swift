@@ -91,7 +91,7 @@ struct SettingDecoder {
       mismatches.append(ExpectedValue.list.mismatch(path, value))
       return nil
     }
-    for (index, element) in elements.enumerated() where element.string == nil {
+    for (index, element) in elements.enumerated() where element.string == nil && element != .null {
       mismatches.append(ExpectedValue.text.mismatch("\(path)[\(index)]", element))
     }
     return .array(elements.filter { $0.string != nil })
@@ -104,7 +104,8 @@ struct SettingDecoder {
     }
     var result = DynamicObject()
     for (key, value) in members {
-      let value = unwrapped(value)
+      // Templates write null for a variable without a value.
+      let value = value == .null ? "" : unwrapped(value)
       if value.string == nil {
         mismatches.append(ExpectedValue.text.mismatch("\(path)[\(key)]", value))
       }
@@ -122,7 +123,7 @@ struct SettingDecoder {
 
   /// A list of objects; a single object is accepted, too.
   private mutating func objects(_ value: Dynamic, _ path: String) -> Dynamic? {
-    let elements = value.array ?? [value]
+    let elements = value.array?.filter { $0 != .null }.map(unwrapped) ?? [value]
     for (index, element) in elements.enumerated() where element.object == nil {
       mismatches.append(ExpectedValue.block.mismatch("\(path)[\(index)]", element))
     }

@@ -44,6 +44,8 @@ public struct DecodingContext: Sendable {
   public var refusesUnknown: Bool
   /// If not, `refusesUnknown` also refuses the fields with `FieldOptions.optIn`.
   public var acceptsOptInFields = false
+  /// See `FieldOptions.skipsUnknown`.
+  fileprivate var skipsUnknownHere = false
   /// The path of the current value, for error messages.
   public var path: String
 
@@ -150,7 +152,7 @@ extension FieldTable {
   ) throws(DecodingError) {
     for (key, value) in members {
       guard let index = index(of: key, style: context.style) else {
-        if context.refusesUnknown { throw .unknownField(path: context.path, name: key) }
+        if context.refusesUnknown, !context.skipsUnknownHere { throw .unknownField(path: context.path, name: key) }
         continue
       }
       let field = fields[index]
@@ -159,7 +161,9 @@ extension FieldTable {
       }
       if field.options.contains(.readOnly) { continue }
       if case .null = value, !field.isEmptiedByNull { continue }
-      try field.operations.decode(record + field.offset, value, context.member(field.name))
+      var inner = context.member(field.name)
+      inner.skipsUnknownHere = context.style != .configuration && field.options.contains(.skipsUnknown)
+      try field.operations.decode(record + field.offset, value, inner)
     }
   }
 }

@@ -50,6 +50,8 @@ public struct FieldOptions: OptionSet, Sendable {
   public static let optIn: FieldOptions = [.omitEmpty, .omitEmptyOnWire, FieldOptions(rawValue: 1 << 11)]
   /// Like `optIn`, but JSON shows the zero value too if its writer `showsZeroOptInFields`.
   public static let optInShown: FieldOptions = [.optIn, FieldOptions(rawValue: 1 << 12)]
+  /// In a request, unknown fields of the record in this field are skipped, as Consul skips them.
+  package static let skipsUnknown = FieldOptions(rawValue: 1 << 13)
 }
 
 /// One field of a record type: its names, its offset and the operations of its type.

@@ -52,9 +52,10 @@ package struct RequestHead: Equatable, Sendable {
     let length = name.utf8CodeUnitCount
     guard nameLengths & Self.lengthBit(length) != 0, let base = head.baseAddress else { return nil }
     var line = headersStart
-    // The parser accepts only lines that end with CR LF, have a colon, and contain no other CR.
-    while line + length < head.count, let found = Platform.find(0x0D, in: base + line, count: head.count - line) {
-      let end = found - base
+    // The parser accepts only lines that have a colon, and a CR nowhere but before their LF.
+    while line + length < head.count, let found = Platform.find(0x0A, in: base + line, count: head.count - line) {
+      let feed = found - base
+      let end = head[feed - 1] == 0x0D ? feed - 1 : feed
       // The empty line. What follows is the body.
       if end == line { return nil }
       if line + length < end, head[line + length] == UInt8(ascii: ":"),
@@ -62,7 +63,7 @@ package struct RequestHead: Equatable, Sendable {
       {
         return Span(start: line + length + 1, count: end - line - length - 1).trimmed(in: head)
       }
-      line = end + 2
+      line = feed + 1
     }
     return nil
   }

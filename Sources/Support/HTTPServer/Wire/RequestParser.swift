@@ -1,7 +1,7 @@
 import ProconsulSystem
 
-/// Reads the head of an HTTP/1 request (RFC 9112). Strict where leniency lets requests be smuggled: lines end with CR LF,
-/// no folded lines, no space before a colon, one body length.
+/// Reads the head of an HTTP/1 request (RFC 9112). Strict where leniency lets requests be smuggled: no bare CR,
+/// no folded lines, no space before a colon, one body length. As in Consul, a bare LF ends a line (section 2.2).
 enum RequestParser {
   static let headerCountMax = 200
 
@@ -35,19 +35,23 @@ enum RequestParser {
   /// Empty lines before a request line are ignored (RFC 9112 section 2.2).
   private static func emptyLines(_ bytes: UnsafeRawBufferPointer) -> Int {
     var place = 0
-    while place + 1 < bytes.count, bytes[place] == 0x0D, bytes[place + 1] == 0x0A, place < 8 { place += 2 }
+    while place < 8, let next = endOfEmptyLine(bytes, at: place) { place = next }
     return place
+  }
+
+  @inline(__always)
+  fileprivate static func endOfEmptyLine(_ bytes: UnsafeRawBufferPointer, at start: Int) -> Int? {
+    let place = start < bytes.count && bytes[start] == 0x0D ? start &+ 1 : start
+    return place < bytes.count && bytes[place] == 0x0A ? place &+ 1 : nil
   }
 
   /// The offset after the first empty line at or after `start`.
   private static func endOfHead(_ bytes: UnsafeRawBufferPointer, from start: Int) -> Int? {
     guard let base = bytes.baseAddress else { return nil }
     var place = max(start, 0)
-    while place + 4 <= bytes.count {
-      guard let found = Platform.find(0x0D, in: base + place, count: bytes.count - place - 3) else { return nil }
-      place = found - base
-      if bytes[place + 1] == 0x0A, bytes[place + 2] == 0x0D, bytes[place + 3] == 0x0A { return place + 4 }
-      place += 1
+    while place < bytes.count, let found = Platform.find(0x0A, in: base + place, count: bytes.count - place) {
+      place = found - base + 1
+      if let end = endOfEmptyLine(bytes, at: place) { return end }
     }
     return nil
   }
@@ -134,7 +138,7 @@ private struct HeadScanner {
   mutating func headers() throws(RequestError) {
     head.headersStart = place
     var count = 0
-    while !(place + 2 == bytes.count) {
+    while RequestParser.endOfEmptyLine(bytes, at: place) == nil {
       count += 1
       if count > RequestParser.headerCountMax { throw .headTooLarge }
       let name = try token(until: UInt8(ascii: ":"))
@@ -225,7 +229,10 @@ private struct HeadScanner {
     return true
   }
 
-  private mutating func takeLineEnd() -> Bool { take(0x0D) && take(0x0A) }
+  private mutating func takeLineEnd() -> Bool {
+    _ = take(0x0D)
+    return take(0x0A)
+  }
 }
 
 extension UInt8 {

@@ -92,7 +92,7 @@ import Testing
     "GET a HTTP/1.1\r\nHost: x\r\n\r\n", "GET * HTTP/1.1\r\nHost: x\r\n\r\n", "GET /a http/1.1\r\nHost: x\r\n\r\n",
     "GET /a HTTP/1.1\r\nHost : x\r\n\r\n", "GET /a HTTP/1.1\r\nHost: x\r\n folded\r\n\r\n",
     "GET /a HTTP/1.1\r\nHost: x\r\nNo colon\r\n\r\n", "GET /a HTTP/1.1\r\nHost: x\r\n: empty\r\n\r\n",
-    "GET /a HTTP/1.1\r\nHost: x\r\nX: a\u{0}b\r\n\r\n", "GET /a HTTP/1.1\nHost: x\r\n\r\n",
+    "GET /a HTTP/1.1\r\nHost: x\r\nX: a\u{0}b\r\n\r\n", "GET /a HTTP/1.1\rHost: x\r\n\r\n",
     "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n",
     "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n",
     "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: +1\r\n\r\n",
