@@ -31,8 +31,8 @@ enum LockCommand {
             $ consul lock service/backup/lock ./backup.sh
 
         If the lock is lost, or this command is interrupted, the program and all that it has started receive SIGTERM,
-        and SIGKILL five seconds later. Its environment contains CONSUL_LOCK_HELD=true. The token needs write access to
-        the prefix.
+        and SIGKILL five seconds later. Its environment contains CONSUL_LOCK_HELD=true. The token needs key:write for
+        the prefix, and session:write and agent:read for the agent's node.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [

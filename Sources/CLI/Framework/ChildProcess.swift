@@ -1,4 +1,5 @@
 import ProconsulProcesses
+import ProconsulSystem
 import Subprocess
 
 /// A program started for the user, with the terminal for its output and the environment that the user's shell would provide.
@@ -90,7 +91,7 @@ struct ChildProcess: Sendable {
   private func reason(_ error: any Error) -> String {
     if let error = error as? SubprocessError, error.code == .executableNotFound {
       return executable.contains("/")
-        ? "fork/exec \(executable): no such file or directory"
+        ? "fork/exec \(executable): \(FileSystem.exists(executable) ? "permission denied" : "no such file or directory")"
         : "exec: \"\(executable)\": executable file not found in $PATH"
     }
     return "\(error)"

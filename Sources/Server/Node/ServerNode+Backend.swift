@@ -317,7 +317,12 @@ extension ServerNode: Backend {
         settings.overload?.refused(.writes)
         completion(.failure(.overloaded(elsewhere: false)))
       }
-    } catch { completion(.failure(error)) }
+    } catch {
+      if error.isRefusal, let sync = request as? Fenced<CatalogRegister>, sync.epoch != nil {
+        blockedRegistrations.add(sync.arguments, in: scope)
+      }
+      completion(.failure(error))
+    }
   }
 
   private func execute<Request: WriteRequest>(

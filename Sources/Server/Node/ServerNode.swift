@@ -89,6 +89,7 @@ package final class ServerNode: Sendable {
   package let limiter: RequestLimiter
   package let throttles: ThrottleEnforcer
   package let callers = CallerSamples()
+  package let blockedRegistrations = BlockedRegistrations()
   let watchTurns = LoopTurns.forWatches()
   let syncQueue = SyncQueue()
   /// For `WriteRequest.waitsForItsTurn`.

@@ -87,6 +87,11 @@ package struct ServerStats: Record {
   package var descriptorLimit = 0
   /// Unset if there is no such certificate.
   package var certificateExpiry = Timestamp()
+  package var agentAuthorityExpiry = Timestamp()
+  /// Why servers with the same files refuse its certificate; "" if they do not.
+  package var certificateRefusal = ""
+  /// On the leader, the nodes whose agents may not register something.
+  package var blockedNodes: [String] = []
   package var rootExpiry = Timestamp()
   /// Unset until the renewal of the intermediate is overdue.
   package var signingExpiry = Timestamp()
@@ -122,6 +127,9 @@ package struct ServerStats: Record {
     $0.field("Descriptors", \.descriptors)
     $0.field("DescriptorLimit", \.descriptorLimit)
     $0.field("CertificateExpiry", \.certificateExpiry)
+    $0.field("AgentAuthorityExpiry", \.agentAuthorityExpiry)
+    $0.field("CertificateRefusal", \.certificateRefusal)
+    $0.field("BlockedNodes", \.blockedNodes)
     $0.field("RootExpiry", \.rootExpiry)
     $0.field("SigningExpiry", \.signingExpiry)
     $0.field("RefusedRequests", \.refusedRequests)

@@ -16,6 +16,8 @@ struct InterfaceCredentials: Sendable {
   private let certificate: CertificatePair?
   /// In seconds since 1970; nil for the certificate of the mesh.
   let expiry: Int?
+  /// The same for the CAs from files that this interface depends on.
+  let authorityExpiry: Int?
   let isCertificateFromFile: Bool
   /// Only those from files.
   let ownAuthorities: [NIOSSLCertificate]
@@ -34,6 +36,10 @@ struct InterfaceCredentials: Sendable {
     let mayUseAutomatic = interface != .grpc || settings.usesAutomaticCertificate
     var found = try settings.loadCertificate()
     isCertificateFromFile = found != nil
+    let chain = found?.chain ?? []
+    let ofIssuers = chain.first.flatMap { (Array(chain.dropFirst()) + (own ?? [])).expiry(ofIssuersOf: $0) }
+    // Once the last CA has expired, no other side can be verified.
+    authorityExpiry = [ofIssuers, own?.map { Int($0.notValidAfter) }.max()].compactMap(\.self).min()
     if found == nil, mayUseAutomatic { found = try automatic?.loadCertificate() }
     expiry = found?.chain.first.map { Int($0.notValidAfter) }
     if found == nil { found = try mesh?.loadCertificate() }
@@ -140,7 +146,7 @@ struct InterfaceCredentials: Sendable {
     }
   }
 
-  var names: CertificateNames? { certificate?.chain.first.map { CertificateNames($0) } }
+  var leaf: NIOSSLCertificate? { certificate?.chain.first }
 
   var clientConfiguration: TLSConfiguration { Self.clientConfiguration(settings, authorities, certificate) }
 

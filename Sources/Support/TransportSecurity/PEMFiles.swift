@@ -17,7 +17,8 @@ public enum PEMFiles {
   }
 
   public static func privateKey(_ path: String) throws(PEMFileError) -> NIOSSLPrivateKey {
-    guard let key = try? NIOSSLPrivateKey(bytes: try read(path), format: .pem) else { throw .noKey(path: path) }
+    let bytes = try read(path)
+    guard let key = try? NIOSSLPrivateKey(bytes: bytes, format: .pem) else { throw .noKey(path: path) }
     return key
   }
 

@@ -152,6 +152,9 @@ public final class TransportSecurity: Sendable {
     state.withLock { state in state.interfaces.values.filter(\.isCertificateFromFile).compactMap(\.expiry).min() }
   }
 
+  /// The same for the CAs in files.
+  package var authorityExpiry: Int? { state.withLock { state in state.interfaces.values.compactMap(\.authorityExpiry).min() } }
+
   /// The context for a connection to the server port that began this way; nil without a certificate.
   public func serverContext(_ opening: RPCOpening) -> NIOSSLContext? {
     state.withLock { state in
@@ -201,7 +204,8 @@ public final class TransportSecurity: Sendable {
   }
 
   /// The names in this agent's certificate for internal RPC; nil without one.
-  package var rpcCertificateNames: CertificateNames? { state.withLock { $0.interfaces[.internalRPC] }?.names }
+  package var rpcCertificateNames: CertificateNames? { rpcCertificate.map { CertificateNames($0) } }
+  var rpcCertificate: NIOSSLCertificate? { state.withLock { $0.interfaces[.internalRPC] }?.leaf }
 
   /// Whether servers must present a certificate from a trusted CA, which rules out cleartext connections.
   public func verifiesOutgoing(_ interface: Interface) -> Bool {

@@ -7,11 +7,13 @@ import ProconsulTelemetry
 /// The catalog of the agent's servers: local state on a server, remote servers on a client agent.
 ///
 /// Lookups beyond the catalog go to `other`.
-package struct BackendCatalog: DNSCatalog {
+package final class BackendCatalog: DNSCatalog {
   private let backend: any Backend
   private let cache: AgentCache?
   private let other: (any DNSCatalog)?
   private let token: @Sendable () -> String
+  /// Is told of lookups that the token may be to blame for.
+  private let foundNothing: @Sendable () -> Void
   /// The agent's node, for prepared queries "near" it.
   private let nodeName: String
 
@@ -21,13 +23,14 @@ package struct BackendCatalog: DNSCatalog {
   ///   - token: the token for lookups (`acl.tokens.dns`, else the default one), read for each lookup because it may change.
   package init(
     backend: any Backend, cache: AgentCache? = nil, nodeName: String = "", other: (any DNSCatalog)? = nil,
-    token: @escaping @Sendable () -> String = { "" }
+    token: @escaping @Sendable () -> String = { "" }, foundNothing: @escaping @Sendable () -> Void = {}
   ) {
     self.backend = backend
     self.cache = cache
     self.nodeName = nodeName
     self.other = other
     self.token = token
+    self.foundNothing = foundNothing
   }
 
   package func find(
@@ -220,10 +223,15 @@ package struct BackendCatalog: DNSCatalog {
     _ result: Result<Answer<Reply>, ServerError>, _ datacenter: String, _ transform: (Reply) -> CatalogAnswer
   ) -> CatalogAnswer {
     switch result {
-    case .success(let answer): answer.lastGoodAge == nil ? transform(answer.value) : .lastGood(transform(answer.value))
-    case .failure(.noPathToDatacenter) where !isKnown(datacenter): .notFound
-    case .failure(.permissionDenied), .failure(.denied): .notFound
-    case .failure(let error): .failed(error.description)
+    case .success(let answer):
+      let found = transform(answer.value)
+      if case .instances(let instances) = found, instances.isEmpty { foundNothing() }
+      return answer.lastGoodAge == nil ? found : .lastGood(found)
+    case .failure(.noPathToDatacenter) where !isKnown(datacenter): return .notFound
+    case .failure(.permissionDenied), .failure(.denied): return .notFound
+    case .failure(let error):
+      if error.isRefusal { foundNothing() }
+      return .failed(error.description)
     }
   }
 

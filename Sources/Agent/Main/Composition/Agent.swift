@@ -97,6 +97,8 @@ package final class Agent: Sendable {
   let auditedCalls = AuditJournal()
   let tokenStore: AgentTokenStore
   let credentials: AgentCredentials
+  /// Nil unless ACLs are enforced.
+  let dnsToken: DNSTokenCheck?
   let dns: DNSServer?
   let watches = AgentWatches(logger: LogOutput.logger("agent.watches"))
   let keyrings: KeyringStore
@@ -167,6 +169,9 @@ package final class Agent: Sendable {
       settings?.usage = usage
       access = settings.map { RemoteTokenResolver($0, backend: servers, on: loop) }
     }
+    var enforcing: (any AuthorizerResolver)? = access
+    if let server { enforcing = server.access }
+    dnsToken = (configuration.acl.dryRun ? nil : enforcing).map { DNSTokenCheck($0, credentials, node: configuration.nodeName, in: configuration.scope) }
     access?.setRecoveryToken(Secret(configuration.acl.tokens.agentRecovery))
     var localSettings = LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory)
     localSettings.clusterSize = { [members] in members.datacenterSize }
@@ -186,7 +191,7 @@ package final class Agent: Sendable {
       leaderElected: { [local] in local.serversAvailable() },
       shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
     dns = try DNSServer.make(
-      configuration, backend: backend, cache: cache, credentials: credentials, usage: usage, group: group)
+      configuration, backend: backend, cache: cache, credentials: credentials, usage: usage, tokenCheck: dnsToken, group: group)
     api = Mutex(nil)
   }
 

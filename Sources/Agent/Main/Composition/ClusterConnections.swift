@@ -81,6 +81,11 @@ struct ClusterConnections: Sendable {
         let configured = settings.candidates
         settings.candidates = { Array(Set(await configured() + Self.addresses(members))) }
         settings.token = { credentials.agent }
+        settings.nextManualAuthorities = { [backend] in
+          // All agents together ask about 25 times a second at most.
+          let pause = Duration.seconds(10 + members.datacenterSize / 25) * Double.random(in: 0.8...1)
+          return (try? await Task.sleep(for: pause)) == nil ? nil : await backend.manualAuthorities()
+        }
         return AutoEncryption(
           settings, backend: backend, security: security, on: group.next(),
           logger: LogOutput.logger("agent.auto_config"))
@@ -144,6 +149,7 @@ struct ClusterConnections: Sendable {
     views = nil
     var methods = RPCMethods.Settings()
     methods.audit = configuration.audit.rpcEnabled ? audit : nil
+    methods.authorities = AutoEncryptSettings(security)
     methods.vitals = { ServerStats(server, security, dataDirectory: dataDirectory ?? "", members) }
     var protocols = ServerProtocols(
       methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,

@@ -199,7 +199,7 @@ extension DNSServer {
   /// Nil if DNS is disabled.
   static func make(
     _ configuration: RuntimeConfiguration, backend: any Backend, cache: AgentCache,
-    credentials: AgentCredentials, usage: UsageJournal?, group: any EventLoopGroup
+    credentials: AgentCredentials, usage: UsageJournal?, tokenCheck: DNSTokenCheck?, group: any EventLoopGroup
   ) throws -> DNSServer? {
     let addresses = configuration.addresses.dns.compactMap { address -> String? in
       if case .ip(let ip, _) = address { ip.description } else { nil }
@@ -211,7 +211,7 @@ extension DNSServer {
         let token = credentials.dns
         usage?.note(token)
         return token
-      },
+      } foundNothing: { tokenCheck?.foundNothing() },
       group: group,
       observer: DNSMetrics(node: configuration.nodeName), logger: LogOutput.logger("agent.dns"))
   }

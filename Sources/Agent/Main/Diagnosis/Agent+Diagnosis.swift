@@ -44,7 +44,7 @@ extension Agent {
           + (cluster.gateways?.discovery.reports ?? []), now: own.time, proxies: proxies,
         peerings: await peerings,
         remoteServers: members.members(of: .wan).filter { $0.datacenter != members.datacenter },
-        gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status
+        gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status, dnsProblem: await dnsToken?.currentProblem
       ).diagnosis
     }
   }
@@ -114,6 +114,7 @@ extension ServerStats {
       authorityStopsSigning = problem.stopsSigning
     }
     if let expiry = security.fileCertificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
+    if let expiry = security.authorityExpiry { agentAuthorityExpiry = Timestamp(unixSeconds: Int64(expiry)) }
     if let disk = FileSystem.usage(at: dataDirectory) {
       diskBytes = disk.size
       diskBytesFree = disk.available
@@ -130,6 +131,8 @@ extension ServerStats {
     droppedAuditEvents = registry.recent("audit.dropped").count
     droppedLogLines = registry.recent("log.dropped").count
     if let server {
+      certificateRefusal = security.refusal(by: security, datacenter: server.datacenter, now: Int(WallClock.seconds)) ?? ""
+      blockedNodes = server.blockedRegistrations.nodes(in: server.store.current)
       busiest = server.callers.busiest(accessor: server.accessor)
       throttles = server.throttles.all
     }

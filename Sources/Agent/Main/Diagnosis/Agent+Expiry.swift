@@ -37,6 +37,7 @@ extension Agent {
   private var expiries: [ExpiryWarnings.Certificate: Int64] {
     var expiries: [ExpiryWarnings.Certificate: Int64] = [:]
     expiries[.agent] = security.fileCertificateExpiry.map { Int64($0) }
+    expiries[.agentAuthority] = security.authorityExpiry.map { Int64($0) }
     if let (root, signing) = server?.authorityExpiry {
       expiries[.meshRoot] = root
       if signing != root { expiries[.meshIntermediate] = signing }

@@ -39,11 +39,13 @@ struct Examination {
   var gatewayProblems: [String: String] = [:]
   /// Nil if the examining agent keeps no answers.
   var lastGood: AnswerKeeper.Status?
+  /// Why the examining agent's token for DNS finds nothing.
+  var dnsProblem: String?
 
   var diagnosis: Diagnosis {
     Diagnosis(
       consensus + lastGoodFindings + discovery + deadMembers + partitionFindings + versions + disks + clocks
-        + certificates + descriptors
+        + certificates + tokens + descriptors
         + load + callers + throttles
         + proxyFindings + peeringFindings + federationFindings)
   }

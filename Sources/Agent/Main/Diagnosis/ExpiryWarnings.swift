@@ -5,12 +5,14 @@ import ProconsulAgentConfiguration
 struct ExpiryWarnings {
   enum Certificate: String {
     case agent = "agent"
+    case agentAuthority = "agent CA"
     case meshRoot = "mesh root"
     case meshIntermediate = "mesh intermediate"
 
     var remedy: String {
       switch self {
       case .agent: "replace its files and run `consul reload`"
+      case .agentAuthority: "add a new CA to the ca_file of every agent, and then replace their certificates"
       case .meshRoot: "rotate it with `consul connect ca set-config`"
       case .meshIntermediate:
         "the leader renews it after half its lifetime; if that is overdue, run `consul operator diagnose`"

@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import Model
 import ProconsulAgentConfiguration
@@ -47,6 +48,20 @@ extension Agent {
     logger.info("configuration reloaded")
   }
 
+  /// Refuses certificates that servers with the same files would not accept. If those in force are no better, other options must
+  /// still be reloadable.
+  private func rehearse(_ next: TransportSecurity, in datacenter: String) throws {
+    let now = Int(WallClock.seconds)
+    guard security.refusal(by: security, datacenter: datacenter, now: now) == nil else { return }
+    if let reason = next.refusal(by: next, datacenter: datacenter, now: now) {
+      throw AgentError.configuration("other agents would refuse this server's new certificate: \(reason)")
+    }
+    guard let reason = next.refusal(by: security, datacenter: datacenter, now: now) else { return }
+    logger.warning(
+      "agents that still have the former TLS files can make no new connection to this server: reload them too",
+      metadata: ["reason": "\(reason)"])
+  }
+
   /// Prepares the change of one component. Applying it cannot fail.
   private func change(
     of part: ReloadPart, to new: RuntimeConfiguration
@@ -55,6 +70,7 @@ extension Agent {
     case .node: return { [local, nodeID] in local.setNode(LocalNode(new, nodeID: nodeID)) }
     case .tokens: return { self.useTokens(new.acl.tokens) }
     case .tls:
+      if new.isServer { try rehearse(TransportSecurity(AgentTLSSettings(new)), in: new.datacenter) }
       let change = try security.updating(to: AgentTLSSettings(new))
       return { [local, security] in
         change()

@@ -15,7 +15,9 @@ import NIOCore
     init?(_ configuration: ClientConfiguration) throws(ClientError) {
       let settings = try configuration.tls.load()
       guard configuration.address.isSecure else { return nil }
-      do { context = try NIOSSLContext(configuration: settings) } catch { throw .configuration("tls: \(error)") }
+      do { context = try NIOSSLContext(configuration: settings) } catch NIOSSLError.failedToLoadPrivateKey {
+        throw .configuration(TLSError.Problem.keyMismatch.description)
+      } catch { throw .configuration("tls: \(error)") }
       nameCheck = ServerNameCheck(expected: configuration.expectedServerName)
       self.configuration = configuration
     }

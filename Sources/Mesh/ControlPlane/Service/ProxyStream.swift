@@ -51,6 +51,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     /// The time of the last NACK; nil once the resource has been resent.
     var refusedAt: NIODeadline?
     var retries = 0
+    var hasRefusedSecret = false
     /// Whether rejected resources are being resent. The previous problems stay in the status until Envoy responds.
     var isRetrying = false
     var retried: (problems: [String], closed: [String])?
@@ -270,8 +271,9 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     }
     for response in confined.delivery.responses() {
       let encoded = response.encoded { name in
-        response.type == .endpoints
-          ? confined.endpoints[name]?.encoded : confined.resources?[response.type]?[name].map(EncodedResource.init)
+        if response.type == .endpoints { return confined.endpoints[name]?.encoded }
+        let resource = confined.resources?[response.type]?[name]
+        return (confined.hasRefusedSecret ? resource?.distinguished(by: response.nonce) : resource).map(EncodedResource.init)
       }
       call.send(ByteBuffer(grpcMessage: encoded))
       update(response.type) { $0.sentAt = WallClock.now() }
@@ -294,6 +296,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     case .accepted(let type): update(type) { $0.acceptedAt = WallClock.now() }
     case .refused(let type, let names, let reason):
       confined.refusedAt = .now()
+      if type == .secret { confined.hasRefusedSecret = true }
       confined.isRetrying = false
       confined.retried = nil
       log(.warning, "Envoy rejected its configuration", "\(type.plural) \(names.joined(separator: ", ")): \(reason)")

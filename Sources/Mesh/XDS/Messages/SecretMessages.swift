@@ -5,6 +5,8 @@ import ProconsulProxySpec
 ///
 /// Envoy drains the connections of a listener or cluster that changes, but not when a secret changes that they refer to by name.
 struct NamedSecret {
+  static let rootsPrefix = "consul/roots"
+
   let name: String
   /// Made only where it is sent; nil if nothing has the name.
   let content: () -> Dynamic?
@@ -61,19 +63,19 @@ extension Translation {
   // MARK: Roots
 
   private var ownRoots: NamedSecret {
-    NamedSecret(name: "consul/roots") { ["trustedCa": .roots(snapshot.identity.roots)] }
+    NamedSecret(name: NamedSecret.rootsPrefix) { ["trustedCa": .roots(snapshot.identity.roots)] }
   }
 
   func roots(of tls: ClusterTLS, cluster: String) -> NamedSecret {
     tls.roots.isEmpty
-      ? ownRoots : NamedSecret(name: "consul/roots/cluster/\(cluster)") { ["trustedCa": .roots(tls.roots)] }
+      ? ownRoots : NamedSecret(name: NamedSecret.rootsPrefix + "/cluster/\(cluster)") { ["trustedCa": .roots(tls.roots)] }
   }
 
   /// With peers, Envoy's SPIFFE validator picks the roots by the trust domain in the caller's certificate.
   func roots(of tls: ListenerTLS) -> NamedSecret {
     if tls.peerRoots.isEmpty { return ownRoots }
     let peers = tls.peerRoots.sorted { $0.key < $1.key }
-    return NamedSecret(name: "consul/roots/peers/" + peers.map(\.key).joined(separator: ",")) {
+    return NamedSecret(name: NamedSecret.rootsPrefix + "/peers/" + peers.map(\.key).joined(separator: ",")) {
       let domains = ([(snapshot.trustDomain, snapshot.identity.roots)] + peers).map { name, roots -> Dynamic in
         ["name": .string(name), "trustBundle": .roots(roots)]
       }

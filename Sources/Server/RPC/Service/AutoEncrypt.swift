@@ -8,6 +8,8 @@ package import TransportSecurity
 
 /// What a server provides to agents without a certificate (`auto_encrypt.allow_tls`).
 package struct AutoEncryptSettings: Sendable {
+  fileprivate static let authoritiesMethod = "Status.AgentCAs"
+
   private let security: TransportSecurity
 
   package init(_ security: TransportSecurity) { self.security = security }
@@ -17,7 +19,20 @@ package struct AutoEncryptSettings: Sendable {
   var verifiesServerHostname: Bool { security.verifiesServerHostname(.internalRPC) }
 }
 
+extension ClusterBackend {
+  /// The CAs in the files of this client's server; nil if it does not tell them.
+  package func manualAuthorities() async -> [String]? {
+    guard !servers.includesConsul, let address = servers.first else { return nil }
+    return try? await ask(address, AutoEncryptSettings.authoritiesMethod, DCSpecificRequest(), on: client.anyLoop) as [String]
+  }
+}
+
 extension RPCMethodTable {
+  /// It needs no token: the certificates of CAs are public.
+  mutating func registerAuthorities(_ settings: AutoEncryptSettings) {
+    thisServer(AutoEncryptSettings.authoritiesMethod) { (_, _: DCSpecificRequest) in settings.manualAuthorities }
+  }
+
   /// The methods for agents without a certificate.
   mutating func registerUncertified(_ settings: AutoEncryptSettings?) {
     registerAutoConfiguration()

@@ -18,6 +18,8 @@ package final class RPCMethods: Sendable {
     package var audit: AuditLog?
     /// Collects diagnostics of this server's process, on a thread that may block.
     package var vitals: (@Sendable () -> ServerStats)?
+    /// Tells client agents the CAs in this server's files.
+    package var authorities: AutoEncryptSettings?
     /// Timeout for the rest of a request, unless it keeps making progress.
     package var requestTimeout = TimeAmount.seconds(10)
 
@@ -44,6 +46,7 @@ package final class RPCMethods: Sendable {
     var table = RPCMethodTable(backend: backend, server: server)
     table.registerAll()
     if let vitals = settings.vitals { table.registerVitals(vitals) }
+    if let authorities = settings.authorities { table.registerAuthorities(authorities) }
     reads = table.reads
     // Client agents that cannot resolve tokens would deny every request.
     dispensable = table.reads.filter { !$0.hasPrefix("ACL.") }

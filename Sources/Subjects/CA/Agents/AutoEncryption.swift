@@ -47,6 +47,8 @@ package final class AutoEncryption: Sendable {
     package var firstCertificate: @Sendable (_ request: String, _ server: String) async throws -> AgentCertificate
     /// Called with every new certificate, so that it can be stored.
     package var observe: @Sendable (AgentCertificate, PrivateKey) -> Void = { _, _ in }
+    /// Asks a server for the CAs in its files, in PEM, after a pause that suits the size of the cluster. Nil if none tells.
+    package var nextManualAuthorities: (@Sendable () async -> [String]?)?
     /// The prefix of log messages.
     package var feature = "auto_encrypt"
     /// The first delay after all servers failed; doubles up to `retryMax`.
@@ -82,6 +84,7 @@ package final class AutoEncryption: Sendable {
     var timer: Scheduled<Void>?
     var following: (any PendingQuery)?
     var search: Task<Void, Never>?
+    var polling: Task<Void, Never>?
     var isRenewing = false
     var observers: [@Sendable () -> Void] = []
   }
@@ -127,6 +130,7 @@ package final class AutoEncryption: Sendable {
       confined.state = .stopped
       confined.timer?.cancel()
       confined.search?.cancel()
+      confined.polling?.cancel()
       confined.following?.cancel()
     }
   }
@@ -247,10 +251,28 @@ package final class AutoEncryption: Sendable {
     }
   }
 
+  /// The CAs that came with the first certificate must not outlast those in the servers' files: one may have been compromised.
+  private func followManualAuthorities() {
+    guard confined.polling == nil, let next = settings.nextManualAuthorities else { return }
+    confined.polling = Task { [weak self, loop] in
+      while !Task.isCancelled {
+        guard let authorities = await next(), !Task.isCancelled, let self else { continue }
+        loop.execute { self.trust(authorities) }
+      }
+    }
+  }
+
+  private func trust(_ authorities: [String]) {
+    guard case .active(var active) = confined.state, Set(authorities) != Set(active.certificate.manualAuthorities) else { return }
+    active.certificate.manualAuthorities = authorities
+    if use(active) { logger.info("\(settings.feature): the servers' CAs have changed", metadata: ["count": "\(authorities.count)"]) }
+  }
+
   /// Watches the CA roots. New roots are trusted immediately; a new active root requires a new certificate.
   private func follow() {
     guard case .active(let active) = confined.state else { return }
     confined.following?.cancel()
+    followManualAuthorities()
     let index = max(active.certificate.rootsIndex, 1)
     confined.following = RepeatedQuery.roots(after: index, backend: backend, on: loop, token: settings.token) {
       [weak self] answer in

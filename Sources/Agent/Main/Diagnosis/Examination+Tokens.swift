@@ -1,0 +1,21 @@
+import ProconsulOperator
+
+extension Examination {
+  /// Agents whose own tokens are missing or too weak; no finding otherwise.
+  var tokens: [Finding] {
+    var findings: [Finding] = []
+    let blocked = Set(measured.flatMap(\.vitals.blockedNodes))
+    if !blocked.isEmpty {
+      findings.append(
+        Finding(
+          "tokens", .warning, "ACLs block registrations of \(list(Array(blocked))), so the catalog is out of date.",
+          remedy: "Look for \"blocked by ACLs\" in their logs. A node needs `consul acl set-agent-token agent TOKEN`, and a service "
+            + "a token with service:write in its definition."))
+    }
+    if let dnsProblem {
+      findings.append(
+        Finding("tokens", .warning, "DNS at this agent finds no service, because \(dnsProblem).", remedy: DNSTokenCheck.remedy))
+    }
+    return findings
+  }
+}

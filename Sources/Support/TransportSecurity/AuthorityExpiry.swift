@@ -1,0 +1,26 @@
+import NIOSSL
+import X509
+
+extension [NIOSSLCertificate] {
+  /// When the first of the CAs expires that a certificate depends on, in seconds since 1970. A file may also hold former CAs and
+  /// unrelated ones, and a renewed CA beside its old certificate.
+  ///
+  /// - Returns: nil if none of these has issued it.
+  func expiry(ofIssuersOf leaf: NIOSSLCertificate) -> Int? {
+    func parsed(_ certificate: NIOSSLCertificate) -> Certificate? { try? Certificate(derEncoded: certificate.toDERBytes()) }
+    var candidates = compactMap { one in parsed(one).map { (certificate: $0, expiry: Int(one.notValidAfter)) } }
+    candidates.sort { $0.expiry > $1.expiry }
+    var expiries: [Int] = []
+    var next = parsed(leaf)
+    while let child = next, child.issuer != child.subject,
+      let place = candidates.firstIndex(where: {
+        $0.certificate.subject == child.issuer && $0.certificate.publicKey.isValidSignature(child.signature, for: child)
+      })
+    {
+      let issuer = candidates.remove(at: place)
+      expiries.append(issuer.expiry)
+      next = issuer.certificate
+    }
+    return expiries.min()
+  }
+}

@@ -1,0 +1,44 @@
+import NIOCore
+import NIOEmbedded
+import NIOSSL
+
+extension TransportSecurity {
+  /// Why a server with the settings of `peer` could not connect to this one; nil if it could. Open connections outlast a change of
+  /// certificates, so a wrong one would otherwise show only at the next restart.
+  ///
+  /// - Parameter now: seconds since 1970.
+  package func refusal(by peer: TransportSecurity, datacenter: String, now: Int) -> String? {
+    guard let accepting = serverContext(.announced), let dialling = peer.rpcClientContext else { return nil }
+    let name = peer.verifiesServerHostname(.internalRPC) ? peer.serverHostname(datacenter: datacenter) : ""
+    let failure = HandshakeFailure(expected: name, now: now)
+    if !name.isEmpty, let reason = failure.refusal(rpcCertificate) { return reason }
+    do {
+      try Self.shakeHands(NIOSSLClientHandler(context: dialling, serverHostname: name.isEmpty ? nil : name), NIOSSLServerHandler(context: accepting))
+      return nil
+    } catch {
+      return failure.describe(error, certificate: rpcCertificate)
+    }
+  }
+
+  /// In memory, so that the TLS library judges chains, purposes, versions and ciphers as it does on the network.
+  private static func shakeHands(_ client: NIOSSLClientHandler, _ server: NIOSSLServerHandler) throws {
+    let ends = [EmbeddedChannel(handler: server), EmbeddedChannel(handler: client)]
+    defer {
+      for end in ends {
+        end.close(promise: nil)
+        // An end waits for the other to confirm the close.
+        end.embeddedEventLoop.advanceTime(by: .minutes(1))
+      }
+    }
+    for end in ends { end.connect(to: try SocketAddress(ipAddress: "192.0.2.1", port: 1), promise: nil) }
+    var isTalking = true
+    while exchange(&isTalking, with: false) {
+      for (sender, receiver) in zip(ends, ends.reversed()) {
+        while let bytes = try sender.readOutbound(as: ByteBuffer.self) {
+          isTalking = true
+          try receiver.writeInbound(bytes)
+        }
+      }
+    }
+  }
+}
