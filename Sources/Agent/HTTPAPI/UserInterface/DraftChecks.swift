@@ -73,7 +73,9 @@ struct ParsedDraft: Record {
           warnings.append("There is no rule, so this policy grants nothing")
         }
       case .configEntry:
-        let entry = try ConfigEntry(body: HCL.parse(text).plain, blocks: true, acceptsNamespaces: true)
+        let document = try HCL.parse(text)
+        try document.requireSingleRecord()
+        let entry = try ConfigEntry(body: document.plain, blocks: true, acceptsNamespaces: true)
         json = entry.record.json
         warnings = entry.caveats
       }

@@ -29,6 +29,7 @@ enum ConfigEntryFile {
     } catch {
       throw CommandFailure(failure + failure + error.description)
     }
+    do { try document.requireSingleRecord() } catch { throw CommandFailure(failure + error.description) }
     do throws(ConfigEntryError) {
       return try ConfigEntry(body: document.plain, blocks: true, acceptsNamespaces: true)
     } catch {

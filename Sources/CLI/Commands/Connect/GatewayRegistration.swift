@@ -1,3 +1,4 @@
+import Basics
 import ConsulClient
 import Model
 import ProconsulAgentConfiguration
@@ -87,6 +88,22 @@ struct GatewayRegistration {
     outerAddress = try Self.place(
       invocation[Self.wan], Self.wan, defaultPort: address?.port ?? Self.defaultPort)
     for (name, text) in invocation[Self.bind] { bindings[name] = try Self.place(text, Self.bind, defaultPort: nil) }
+    if registers { warnOfForeignAddresses(invocation.console) }
+  }
+
+  private static func isHost(_ text: String) -> Bool {
+    IPAddress(String(text.prefix { $0 != "%" })) != nil || text.allSatisfy { $0.isLetter || $0.isNumber || "-._".contains($0) }
+  }
+
+  /// Only a warning: the proxy may run on another machine than this command, or the address may appear later.
+  private func warnOfForeignAddresses(_ console: Console) {
+    let interfaces = NetworkInterface.ofThisHost()
+    let places = bindings.isEmpty ? [address].compactMap(\.self) : Array(bindings.values)
+    for host in Set(places.map(\.host)).subtracting(["", "0.0.0.0", "::"]).sorted() {
+      let isOwn = IPAddress(host).map { ip in interfaces.contains { $0.address == ip || ($0.flags.contains("loopback") && $0.network.contains(ip)) } }
+      if isOwn == true { continue }
+      console.warn("\(host) is no IP address of this machine, so the gateway cannot listen on it here. Say where it listens with -bind-address")
+    }
   }
 
   private static func place<Value>(
@@ -99,7 +116,7 @@ struct GatewayRegistration {
     } catch {
       throw CommandFailure("Invalid -\(flag.name): \(error)")
     }
-    guard let place = HostPort(resolved, defaultPort: defaultPort), place.port <= 65535 else {
+    guard let place = HostPort(resolved, defaultPort: defaultPort), place.port <= 65535, isHost(place.host) else {
       throw CommandFailure("Invalid -\(flag.name): \(resolved.goQuoted) is not an address with a port")
     }
     return place

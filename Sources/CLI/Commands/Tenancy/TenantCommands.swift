@@ -43,6 +43,7 @@ enum TenantCommands {
     let path = try argument(invocation, "the file with the \(kind), or - for standard input")
     return try await explaining("Failed to read the \(kind)") {
       let document = try HCL.parse(invocation.text(of: path == "-" ? path : "@" + path))
+      try document.requireSingleRecord()
       var context = DecodingContext(.configuration, refusesUnknown: true)
       context.acceptsOptInFields = true
       return try Value(from: document.plain, context)

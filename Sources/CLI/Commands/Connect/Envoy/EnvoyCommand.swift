@@ -17,8 +17,7 @@ enum EnvoyCommand {
   // Consul's default, so that -bootstrap prints what Consul prints.
   private static let version = Flag.string(
     "envoy-version", default: "1.34.1",
-    "Envoy version for which -bootstrap generates the configuration; without -bootstrap it is detected. "
-      + "For Envoy 1.40, pass 1.35 or later if the agent's gRPC port uses TLS and no CA is given.")
+    "Envoy version for which -bootstrap generates the configuration. Without this flag, that of an installed Envoy is used.")
   private static let anyVersion = Flag.bool(
     "ignore-envoy-compatibility",
     "Start Envoy even if it is older than what the agent supports, and do not warn of an untested one.")
@@ -64,8 +63,7 @@ enum EnvoyCommand {
 
       if invocation[bootstrap] {
         var configuration = try await configuration(invocation, connection)
-        // Scripts pass arbitrary values here, because Consul ignores the flag.
-        configuration.version = EnvoyVersion(invocation[version]) ?? .oldest
+        configuration.version = await printedVersion(for: configuration.agent, invocation)
         // A printed configuration is read elsewhere, such as in a container, and Envoy exits if a file is missing.
         configuration.agent.certificate = nil
         invocation.console.out(try configuration.json().prettyText)
@@ -85,6 +83,18 @@ enum EnvoyCommand {
         return status
       }
     }
+  }
+
+  /// The version matters only for TLS without a CA, which Consul writes in a way that Envoy 1.40 refuses.
+  private static func printedVersion(for agent: EnvoyBootstrap.Agent, _ invocation: Invocation) async -> EnvoyVersion {
+    // Scripts pass arbitrary values here, because Consul ignores the flag.
+    let given = EnvoyVersion(invocation[version]) ?? .oldest
+    guard agent.usesTLS, agent.authorities.isEmpty, !invocation.values.has(version) else { return given }
+    if let installed = try? await EnvoyProgram.find(invocation[binary], in: invocation.environment) { return installed.version }
+    invocation.console.warn(
+      "There is no CA for the agent's gRPC port, so trusted_ca is empty, and Envoy 1.40 will not start. Pass -envoy-version, "
+        + "-grpc-ca-file, or a port without TLS as -grpc-addr")
+    return given
   }
 
   private static func prepare(_ invocation: Invocation, _ connection: AgentlessClient) async throws -> (
