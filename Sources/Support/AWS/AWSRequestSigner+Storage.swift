@@ -48,7 +48,7 @@ extension AWSRequestSigner {
     sent.body = request.body
     sent.answerLimit = request.answerLimit
     sent.timeout = .minutes(3)
-    return ProviderFlow.askingAWS(sent).map { (response) throws(ProviderError) in
+    return ProviderFlow.askingAWS(sent, isPatient: true).map { (response) throws(ProviderError) in
       guard response.isSuccess else { throw .provider(AWSErrorResponse.reason(response)) }
       return response
     }

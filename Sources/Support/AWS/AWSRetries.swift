@@ -12,9 +12,9 @@ extension RetryRule {
 
 extension RequestFlow where Value == OutboundResponse {
   /// - Returns: the last response, whatever its status.
-  package static func askingAWS(_ request: OutboundRequest, retries: Int = 2) -> RequestFlow {
+  package static func askingAWS(_ request: OutboundRequest, retries: Int = 2, isPatient: Bool = false) -> RequestFlow {
     var request = request
-    request.retry = .aws(retries: retries)
+    request.retry = isPatient ? .aws().patient : .aws(retries: retries)
     return asking(request) { .done($0) }
   }
 }

@@ -45,12 +45,15 @@ struct AgeHeader {
     var stanzas: [Stanza] = []
     while let line = lines.popFirst() {
       let words = line.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
-      guard words.first == "->", let last = lines.firstIndex(where: { $0.utf8.count != Self.lineLength }),
+      guard words.first == "->", words.count > 1, words.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy((0x21...0x7E).contains) }),
+        let last = lines.firstIndex(where: { $0.utf8.count != Self.lineLength }), lines[last].utf8.count < Self.lineLength,
         let body = Self.bytes(lines[...last].joined())
       else { throw Self.malformed }
       stanzas.append(Stanza(arguments: Array(words.dropFirst()), body: body))
       lines = lines[(last + 1)...]
     }
+    // A passphrase also vouches for the file's author, so the format allows no other recipient beside it.
+    if stanzas.count > 1, stanzas.contains(where: { $0.arguments.first == "scrypt" }) { throw Self.malformed }
     self.stanzas = stanzas
     self.code = code
     signed = Array(head[..<mark.upperBound])

@@ -40,6 +40,7 @@ package struct AgeRecipient: Sendable, Equatable {
     let ephemeral = Curve25519.KeyAgreement.PrivateKey()
     let share = Array(ephemeral.publicKey.rawRepresentation)
     let secret = try ephemeral.sharedSecretFromKeyAgreement(with: .init(rawRepresentation: bytes))
+    if secret.isZero { throw AgeError("a recipient is a weak key, for which anybody could decrypt the file") }
     let box = try ChaChaPoly.seal(
       fileKey, using: wrapKey(secret, share: share), nonce: .init(data: Self.nonce))
     return AgeHeader.Stanza(arguments: [Self.type, AgeHeader.text(share)], body: Array(box.ciphertext) + box.tag)
@@ -75,13 +76,17 @@ package struct AgeIdentity: Sendable {
   /// Nil if the stanza is for another key.
   func fileKey(in stanza: AgeHeader.Stanza) throws(AgeError) -> [UInt8]? {
     guard stanza.arguments.first == AgeRecipient.type else { return nil }
-    // Key agreement fails for a share that gives the secret zero.
     guard stanza.arguments.count == 2, stanza.body.count == 32, let share = AgeHeader.bytes(stanza.arguments[1]),
-      let secret = try? key.sharedSecretFromKeyAgreement(with: .init(rawRepresentation: share))
+      let secret = try? key.sharedSecretFromKeyAgreement(with: .init(rawRepresentation: share)), !secret.isZero
     else { throw AgeHeader.malformed }
     let box = try? ChaChaPoly.SealedBox(combined: AgeRecipient.nonce + stanza.body)
     return box.flatMap { try? ChaChaPoly.open($0, using: recipient.wrapKey(secret, share: share)) }.map(Array.init)
   }
+}
+
+extension SharedSecret {
+  /// A point of low order gives this secret with any key, and the library does not refuse it.
+  fileprivate var isZero: Bool { SymmetricKey(data: self) == SymmetricKey(data: [UInt8](repeating: 0, count: 32)) }
 }
 
 /// A file has one key a line, and comments that begin with `#`.

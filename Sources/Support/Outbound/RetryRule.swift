@@ -7,8 +7,7 @@ package struct RetryRule: Sendable {
   /// The longest `Retry-After` that is obeyed.
   package static let holdMax = Duration.seconds(300)
 
-  private static let backoff = Backoff(from: .milliseconds(100), upTo: .seconds(2))
-
+  private var backoff = Backoff(from: .milliseconds(100), upTo: .seconds(2))
   /// Attempts after the first.
   package var count: Int
   /// If the service asks for a longer pause, its response is the result.
@@ -27,6 +26,17 @@ package struct RetryRule: Sendable {
     self.isTransient = isTransient
   }
 
+  /// The same with pauses of 1, 2, 4, 8 and 16 s, for a backup: nobody waits for it, and a busy store needs time.
+  package var patient: RetryRule {
+    var rule = self
+    rule.count = 5
+    rule.backoff = Backoff(from: .seconds(1), upTo: .seconds(16))
+    return rule
+  }
+
+  /// Nil if no attempt is left.
+  package func pause(after attempts: Int) -> Duration? { attempts <= count ? backoff.delay(after: attempts) : nil }
+
   package enum Decision: Sendable, Equatable {
     case finish
     case retry(after: Duration)
@@ -38,7 +48,7 @@ package struct RetryRule: Sendable {
   ///   - attempts: so far, with this one.
   ///   - now: seconds since 1970.
   package func decide(_ result: Result<OutboundResponse, OutboundFailure>, attempts: Int, now: Int64) -> Decision {
-    let pause = Self.backoff.delay(after: attempts)
+    let pause = backoff.delay(after: attempts)
     guard case .success(let response) = result else {
       return repeatsUnanswered && attempts <= count ? .retry(after: pause) : .finish
     }

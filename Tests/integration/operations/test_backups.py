@@ -1,4 +1,5 @@
 """Backups in Azure and Google storage, their encryption, and the way back from a destination."""
+import http.server
 import json
 import os
 import subprocess
@@ -74,6 +75,33 @@ def test_azure_takes_archives_with_a_key_or_a_workload_identity(agent, cloud):
                       AZURE_FEDERATED_TOKEN_FILE=agent.write("identity", "of the pod")))
     expected = {"path": "/t/oauth2/v2.0/token", "scope": "https://storage.azure.com/.default", "client_assertion": "of the pod"}
     assert cloud.token_requests[0].items() >= expected.items()
+    succeeds(snapshot(agent, "agent", "-interval=0", *container, "-azure-blob-tenant-id=own", "-azure-blob-service-principal-id=mine",
+                      AZURE_AUTHORITY_HOST=cloud.url, AZURE_TENANT_ID="t", AZURE_CLIENT_ID="c", AZURE_CLIENT_SECRET="secret"))
+    assert cloud.token_requests[-1].items() >= {"path": "/own/oauth2/v2.0/token", "client_id": "mine"}.items()
+
+
+@pytest.mark.duration(15)
+def test_a_backup_outlasts_a_busy_google(agent):
+    address = f"{agent.ip}:10001"
+    script = {"GET": [500, 200], "POST": [503, 503, 503, 200], "PUT": [308, 200]}
+    times, parts = [], []
+
+    class Google(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            times.extend([time.monotonic()] * (self.command == "POST"))
+            parts.extend([body] * (self.command == "PUT"))
+            self.send_response((script[self.command] or [200]).pop(0))
+            self.send_header("Location", f"http://{address}/session")
+            self.end_headers()
+            self.wfile.write(b'{"access_token": "granted"}')
+
+        do_POST = do_PUT = do_GET
+
+    agent.host(http.server.HTTPServer((agent.ip, 10001), Google))
+    succeeds(snapshot(agent, "agent", "-interval=0", "-retain=0", "-gcs-bucket=b", f"-gcs-endpoint=http://{address}", GCE_METADATA_HOST=address))
+    assert not any(script.values()) and times[-1] - times[0] >= 7
+    assert len(parts) == 2 and parts[0] == parts[1]
 
 
 @pytest.mark.duration(10)
@@ -83,7 +111,8 @@ def test_google_takes_archives_with_a_workload_identity(agent, cloud, tmp_path):
             tmp_path / "emulator.log", tmp_path)
     wait_until("the emulator listens", lambda: get(url)[0], 120)
     config = agent.write("snapshots.json", json.dumps({"snapshot_agent": {"backup_destinations": {
-        "google_storage": [{"bucket": "backups", "key_prefix": "dc1", "endpoint": url}], "azure_blob_storage": [{"account_name": ""}]}}}))
+        "google_storage": [{"bucket": "backups", "key_prefix": "dc1", "endpoint": url}], "azure_blob_storage": [{"account_name": ""}],
+        "aws_storage": [{"s3_bucket": "", "s3_key_prefix": "consul-snapshot"}, {"s3_key_prefix": ""}]}}}))
     three_snapshots_of_which_two_stay_and_the_newest_restores(
         agent, f"-config-file={config}", HOME=str(tmp_path), GCE_METADATA_HOST=cloud.url.removeprefix("http://"))
     assert cloud.token_requests[0]["path"] == "/computeMetadata/v1/instance/service-accounts/default/token"

@@ -1,8 +1,9 @@
 package import Model
-import ProconsulOutbound
+package import ProconsulOutbound
 
 /// Gets a token from Microsoft Entra ID with the first credentials that are complete: a client secret from the query or the
-/// `ARM_` variables, one from the `AZURE_` variables, a workload identity, a managed identity.
+/// `ARM_` variables, one from the `AZURE_` variables, a workload identity, a managed identity. What is given
+/// explicitly takes precedence over any variable.
 package struct AzureCredentials: Sendable {
   private let tenant: String?
   private let client: String?
@@ -29,8 +30,8 @@ package struct AzureCredentials: Sendable {
     secret = settings.secret("secret_access_key")
   }
 
-  package func accessToken(for resource: String, on host: any DiscoveryHost) async throws(DiscoveryError) -> Secret {
-    try await Lookup(host, secrets: []).run { try await accessToken(for: resource, $0) }
+  package func accessToken(for resource: String, on host: any DiscoveryHost, retry: RetryRule) async throws(DiscoveryError) -> Secret {
+    try await Lookup(host, secrets: [], retry: retry).run { try await accessToken(for: resource, $0) }
   }
 
   /// - Parameter resource: the URL of the API that the token is for.
@@ -47,9 +48,9 @@ package struct AzureCredentials: Sendable {
     if let tenant, let client, let secret = secret?.revealed ?? lookup.variable("ARM_CLIENT_SECRET") {
       return try await signIn(tenant, client, [("client_secret", lookup.use(Secret(secret)))])
     }
-    let ownClient = lookup.variable("AZURE_CLIENT_ID") ?? client
-    if let tenant = lookup.variable("AZURE_TENANT_ID") ?? tenant, let ownClient {
-      if let secret = lookup.variable("AZURE_CLIENT_SECRET") {
+    let ownClient = self.client ?? lookup.variable("AZURE_CLIENT_ID") ?? client
+    if let tenant = self.tenant ?? lookup.variable("AZURE_TENANT_ID") ?? tenant, let ownClient {
+      if let secret = secret?.revealed ?? lookup.variable("AZURE_CLIENT_SECRET") {
         return try await signIn(tenant, ownClient, [("client_secret", lookup.use(Secret(secret)))])
       }
       if let path = lookup.variable("AZURE_FEDERATED_TOKEN_FILE") {

@@ -1,6 +1,6 @@
 package import Model
 import ProconsulJWT
-import ProconsulOutbound
+package import ProconsulOutbound
 
 /// What the machine tells about its place in Google Cloud: the project, and application default credentials.
 package struct GoogleEnvironment {
@@ -8,10 +8,10 @@ package struct GoogleEnvironment {
 
   let lookup: Lookup
 
-  package static func accessToken(scope: String, file: String?, on host: any DiscoveryHost) async throws(DiscoveryError)
+  package static func accessToken(scope: String, file: String?, on host: any DiscoveryHost, retry: RetryRule) async throws(DiscoveryError)
     -> Secret
   {
-    try await Lookup(host, secrets: []).run {
+    try await Lookup(host, secrets: [], retry: retry).run {
       try await GoogleEnvironment(lookup: $0).accessToken(scope: scope, file: file)
     }
   }

@@ -15,8 +15,11 @@ final class Lookup: Sendable {
 
   let host: any DiscoveryHost
   private let secrets: Mutex<Set<String>>
+  private let retry: RetryRule?
 
-  init(_ host: any DiscoveryHost, secrets: [Secret]) {
+  /// - Parameter retry: nil for a query for servers, which is soon repeated as a whole.
+  init(_ host: any DiscoveryHost, secrets: [Secret], retry: RetryRule? = nil) {
+    self.retry = retry
     self.host = host
     self.secrets = Mutex(Set(secrets.map(\.revealed)))
   }
@@ -72,7 +75,7 @@ final class Lookup: Sendable {
     request.answerLimit = Self.pageSizeMax
     request.timeout = .seconds(30)
     // The POST requests of a query only read, or ask for a token.
-    request.retry = RetryRule()
+    request.retry = retry ?? RetryRule()
     return try await successfulBody(of: request)
   }
 
@@ -85,6 +88,8 @@ final class Lookup: Sendable {
     var request = request
     // Outside of its cloud, nothing answers.
     request.timeout = .seconds(5)
+    request.retry = retry ?? .never
+    request.retry.repeatsUnanswered = false
     return try await successfulBody(of: request.direct)
   }
 

@@ -1,5 +1,6 @@
 import Testing
-import ProconsulAge
+
+@testable import ProconsulAge
 
 @Suite struct AgeTests {
   /// The example of the specification.
@@ -34,6 +35,22 @@ import ProconsulAge
   func contentsAroundTheSizeOfAChunkReturn(_ size: Int) throws {
     let content = (0..<size).map { UInt8(truncatingIfNeeded: $0 / 3) }
     #expect(try decrypted(encrypted(content)) == content)
+  }
+
+  @Test(arguments: [
+    ("-> other a\n", true), ("-> other\n" + String(repeating: "A", count: 64) + "\n", true), ("->\n", false), ("-> other  a\n", false),
+    ("-> other \n", false), ("-> öther\n", false), ("-> other\n" + String(repeating: "A", count: 68), false), ("-> scrypt a 1\n", false),
+  ])
+  func stanzasOfOtherTypesHaveToBeWellFormed(stanza: String, isValid: Bool) {
+    let header = "\(AgeHeader.version)\n-> first\n\n\(stanza)\n--- AAAA\n"
+    #expect(((try? AgeHeader(beginning: Array(header.utf8))) != nil) == isValid)
+  }
+
+  @Test(arguments: [UInt8(0), 1])
+  func aShareOfLowOrderIsRefused(point: UInt8) {
+    let zeros = [UInt8](repeating: 0, count: 31)
+    let stanza = AgeHeader.Stanza(arguments: ["X25519", AgeHeader.text([point] + zeros)], body: [0] + zeros)
+    #expect(throws: AgeHeader.malformed) { try AgeIdentity(Self.secret).fileKey(in: stanza) }
   }
 
   @Test func noChangedOrMissingByteGoesUnnoticed() throws {

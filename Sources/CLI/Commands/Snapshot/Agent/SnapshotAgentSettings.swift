@@ -154,10 +154,9 @@ struct SnapshotAgentSettings: Record {
     return settings
   }
 
-  var buckets: [S3Settings] { (bucket.name.isEmpty ? [] : [bucket]) + destinations.buckets }
-
   /// Consul's example lists a block with empty values for each provider.
-  var containers: [AzureSettings] { ([azure] + destinations.azure).filter { $0 != AzureSettings() } }
+  var buckets: [S3Settings] { ([bucket] + destinations.buckets).filter { !$0.isBlank } }
+  var containers: [AzureSettings] { ([azure] + destinations.azure).filter { !$0.isBlank } }
   var googleBuckets: [GoogleSettings] { ([google] + destinations.google).filter { $0 != GoogleSettings() } }
 
   /// Such a bucket replaces the folder beside it.
@@ -188,7 +187,7 @@ struct SnapshotAgentSettings: Record {
     if schedule.maxFailures < 1 { return "max_failures must be at least 1" }
     if schedule.lockKey.isEmpty || schedule.service.isEmpty { return "lock_key and service must not be empty" }
     if folders.contains("") { return "a local_storage has no path" }
-    if buckets.contains(where: \.name.isEmpty) || bucket.name.isEmpty && bucket != S3Settings() {
+    if buckets.contains(where: \.name.isEmpty) {
       return "an aws_storage has no s3_bucket"
     }
     if buckets.contains(where: { $0.role.isEmpty != $0.webIdentityTokenFile.isEmpty }) {

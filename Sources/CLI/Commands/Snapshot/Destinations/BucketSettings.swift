@@ -41,6 +41,9 @@ struct S3Settings: Record {
     $0.field("s3_static_snapshot_name", \.staticName)
     $0.field("s3_force_path_style", \.usesPathStyle)
   }
+
+  /// Whether each value is empty or the default.
+  var isBlank: Bool { self == S3Settings() || self == S3Settings(keyPrefix: "") }
 }
 
 /// An `azure_blob_storage` block.
@@ -74,6 +77,9 @@ struct AzureSettings: Record {
     $0.field("key_prefix", \.keyPrefix)
     $0.field("endpoint", \.endpoint)
   }
+
+  /// Whether each value is empty or the default.
+  var isBlank: Bool { self == AzureSettings() || self == AzureSettings(environment: "") }
 
   var problem: String? {
     if account.isEmpty || container.isEmpty { return "an azure_blob_storage needs account_name and container_name" }

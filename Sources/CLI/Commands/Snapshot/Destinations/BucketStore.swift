@@ -119,6 +119,13 @@ struct BucketStore: SnapshotStore {
   func remove(_ id: ArchiveID) async throws { try await connect().delete(folder + id.fileName) }
 }
 
+extension RetryRule {
+  /// For Azure and Google, and for their token services.
+  static let storage = RetryRule(longestPause: .seconds(20), repeatsUnanswered: true) {
+    $0.status >= 500 || [408, 429].contains($0.status)
+  }.patient
+}
+
 extension OutboundRequest {
   /// Sends a request to Azure or Google that may safely arrive twice.
   ///
@@ -128,9 +135,7 @@ extension OutboundRequest {
     var request = self
     request.timeout = .minutes(3)
     request.answerLimit = FileParts.partSize
-    request.retry = RetryRule(longestPause: .seconds(20), repeatsUnanswered: true) {
-      $0.status >= 500 || [408, 429].contains($0.status)
-    }
+    request.retry = .storage
     let response = try await OutboundClient.shared.send(request).get()
     guard response.isSuccess || response.status == status else {
       throw CommandFailure((ErrorResponse.reason(in: response.body) ?? response.statusText).printable())

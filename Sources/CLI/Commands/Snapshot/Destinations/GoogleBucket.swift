@@ -18,7 +18,7 @@ struct GoogleBucket: Bucket {
     return BucketStore(url: "gs://\(settings.name)", keyPrefix: settings.keyPrefix) {
       let file = settings.credentialsFile.isEmpty ? nil : settings.credentialsFile
       let token = try await GoogleEnvironment.accessToken(
-        scope: "devstorage.read_write", file: file, on: SystemDiscoveryHost())
+        scope: "devstorage.read_write", file: file, on: SystemDiscoveryHost(), retry: .storage)
       return GoogleBucket(name: settings.name, endpoint: endpoint, token: token)
     }
   }
@@ -35,6 +35,8 @@ struct GoogleBucket: Bucket {
       throw CommandFailure("the store has not begun an upload")
     }
     var offset: Int64 = 0
+    var furthest: Int64 = 0
+    var setbacks = 0
     while true {
       // The URL of the session is its credential.
       var part = OutboundRequest(.put, session)
@@ -42,12 +44,20 @@ struct GoogleBucket: Bucket {
       part.headers = [("Content-Range", "bytes \(offset)-\(offset + Int64(part.body.count) - 1)/\(file.size)")]
       let response = try await part.sendToStorage(accepting: Self.incomplete)
       if response.isSuccess { return }
-      // It may have kept less than it got.
-      guard let last = Int64(response.range?.split(separator: "-").last ?? ""), (offset..<file.size - 1).contains(last)
-      else {
-        throw CommandFailure("the upload does not advance beyond byte \(offset)")
+      // It may have kept less than it got. Without a range, it has kept nothing at all.
+      guard let last = response.range.map({ Int64($0.split(separator: "-").last ?? "") }) ?? -1, last < file.size - 1 else {
+        throw CommandFailure("the store has kept a range that was not sent")
       }
-      offset = last + 1
+      let start = exchange(&offset, with: last + 1)
+      if offset > furthest {
+        (furthest, setbacks) = (offset, 0)
+      } else if offset <= start {
+        setbacks += 1
+        guard let pause = RetryRule.storage.pause(after: setbacks) else {
+          throw CommandFailure("the upload does not advance beyond byte \(furthest)")
+        }
+        try await Task.sleep(for: pause)
+      }
     }
   }
 
