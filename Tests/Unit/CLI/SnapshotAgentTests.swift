@@ -48,7 +48,7 @@ import Testing
       "aws_storage": ["s3_bucket": "b", "s3_key_prefix": "consul-snapshot", "s3_static_snapshot_name": "n"],
     ]
     #expect(try SnapshotAgentSettings.merging([block]).folders == [])
-    #expect(throws: CommandFailure.self) { try SnapshotAgentSettings.merging([block], flags: ["local_storage.path"]) }
+    #expect(try warnings(block).isEmpty && warnings(block, flags: ["local_storage.path"]).count == 1)
   }
 
   @Test func theCheckFailsAfterAnErrorAndWhenASnapshotIsOverdue() {
@@ -85,14 +85,28 @@ import Testing
       ["azure_blob_storage": ["account_name": "acme"]],
       ["azure_blob_storage": ["account_name": "a.test/", "container_name": "c"]],
       ["azure_blob_storage": ["account_name": "acme", "container_name": "c", "account_key": "AA==", "tenant_id": "t"]],
-      ["google_storage": ["bucket": "b"], "local_storage": ["path": "/a"]], ["aws_storage": ["s3_region": "eu-west-1"]],
+      ["aws_storage": ["s3_region": "eu-west-1"]],
       ["login": ["auth_method": "k8s"]], ["login": ["meta": ["a": "b"]]], ["aws_storage": ["s3_enable_kms": true]],
+    ] as [Dynamic])
+  func whatWouldNotSaveAsAskedIsRefused(_ block: Dynamic) {
+    #expect(throws: CommandFailure.self) { try SnapshotAgentSettings.merging([block]) }
+  }
+
+  @Test(
+    arguments: [
+      ["google_storage": ["bucket": "b"], "local_storage": ["path": "/a"]],
       ["aws_storage": ["s3_bucket": "b"], "local_storage": ["path": "/a"]],
       ["aws_storage": ["s3_bucket": "b", "s3_static_snapshot_name": "n", "s3_key_prefix": "dc2"]],
       ["aws_storage": ["s3_bucket": "b", "s3_static_snapshot_name": "n"], "snapshot": ["retain": 5]],
       ["aws_storage": ["s3_bucket": "b", "session_token": "t"]],
     ] as [Dynamic])
-  func whatWouldNotSaveAsAskedIsRefused(_ block: Dynamic) {
-    #expect(throws: CommandFailure.self) { try SnapshotAgentSettings.merging([block]) }
+  func aSettingWithoutEffectGetsAWarning(_ block: Dynamic) throws {
+    #expect(try warnings(block).first?.contains("has no effect") == true)
+  }
+
+  private func warnings(_ block: Dynamic, flags: Set<String> = []) throws -> [String] {
+    var found: [String] = []
+    _ = try SnapshotAgentSettings.merging([block], flags: flags) { found.append($0) }
+    return found
   }
 }

@@ -228,9 +228,9 @@ def test_a_team_follows_and_takes_back_its_own_keys_through_a_secured_client_age
         agent.cli("kv", "rollback", "-recurse", f"-to={start}", "app/many/", token=token)
         assert len(agent.get("/v1/kv/app/many/?keys")) == 1500
 
-        for name, advice in ("app/", "add -recurse"), ("app/presnce", "Nothing to purge"):
+        for name, advice, code in ("app/", "add -recurse", 1), ("app/presnce", "Nothing to purge", 0):
             refused = agent.cli("kv", "purge", name, token=token, check=False)
-            assert (refused.returncode, refused.stdout) == (1, "") and advice in refused.stderr
+            assert (refused.returncode, refused.stdout) == (code, "") and advice in refused.stderr
         agent.cli("kv", "purge", "app/presence", token=token)
         assert f"(purged by {accessor})" in agent.cli("kv", "history", "app/presence").stdout
         assert "Permission denied" in agent.cli("watch", "-changes", "-prefix=other/", token=token, check=False).stderr

@@ -108,8 +108,8 @@ def test_archives_go_to_a_bucket_that_checks_signatures(binary, tmp_path):
         assert save("-retain=0", "-aws-s3-server-side-encryption").returncode == 0
         check_signatures(after="inf")
         assert save("-retain=2").returncode == 0
-        refused = save("-aws-s3-static-snapshot-name=latest.snap", "-aws-s3-key-prefix=dc2")
-        assert refused.returncode == 1 and '"dc2/latest.snap"' in refused.stderr
+        warned = save("-aws-s3-static-snapshot-name=latest.snap", "-aws-s3-key-prefix=dc2")
+        assert warned.returncode == 0 and '"dc2/latest.snap"' in warned.stderr
         assert "s3://backups/dc2/latest.snap" in save("-aws-s3-static-snapshot-name=dc2/latest.snap").stdout
         assert s3.head_object(Bucket="backups", Key="dc2/latest.snap")["ContentLength"] > 0
         for where in [], ["-aws-s3-static-snapshot-name=dc2/latest.snap"]:

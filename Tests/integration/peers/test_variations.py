@@ -143,3 +143,11 @@ def test_the_counter_of_flaps_is_there_before_the_first_one(binary):
     with Cluster(binary, config={"telemetry": {"prometheus_retention_time": "60s"}}, servers=1, clients=1) as cluster:
         zero = 'consul_serf_member_flap{network="lan"} 0'
         wait_until("it is zero", lambda: zero in cluster.servers[0].request("GET", "/v1/agent/metrics?format=prometheus").text)
+
+
+@pytest.mark.parametrize("path", ["catalog/services?tag=x", "health/checks/a?passing", "health/state/any?passing", "agent/services?tag=x",
+                                  "kv/?keys&filter=x", "catalog/datacenters?node-meta=a:b", "status/leader?ns=team", "status/peers?at=1"])
+def test_a_parameter_that_consul_ignores_is_ignored(agents, path):
+    for agent in agents:
+        agent.put("/v1/kv/key", "")
+        assert len(agent.get(f"/v1/{path}")) == len(agent.get(f"/v1/{path.split('?')[0]}?keys"))

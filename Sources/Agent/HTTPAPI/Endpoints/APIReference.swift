@@ -43,7 +43,7 @@ enum APIReference {
     | [Caching](../guides/watches.md#sparing-the-servers) | On routes that list `cached`, that parameter lets the agent respond from its cache, subject to `Cache-Control`. |
     | [Filters](limits.md#filters-and-regular-expressions) | On routes that list `filter`, an expression such as `Service.Meta.env == "prod"` selects the elements. |
     | Nodes | `node-meta=KEY:VALUE` selects nodes by metadata and can be repeated. `near=NODE` sorts by estimated round-trip time; `_agent` means this agent's node. |
-    | Selecting data | \(SelectingParameters.names.sorted().map { "`\($0)`" }.joined(separator: ", ")) get status 400 on routes that do not list them. |
+    | Selecting data | A route ignores the parameters that it does not list, as in Consul; for `filter`, `tag` and the like, the agent logs a warning. `peer` and `sameness-group` get status 400 instead, and so do `at` and `history` on the routes of keys. |
     | [Namespaces](../guides/namespaces.md) | With `tenancy.enabled`, routes that list `ns` work in the namespace of the body, of `?ns=`, of `X-Consul-Namespace`, or else of the token. `ns=*` reads all that the token may. Other routes ignore it. Without that setting, a namespace or partition in a parameter or header gets status 400, and so does any but `default` in a body. |
     | [Partitions](../guides/partitions.md) | Routes that list `partition` work in the partition of the body, of `?partition=`, of `X-Consul-Partition`, of the token unless that is the default, or else of the agent. An agent's own services and checks are only in its own partition. |
     | Format | `?pretty` indents JSON. Larger responses are compressed for clients that accept gzip. |

@@ -47,6 +47,7 @@ final class Gate: Sendable {
 
   let api: API
   let router: Router
+  private let selecting = SelectingParameters()
   /// By the index of the endpoint.
   private let calls: [CallCounters?]
 
@@ -140,7 +141,7 @@ final class Gate: Sendable {
         return .respond(DirectResponse(refusal))
       }
       if !query.isEmpty, !endpoint.traits.contains(.passesQueryOn),
-        let refusal = SelectingParameters.refusal(query, on: route)
+        let refusal = selecting.refusal(query, on: route, at: endpoint.path)
       {
         return .respond(DirectResponse(refusal))
       }

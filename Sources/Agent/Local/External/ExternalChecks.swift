@@ -150,9 +150,10 @@ package final class ExternalChecks: Sendable {
           id: name, host: host, interval: settings.pingInterval, initial: check.stored.health, observer: observer,
           environment: environment)
       case .unsupported(let kind):
-        return failed(
-          "external nodes have no \(kind.rawValue) checks. Use HTTP, TCP, UDP, GRPC or H2PING, or leave out the Definition "
-            + "and write the status yourself")
+        environment.logger.warning(
+          "external nodes have no \(kind.rawValue) checks, so this one keeps its status until something else writes it",
+          metadata: ["check": "\(name)"])
+        return Running(check: check)
       }
     } catch {
       return failed("\(error)")

@@ -190,7 +190,8 @@ extension KVCommands {
       }
       guard matches else {
         let advice = invocation[recurse] ? "check the prefix" : "check the name, or add -recurse for a prefix"
-        throw CommandFailure("Error! Nothing to purge: there is no key \(key), and no history of one; \(advice)")
+        invocation.console.warn("Nothing to purge: there is no key \(key), and no history of one; \(advice)")
+        return 0
       }
       invocation.console.out("Success! Purged the former values of: \(key)")
       return 0

@@ -1,14 +1,31 @@
-/// The parameters that choose which data a request is about. A route that ignored one would answer for other data than was asked
-/// for, so each is refused unless the route lists it.
-package enum SelectingParameters {
-  package static let names: Set = [
-    "at", "filter", "history", "node-meta", "passing", "peer", "sameness-group", "segment", "tag",
-  ]
+import Logging
+import ProconsulTelemetry
+import Synchronization
 
-  package static func refusal(_ query: QueryParameters, on route: Route) -> HTTPError? {
-    for (name, value) in query.pairs where names.contains(name) && selects(name, value) {
+/// The parameters that choose which data a request is about, on routes that do not read them. Consul ignores those, and programs
+/// send them. So they are refused only where the answer would pass for the data of a peer, or for the past of a key.
+package final class SelectingParameters: Sendable {
+  private static let ofPeers: Set = ["peer", "sameness-group"]
+  private static let ofHistory: Set = ["at", "history"]
+  private static let names = ofPeers.union(ofHistory).union(["filter", "node-meta", "passing", "segment", "tag"])
+
+  /// By path and parameter.
+  private let warned = Mutex<Set<[String]>>([])
+
+  package init() {}
+
+  /// Logs a warning the first time that a route ignores a parameter.
+  ///
+  /// - Parameter path: that of the route, without what callers append.
+  package func refusal(_ query: QueryParameters, on route: Route, at path: String) -> HTTPError? {
+    for (name, value) in query.pairs where Self.names.contains(name) && Self.selects(name, value) {
       if route.documentation.parameters.contains(name) { continue }
-      return .badRequest("This route cannot select by ?\(name); remove it")
+      if Self.ofPeers.contains(name) || (Self.ofHistory.contains(name) && path.hasPrefix("/v1/kv")) {
+        return .badRequest("This route cannot select by ?\(name); remove it")
+      }
+      guard warned.withLock({ $0.insert([path, name]).inserted }) else { continue }
+      LogOutput.logger("agent.http").warning(
+        "a request has a parameter that its route ignores", metadata: ["route": "\(path)", "parameter": "\(name)"])
     }
     return nil
   }

@@ -41,7 +41,7 @@ package final class Route: Sendable {
     package let suffix: String
     /// The permissions that the route needs, such as `key:read`; empty for none.
     package let needs: String
-    /// The query parameters that the route reads, apart from those that all routes share. The gate refuses the `SelectingParameters` that
+    /// The query parameters that the route reads, apart from those that all routes share. The gate refuses or logs the `SelectingParameters` that
     /// are not among them.
     package let parameters: [String]
     /// Whether Consul's community edition lacks the route.

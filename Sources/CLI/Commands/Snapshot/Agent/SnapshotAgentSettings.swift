@@ -135,7 +135,8 @@ struct SnapshotAgentSettings: Record {
   /// - Parameters:
   ///   - layers: blocks of files, then the flags. Later values replace earlier ones.
   ///   - flags: the paths that flags have set. In a file, a default value does not count as set: Consul's example lists them all.
-  static func merging(_ layers: [Dynamic], flags: Set<String> = []) throws(CommandFailure) -> SnapshotAgentSettings {
+  ///   - warn: is told of a setting without effect.
+  static func merging(_ layers: [Dynamic], flags: Set<String> = [], warn: (String) -> Void = { _ in }) throws(CommandFailure) -> SnapshotAgentSettings {
     func merged(_ old: Dynamic?, _ new: Dynamic) -> Dynamic {
       guard var members = old?.object, let added = new.object else { return new }
       for (name, value) in added { members[name] = merged(members[name], value) }
@@ -148,9 +149,10 @@ struct SnapshotAgentSettings: Record {
     } catch {
       throw CommandFailure("Invalid configuration: \(error)")
     }
-    if let problem = settings.problem ?? settings.ineffective(flags) {
+    if let problem = settings.problem {
       throw CommandFailure("Invalid configuration: \(problem)")
     }
+    if let warning = settings.ineffective(flags) { warn(warning) }
     return settings
   }
 
@@ -199,7 +201,7 @@ struct SnapshotAgentSettings: Record {
     return nil
   }
 
-  /// A setting that would do nothing, while somebody relies on it.
+  /// A setting that does nothing, while somebody may rely on it.
   private func ineffective(_ flags: Set<String>) -> String? {
     if hasTopLevelBucket, flags.contains("local_storage.path") || !["", "."].contains(folder.path) {
       return "the local path has no effect beside a bucket: remove it, or list both under backup_destinations"
