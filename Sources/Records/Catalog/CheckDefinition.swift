@@ -82,6 +82,6 @@ public struct CheckDefinition: Record {
     $0.field("ServiceID", \.serviceID, .omitEmpty, aliases: ["service_id"])
     $0.field("Token", \.token, .omitEmpty)
     $0.scope(\.scope)
-    $0.embed(\.type, except: ["CheckID"])
+    $0.embed(\.type, except: ["CheckID", "ServiceID"])
   }
 }

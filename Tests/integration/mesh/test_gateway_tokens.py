@@ -94,3 +94,18 @@ def test_a_new_requirement_holds_for_open_connections(mesh, gateway):
     wait_until("new connections need a token", lambda: ask(gateway)[0] == 401)
     assert status() == (401, "Bearer")
     connection.close()
+
+
+def test_the_keys_come_over_ipv4_from_a_host_that_also_has_an_ipv6_address(mesh):
+    mesh.agent.serve("127.0.0.1", 7000, json.dumps({"keys": [KEYS["staff"].as_dict(private=False)]}))
+    mesh.configure({"Kind": "jwt-provider", "Name": "staff", "Issuer": "staff", "JSONWebKeySet": {"Remote": {"URI": "http://keys.test:7000/keys"}}})
+    mesh.speak("web")
+    mesh.service("web", 8080)
+    listen(mesh, Default=requirement("staff"))
+    route(mesh)
+    mesh.sidecars("web")
+    hosts = mesh.agent.write("hosts", "::1 keys.test\n127.0.0.1 keys.test\n")
+    mesh.begin_proxy("-gateway=api", "-register", "-service=gw", f"-address={mesh.ip}:8888",
+                     wrapper=["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', hosts])
+    wait_until("the token is accepted", lambda: ask(mesh.at(9080), "/", bearer())[0] == 200)
+    assert ask(mesh.at(9080))[0] == 401

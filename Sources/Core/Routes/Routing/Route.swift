@@ -132,6 +132,8 @@ package final class Endpoint: Sendable {
     package static let essentialDeletes = Traits(rawValue: 1 << 7)
     /// It does not exist on an agent without namespaces.
     package static let needsTenancy = Traits(rawValue: 1 << 8)
+    /// On an agent without namespaces, a request may still name the default namespace and partition, as with Consul.
+    package static let acceptsDefaultScope = Traits(rawValue: 1 << 9)
   }
 
   /// A path under `/v1/`. With a trailing slash, it matches everything below it.

@@ -9,7 +9,7 @@ import ProconsulRoutes
 extension Endpoints {
   static let transactions: [Endpoint] = [
     Endpoint(
-      "/v1/txn", [],
+      "/v1/txn", .acceptsDefaultScope,
       Route(
         .put, .servers, in: .namespace, bodyLimit: .transaction, Transactions.put,
         doc: .init(

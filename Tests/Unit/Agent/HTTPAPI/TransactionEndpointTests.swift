@@ -93,7 +93,7 @@ private struct KeyResolver: AuthorizerResolver {
 
   @Test(arguments: [
     ("PUT /v1/txn?stale", get, 409), ("PUT /v1/txn?consistent", get, 409), ("PUT /v1/txn?index=1&wait=5m", get, 409),
-    ("PUT /v1/txn?ns=team&partition=p", set, 400),
+    ("PUT /v1/txn?ns=team&partition=p", set, 400), ("PUT /v1/txn?ns=default&partition=default", set, 200),
     ("PUT /v1/txn", "[] trailing", 200), ("PUT /v1/txn", "null", 200),
   ])
   func parametersThatDoNotApplyAreIgnoredUnlessTheySelectData(_ request: String, _ body: String, _ status: Int) throws {
