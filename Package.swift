@@ -181,7 +181,8 @@ let support: [Target] = [
   module(
     "TransportSecurity", at: "Sources/Support/TransportSecurity",
     [
-      "Basics", "NIOCore", "NIOEmbedded", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem", "SwiftASN1",
+      "Basics", "NIOCore", "NIOEmbedded", "NIOSSL", "NIOTLS", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem",
+      "SwiftASN1",
       "SystemPackage", "X509",
     ]),
   module("ProconsulJWT", at: "Sources/Support/JWT", ["Crypto", "CryptoExtras", "ProconsulCodec", "SwiftASN1", "X509"]),

@@ -30,13 +30,16 @@ package struct ErrorChain {
   /// A wrapper says that a step has failed, and quotes nothing.
   private static let wrapperWords: Set = ["rpc", "error", "failed", "exist", "unauthenticated"]
 
-  private static func words(of text: Substring) -> Substring { text.prefix { $0.isASCII && ($0.isLetter || $0 == " ") } }
+  private static func words(of text: Substring) -> Substring {
+    text.prefix { $0.isASCII && ($0.isLetter || $0 == " ") }
+  }
 
   private static func unwrapped(_ text: Substring) -> Substring? {
     if text.hasPrefix("code = "), let mark = text.firstRange(of: " desc = ") { return text[mark.upperBound...] }
     let words = words(of: text)
     let rest = text[words.endIndex...]
-    let isWrapper = rest.hasPrefix(": ") && words.split(separator: " ").contains { wrapperWords.contains($0.lowercased()) }
+    let isWrapper =
+      rest.hasPrefix(": ") && words.split(separator: " ").contains { wrapperWords.contains($0.lowercased()) }
     return isWrapper ? rest.dropFirst(2) : nil
   }
 }

@@ -36,7 +36,9 @@ extension LocalAgent {
 
   /// The tokens with which the node, the services and the checks are synced, and what a full sync needs of each.
   package var heldTokens: [HeldToken] {
-    let (services, checks, tokens) = core.withLock { (Array($0.state.presentServices), Array($0.state.presentChecks), $0.tokens) }
+    let (services, checks, tokens) = core.withLock {
+      (Array($0.state.presentServices), Array($0.state.presentChecks), $0.tokens)
+    }
     let ofServices = services.map { entry in
       HeldToken(tokens.token(entry.token, entry.origin), in: scope) { [self] in
         // The code of a proxy needs this permission whenever the catalog does not have it yet.

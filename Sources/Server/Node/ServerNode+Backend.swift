@@ -3,6 +3,7 @@ package import Model
 package import NIOCore
 import ProconsulACL
 import ProconsulAuthorization
+import ProconsulBaseSubjects
 package import ProconsulKernel
 import ProconsulRaft
 import ProconsulStore
@@ -300,7 +301,9 @@ extension ServerNode: Backend {
     _ request: Request, in scope: Scope, token: String, hasTurn: Bool = false, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
-    if request.waitsForItsTurn, !hasTurn { return prepareInTurn(request, in: scope, token: token, on: loop, completion) }
+    if request.waitsForItsTurn, !hasTurn {
+      return prepareInTurn(request, in: scope, token: token, on: loop, completion)
+    }
     let start = MetricClock.now
     do throws(ServerError) {
       let prepared = try request.authorized(writeContext(token: token, in: scope))

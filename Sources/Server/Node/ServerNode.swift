@@ -173,7 +173,9 @@ package final class ServerNode: Sendable {
     }
     raft = try RaftNode(
       options: raftOptions, storage: storage,
-      machine: CommandApplier(store: store, tasks: serverTasks, compared: comparedState, logger: settings.logger, stop: settings.stop) {
+      machine: CommandApplier(
+        store: store, tasks: serverTasks, compared: comparedState, logger: settings.logger, stop: settings.stop
+      ) {
         if comparedState.applied($0) {
           stopLeading()
           store.restartReaders()

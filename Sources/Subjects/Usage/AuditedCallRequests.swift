@@ -132,7 +132,10 @@ struct AuditedCallList: PlainQuery, NamespacedQuery {
     }
     report.blindSpots = state.observations(prefix: AuditBlindSpot.keyPrefix + AuditedCall.key(of: state.scope))
       .compactMap { AuditBlindSpot(stored: $0.value) }
-      .filter { report.auditsDefaultDeny || state.intentions(about: $0.destination.name, as: .destination).value.contains(where: \.isAudited) }
+      .filter {
+        report.auditsDefaultDeny
+          || state.intentions(about: $0.destination.name, as: .destination).value.contains(where: \.isAudited)
+      }
     report.gaps.silentAgents = silentAgents
     return .immediate(report)
   }

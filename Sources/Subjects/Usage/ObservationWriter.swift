@@ -160,7 +160,9 @@ final class ObservationWriter: LeaderTask {
       if let accessor = name(as: RecordedPermissions.self), !current.hasToken(accessor: accessor) {
         draft[RecordedPermissions.self, accessor] = nil
       }
-      if let name = name(as: AuditBlindSpot.self), let spot = AuditBlindSpot(stored: value), spot.until < WallClock.now() {
+      if let name = name(as: AuditBlindSpot.self), let spot = AuditBlindSpot(stored: value),
+        spot.until < WallClock.now()
+      {
         draft[AuditBlindSpot.self, name] = nil
       }
       if let name = name(as: AuditedCall.self), let call = AuditedCall(stored: value),

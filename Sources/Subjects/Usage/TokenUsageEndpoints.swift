@@ -81,7 +81,8 @@ enum TokenUsageEndpoints {
           report.since = since
           report.isRecording = found.token.recording != nil
           report.isIncomplete = latest.contains(where: \.isIncomplete)
-          report.policy = LeastPolicy(for: uses, of: authorizer, sources(of: found, in: datacenter), hasTenancy: api.hasTenancy)
+          report.policy = LeastPolicy(
+            for: uses, of: authorizer, sources(of: found, in: datacenter), hasTenancy: api.hasTenancy)
           report.gaps = ReportGaps(joining: parts.map(\.gaps))
           // Other datacenters do not know a local token.
           if !found.token.local { report.gaps.missingDatacenters = missing }

@@ -81,12 +81,15 @@ package actor UsageReporter {
       let batch = held[start...].prefix(TokenUseReport.tokensMax)
       let secrets = batch.map { $0.key.isEmpty ? ACLToken.anonymousSecret : Secret($0.key) }
       do throws(ServerError) {
-        for ((secret, entry), since) in zip(zip(secrets, batch), try await send(RecordingCheck(tokens: secrets))) where !since.isUnset {
+        for ((secret, entry), since) in zip(zip(secrets, batch), try await send(RecordingCheck(tokens: secrets)))
+        where !since.isUnset {
           let recording = UsageJournal.Recording(token: secret.revealed, since: since)
           for use in entry.value.flatMap(\.uses) { journal.note(use, in: recording) }
         }
       } catch {
-        if ErrorChain(error.description).has(MatchedPhrase.unknownMethod) { checkRecordingsAt = .now + Self.refusedCheckPause }
+        if ErrorChain(error.description).has(MatchedPhrase.unknownMethod) {
+          checkRecordingsAt = .now + Self.refusedCheckPause
+        }
         return logger.debug("cannot ask which tokens are recorded", metadata: ["error": "\(error)"])
       }
     }

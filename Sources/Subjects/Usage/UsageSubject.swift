@@ -9,7 +9,8 @@ import ProconsulSubjectAPI
 enum UsageSubject: Subject {
   static let queries: [any ReadQuery.Type] = [TokenUseList.self, RecordingRead.self, AuditedCallList.self]
   static let writes: [any WriteRequest.Type] = [
-    TokenUseReport.self, RecordingReport.self, RecordingCheck.self, AuditedCallReport.self, BlindSpotReport.self, AuditedCallAllow.self,
+    TokenUseReport.self, RecordingReport.self, RecordingCheck.self, AuditedCallReport.self, BlindSpotReport.self,
+    AuditedCallAllow.self,
   ]
   static var endpoints: [Endpoint] { TokenUsageEndpoints.all + AuditEndpoints.all }
 

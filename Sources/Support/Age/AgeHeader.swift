@@ -45,8 +45,10 @@ struct AgeHeader {
     var stanzas: [Stanza] = []
     while let line = lines.popFirst() {
       let words = line.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
-      guard words.first == "->", words.count > 1, words.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy((0x21...0x7E).contains) }),
-        let last = lines.firstIndex(where: { $0.utf8.count != Self.lineLength }), lines[last].utf8.count < Self.lineLength,
+      guard words.first == "->", words.count > 1,
+        words.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy { (0x21...0x7E).contains($0) } }),
+        let last = lines.firstIndex(where: { $0.utf8.count != Self.lineLength }),
+        lines[last].utf8.count < Self.lineLength,
         let body = Self.bytes(lines[...last].joined())
       else { throw Self.malformed }
       stanzas.append(Stanza(arguments: Array(words.dropFirst()), body: body))

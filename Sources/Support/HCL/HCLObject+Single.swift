@@ -11,9 +11,13 @@ extension HCLObject {
   package func requireSingleRecord() throws(SeveralRecords) {
     for key in ["Kind", "Name", "Namespace", "Partition"] {
       let given = entries.filter { $0.key.isSameName(as: key) }
-      guard let first = given.first, let other = given.first(where: { $0.value.plain != first.value.plain }) else { continue }
+      guard let first = given.first, let other = given.first(where: { $0.value.plain != first.value.plain }) else {
+        continue
+      }
       throw SeveralRecords(
-        description: "\(key) is set in line \(first.position.line) and again in line \(other.position.line): use one file for each")
+        description:
+          "\(key) is set in line \(first.position.line) and again in line \(other.position.line): use one file for each"
+      )
     }
   }
 }

@@ -1,4 +1,5 @@
 import NIOSSL
+import SwiftASN1
 import X509
 
 extension [NIOSSLCertificate] {
@@ -7,7 +8,9 @@ extension [NIOSSLCertificate] {
   ///
   /// - Returns: nil if none of these has issued it.
   func expiry(ofIssuersOf leaf: NIOSSLCertificate) -> Int? {
-    func parsed(_ certificate: NIOSSLCertificate) -> Certificate? { try? Certificate(derEncoded: certificate.toDERBytes()) }
+    func parsed(_ certificate: NIOSSLCertificate) -> Certificate? {
+      try? Certificate(derEncoded: certificate.toDERBytes())
+    }
     var candidates = compactMap { one in parsed(one).map { (certificate: $0, expiry: Int(one.notValidAfter)) } }
     candidates.sort { $0.expiry > $1.expiry }
     var expiries: [Int] = []

@@ -13,7 +13,9 @@ extension TransportSecurity {
     let failure = HandshakeFailure(expected: name, now: now)
     if !name.isEmpty, let reason = failure.refusal(rpcCertificate) { return reason }
     do {
-      try Self.shakeHands(NIOSSLClientHandler(context: dialling, serverHostname: name.isEmpty ? nil : name), NIOSSLServerHandler(context: accepting))
+      try Self.shakeHands(
+        NIOSSLClientHandler(context: dialling, serverHostname: name.isEmpty ? nil : name),
+        NIOSSLServerHandler(context: accepting))
       return nil
     } catch {
       return failure.describe(error, certificate: rpcCertificate)

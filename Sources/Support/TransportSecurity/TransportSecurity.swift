@@ -153,7 +153,9 @@ public final class TransportSecurity: Sendable {
   }
 
   /// The same for the CAs in files.
-  package var authorityExpiry: Int? { state.withLock { state in state.interfaces.values.compactMap(\.authorityExpiry).min() } }
+  package var authorityExpiry: Int? {
+    state.withLock { state in state.interfaces.values.compactMap(\.authorityExpiry).min() }
+  }
 
   /// The context for a connection to the server port that began this way; nil without a certificate.
   public func serverContext(_ opening: RPCOpening) -> NIOSSLContext? {

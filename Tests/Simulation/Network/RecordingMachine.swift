@@ -106,7 +106,9 @@ final class RecordingMachine: SimulatedMachine {
 
   private struct Writer: StateSnapshotWriter {
     let state: State
-    func write(to sink: any SnapshotSink) throws { try sink.write(RecordingMachine.encode(state.commands + (state.isWrong ? [wrongValue] : []))) }
+    func write(to sink: any SnapshotSink) throws {
+      try sink.write(RecordingMachine.encode(state.commands + (state.isWrong ? [wrongValue] : [])))
+    }
   }
 }
 

@@ -30,7 +30,9 @@ package struct AzureCredentials: Sendable {
     secret = settings.secret("secret_access_key")
   }
 
-  package func accessToken(for resource: String, on host: any DiscoveryHost, retry: RetryRule) async throws(DiscoveryError) -> Secret {
+  package func accessToken(for resource: String, on host: any DiscoveryHost, retry: RetryRule)
+    async throws(DiscoveryError) -> Secret
+  {
     try await Lookup(host, secrets: [], retry: retry).run { try await accessToken(for: resource, $0) }
   }
 

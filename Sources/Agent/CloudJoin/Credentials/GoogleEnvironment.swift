@@ -8,7 +8,8 @@ package struct GoogleEnvironment {
 
   let lookup: Lookup
 
-  package static func accessToken(scope: String, file: String?, on host: any DiscoveryHost, retry: RetryRule) async throws(DiscoveryError)
+  package static func accessToken(scope: String, file: String?, on host: any DiscoveryHost, retry: RetryRule)
+    async throws(DiscoveryError)
     -> Secret
   {
     try await Lookup(host, secrets: [], retry: retry).run {

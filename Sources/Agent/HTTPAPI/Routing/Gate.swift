@@ -137,7 +137,10 @@ final class Gate: Sendable {
     var options = QueryOptions(in: .default)
     var askedScope = AskedScope()
     if !endpoint.traits.contains(.outsideAPI) {
-      if !api.hasTenancy, route.level != .datacenter, let refusal = Namespaces.refusal(query, head, memory, acceptsDefault: endpoint.traits.contains(.acceptsDefaultScope)) {
+      if !api.hasTenancy, route.level != .datacenter,
+        let refusal = Namespaces.refusal(
+          query, head, memory, acceptsDefault: endpoint.traits.contains(.acceptsDefaultScope))
+      {
         return .respond(DirectResponse(refusal))
       }
       if !query.isEmpty, !endpoint.traits.contains(.passesQueryOn),

@@ -30,6 +30,7 @@ package final class ExternalChecks: Sendable {
     enum Runner {
       case started(any RunningCheck)
       case failed(reason: String)
+      case leftToOthers
     }
 
     var results: ExternalCheck.Results
@@ -153,7 +154,7 @@ package final class ExternalChecks: Sendable {
         environment.logger.warning(
           "external nodes have no \(kind.rawValue) checks, so this one keeps its status until something else writes it",
           metadata: ["check": "\(name)"])
-        return Running(check: check)
+        return Running(results: .init(check), runner: .leftToOthers)
       }
     } catch {
       return failed("\(error)")
@@ -187,7 +188,8 @@ package final class ExternalChecks: Sendable {
       switch $0 {
       case .failure(let error): warn(error.description, check)
       case .success(let outcome):
-        guard let reason = outcome.response.errors.first?.what, ErrorChain(reason).has(MatchedPhrase.permissionDenied) else {
+        guard let reason = outcome.response.errors.first?.what, ErrorChain(reason).has(MatchedPhrase.permissionDenied)
+        else {
           return
         }
         warn(reason, check)

@@ -171,7 +171,9 @@ package final class Agent: Sendable {
     }
     var enforcing: (any AuthorizerResolver)? = access
     if let server { enforcing = server.access }
-    dnsToken = (configuration.acl.dryRun ? nil : enforcing).map { DNSTokenCheck($0, credentials, node: configuration.nodeName, in: configuration.scope) }
+    dnsToken = (configuration.acl.dryRun ? nil : enforcing).map {
+      DNSTokenCheck($0, credentials, node: configuration.nodeName, in: configuration.scope)
+    }
     access?.setRecoveryToken(Secret(configuration.acl.tokens.agentRecovery))
     var localSettings = LocalAgentSettings(configuration, nodeID: nodeID, dataDirectory: dataDirectory)
     localSettings.clusterSize = { [members] in members.datacenterSize }
@@ -191,7 +193,8 @@ package final class Agent: Sendable {
       leaderElected: { [local] in local.serversAvailable() },
       shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
     dns = try DNSServer.make(
-      configuration, backend: backend, cache: cache, credentials: credentials, usage: usage, tokenCheck: dnsToken, group: group)
+      configuration, backend: backend, cache: cache, credentials: credentials, usage: usage, tokenCheck: dnsToken,
+      group: group)
     api = Mutex(nil)
   }
 

@@ -211,7 +211,9 @@ extension DNSServer {
         let token = credentials.dns
         usage?.note(token)
         return token
-      } foundNothing: { tokenCheck?.foundNothing() },
+      } foundNothing: {
+        tokenCheck?.foundNothing()
+      },
       group: group,
       observer: DNSMetrics(node: configuration.nodeName), logger: LogOutput.logger("agent.dns"))
   }

@@ -44,7 +44,8 @@ extension Agent {
           + (cluster.gateways?.discovery.reports ?? []), now: own.time, proxies: proxies,
         peerings: await peerings,
         remoteServers: members.members(of: .wan).filter { $0.datacenter != members.datacenter },
-        gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status, dnsProblem: await dnsToken?.currentProblem
+        gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status,
+        dnsProblem: await dnsToken?.currentProblem
       ).diagnosis
     }
   }
@@ -131,7 +132,8 @@ extension ServerStats {
     droppedAuditEvents = registry.recent("audit.dropped").count
     droppedLogLines = registry.recent("log.dropped").count
     if let server {
-      certificateRefusal = security.refusal(by: security, datacenter: server.datacenter, now: Int(WallClock.seconds)) ?? ""
+      certificateRefusal =
+        security.refusal(by: security, datacenter: server.datacenter, now: Int(WallClock.seconds)) ?? ""
       blockedNodes = server.blockedRegistrations.nodes(in: server.store.current)
       busiest = server.callers.busiest(accessor: server.accessor)
       throttles = server.throttles.all

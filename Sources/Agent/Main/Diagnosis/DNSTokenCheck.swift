@@ -34,7 +34,8 @@ final class DNSTokenCheck: Sendable {
     guard isDue else { return }
     Task {
       guard let problem = await currentProblem else { return }
-      LogOutput.logger("agent.dns").warning("DNS lookups blocked by ACLs", metadata: ["reason": "\(problem)", "remedy": "\(Self.remedy)"])
+      LogOutput.logger("agent.dns").warning(
+        "DNS lookups blocked by ACLs", metadata: ["reason": "\(problem)", "remedy": "\(Self.remedy)"])
     }
   }
 
@@ -43,7 +44,9 @@ final class DNSTokenCheck: Sendable {
     get async {
       guard checkedAt.withLock({ $0 != nil }) else { return nil }
       let token = credentials.dns
-      if !resolver.knows(token) { await withCheckedContinuation { continuation in resolver.find(token) { continuation.resume() } } }
+      if !resolver.knows(token) {
+        await withCheckedContinuation { continuation in resolver.find(token) { continuation.resume() } }
+      }
       let holder = token.isEmpty ? "it has no token, and the anonymous one" : "its token"
       do throws(AccessControlError) {
         let own = try resolver.authorizer(for: token)
@@ -51,7 +54,8 @@ final class DNSTokenCheck: Sendable {
         // Whoever may read any service may read some intention.
         let readsServices = [.intentionRead("*"), .serviceRead("consul")].contains(where: permissions.wouldAllow)
         if !readsServices { return "\(holder) may read no service" }
-        return permissions.reachesPartition || permissions.wouldAllow(.nodeRead(node)) ? nil : "\(holder) may read no node"
+        return permissions.reachesPartition || permissions.wouldAllow(.nodeRead(node))
+          ? nil : "\(holder) may read no node"
       } catch {
         return error == .unavailable ? nil : "\(holder) does not exist"
       }

@@ -84,14 +84,18 @@ extension Examination {
     let authorities = Dictionary(grouping: measured, by: \.vitals.agentAuthorityExpiry).sorted { $0.key < $1.key }.map {
       expiring(
         "The CA in the TLS files of \(list($1.map(\.agent.name)))", $0,
-        "Add a new CA to the ca_file of every agent, and then replace their certificates. Run `consul reload` after each step.")
+        "Add a new CA to the ca_file of every agent, and then replace their certificates. Run `consul reload` after each step."
+      )
     }
     let refused = measured.filter { !$1.certificateRefusal.isEmpty }.map {
       Finding(
         "certificates", .critical, "New connections to \($0.name) fail: \($1.certificateRefusal).",
-        remedy: "Give it a certificate from `consul tls cert create -server` with this datacenter's -dc and CA, and run `consul reload`.")
+        remedy:
+          "Give it a certificate from `consul tls cert create -server` with this datacenter's -dc and CA, and run `consul reload`."
+      )
     }
-    return report("certificates", (problems + authorities).compactMap(\.self) + refused, otherwise: "None expires within 30 days.")
+    return report(
+      "certificates", (problems + authorities).compactMap(\.self) + refused, otherwise: "None expires within 30 days.")
   }
 
   /// Without a leader the root may not exist yet, which another finding explains.

@@ -9,12 +9,15 @@ extension Examination {
       findings.append(
         Finding(
           "tokens", .warning, "ACLs block registrations of \(list(Array(blocked))), so the catalog is out of date.",
-          remedy: "Look for \"blocked by ACLs\" in their logs. A node needs `consul acl set-agent-token agent TOKEN`, and a service "
+          remedy:
+            "Look for \"blocked by ACLs\" in their logs. A node needs `consul acl set-agent-token agent TOKEN`, and a service "
             + "a token with service:write in its definition."))
     }
     if let dnsProblem {
       findings.append(
-        Finding("tokens", .warning, "DNS at this agent finds no service, because \(dnsProblem).", remedy: DNSTokenCheck.remedy))
+        Finding(
+          "tokens", .warning, "DNS at this agent finds no service, because \(dnsProblem).", remedy: DNSTokenCheck.remedy
+        ))
     }
     return findings
   }

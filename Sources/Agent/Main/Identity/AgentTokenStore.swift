@@ -117,7 +117,9 @@ final class AgentCredentials: Sendable {
   var agent: String { tokens.withOwn { $0.agent.isEmpty ? $0.default : $0.agent } }
 
   /// Those that the agent may need at any time.
-  var own: [String] { tokens.withOwn { [$0.agent, $0.default, $0.dns, $0.replication, $0.configFileServiceRegistration] } }
+  var own: [String] {
+    tokens.withOwn { [$0.agent, $0.default, $0.dns, $0.replication, $0.configFileServiceRegistration] }
+  }
   /// For DNS lookups.
   var dns: String { tokens.withOwn { $0.dns.isEmpty ? $0.default : $0.dns } }
 }

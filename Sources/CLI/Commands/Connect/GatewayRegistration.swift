@@ -92,7 +92,8 @@ struct GatewayRegistration {
   }
 
   private static func isHost(_ text: String) -> Bool {
-    IPAddress(String(text.prefix { $0 != "%" })) != nil || text.allSatisfy { $0.isLetter || $0.isNumber || "-._".contains($0) }
+    IPAddress(String(text.prefix { $0 != "%" })) != nil
+      || text.allSatisfy { $0.isLetter || $0.isNumber || "-._".contains($0) }
   }
 
   /// Only a warning: the proxy may run on another machine than this command, or the address may appear later.
@@ -100,9 +101,13 @@ struct GatewayRegistration {
     let interfaces = NetworkInterface.ofThisHost()
     let places = bindings.isEmpty ? [address].compactMap(\.self) : Array(bindings.values)
     for host in Set(places.map(\.host)).subtracting(["", "0.0.0.0", "::"]).sorted() {
-      let isOwn = IPAddress(host).map { ip in interfaces.contains { $0.address == ip || ($0.flags.contains("loopback") && $0.network.contains(ip)) } }
+      let isOwn = IPAddress(host).map { ip in
+        interfaces.contains { $0.address == ip || ($0.flags.contains("loopback") && $0.network.contains(ip)) }
+      }
       if isOwn == true { continue }
-      console.warn("\(host) is no IP address of this machine, so the gateway cannot listen on it here. Say where it listens with -bind-address")
+      console.warn(
+        "\(host) is no IP address of this machine, so the gateway cannot listen on it here. Say where it listens with -bind-address"
+      )
     }
   }
 

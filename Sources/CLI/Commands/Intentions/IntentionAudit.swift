@@ -46,7 +46,9 @@ enum IntentionAudit {
       report.gaps.warn(on: invocation.console)
       if invocation[write] {
         guard try await allow(report.calls, invocation) else { return 1 }
-        if report.calls.isEmpty { invocation.console.out("No intention is needed\(isComplete ? "" : " for the calls that were reported").") }
+        if report.calls.isEmpty {
+          invocation.console.out("No intention is needed\(isComplete ? "" : " for the calls that were reported").")
+        }
         if report.calls.contains(where: \.hasUnnamedRequests) { report = try await Self.report(invocation) }
       } else {
         invocation.console.out(isJSON ? ACLFormat.json(report).prettyText : text(of: report))
@@ -55,7 +57,8 @@ enum IntentionAudit {
         isComplete = false
         invocation.console.warn(
           "\(call.shownSource) => \(call.destination.label) has requests whose path or method is not listed, and enforcing may "
-            + "cut them. Allow them by a prefix, or wait for further reports; -since hides a pair that is no longer reported")
+            + "cut them. Allow them by a prefix, or wait for further reports; -since hides a pair that is no longer reported"
+        )
       }
       return isComplete ? 0 : 2
     }
@@ -103,11 +106,14 @@ enum IntentionAudit {
 
   private static func text(of report: AuditReport) -> String {
     if report.calls.isEmpty {
-      let verdict = report.gaps.isEmptyValue ? "No reported call would be cut." : "The list is empty, but may be incomplete."
+      let verdict =
+        report.gaps.isEmptyValue ? "No reported call would be cut." : "The list is empty, but may be incomplete."
       return verdict + (report.auditsDefaultDeny ? "" : " Default deny is not in audit mode.")
     }
     let rows = report.calls.flatMap { call in
-      let requests = call.requests.map { $0.path.isEmpty ? "(further paths)" : "\($0.method.isEmpty ? "(other method)" : $0.method) \($0.path)" }
+      let requests = call.requests.map {
+        $0.path.isEmpty ? "(further paths)" : "\($0.method.isEmpty ? "(other method)" : $0.method) \($0.path)"
+      }
       let last = Timestamp(seconds: call.last.seconds).description
       return [[call.shownSource, call.destination.label, String(max(call.count, 1)), last, requests.first ?? "all"]]
         + requests.dropFirst().map { ["", "", "", "", $0] }

@@ -8,7 +8,9 @@ package struct HeldToken: Sendable {
   private let permissions: @Sendable () -> [Permission]
 
   /// - Parameter permissions: is called only while the token is recorded.
-  package init(_ secret: String, in scope: Scope = .default, needs permissions: @escaping @Sendable () -> [Permission] = { [] }) {
+  package init(
+    _ secret: String, in scope: Scope = .default, needs permissions: @escaping @Sendable () -> [Permission] = { [] }
+  ) {
     self.secret = secret
     self.scope = scope
     self.permissions = permissions

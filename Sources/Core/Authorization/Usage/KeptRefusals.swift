@@ -34,12 +34,18 @@ struct KeptRefusals {
   /// Leaves only the blocks that make a difference, and adds those that a built-in policy implies.
   private func place(_ rule: inout Rule, reach: PolicySource.Reach) {
     rule.block?.partition = nil
-    if reach == .everywhere, own.isDefault { rule.partition = rule.partition ?? PartitionBlock(name: "", isPrefix: true) }
+    if reach == .everywhere, own.isDefault {
+      rule.partition = rule.partition ?? PartitionBlock(name: "", isPrefix: true)
+    }
     if reach == .everywhere || (reach == .servicesEverywhere && rule.resource == .service), own.isDefaultNamespace {
       rule.block = rule.block ?? NamespaceBlock(name: "", isPrefix: true)
     }
-    if !rule.resource.isNamespaced || rule.block == NamespaceBlock(name: own.namespace, isPrefix: false) { rule.block = nil }
-    if rule.resource.isOfDatacenter || rule.partition == PartitionBlock(name: own.partition, isPrefix: false) { rule.partition = nil }
+    if !rule.resource.isNamespaced || rule.block == NamespaceBlock(name: own.namespace, isPrefix: false) {
+      rule.block = nil
+    }
+    if rule.resource.isOfDatacenter || rule.partition == PartitionBlock(name: own.partition, isPrefix: false) {
+      rule.partition = nil
+    }
   }
 }
 
@@ -47,7 +53,8 @@ extension Rule {
   /// Whether it is about all names of another rule, in the same blocks.
   fileprivate func covers(_ other: Rule) -> Bool {
     guard resource == other.resource, block == other.block, partition == other.partition else { return false }
-    return isPrefix ? other.name.wireBytes.starts(with: name.wireBytes) : !other.isPrefix && name.utf8.elementsEqual(other.name.utf8)
+    return isPrefix
+      ? other.name.wireBytes.starts(with: name.wireBytes) : !other.isPrefix && name.utf8.elementsEqual(other.name.utf8)
   }
 
   /// The same rule about another namespace than that of its policy.

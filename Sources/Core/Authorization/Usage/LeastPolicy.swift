@@ -35,7 +35,9 @@ package struct LeastPolicy: Record {
   /// - Parameters:
   ///   - uses: those that `authorizer` does not grant are left out: whoever holds the token could have made them up.
   ///   - policies: the sources of `authorizer`.
-  package init(for uses: [PermissionUse], of authorizer: PolicyAuthorizer, _ policies: [PolicySource], hasTenancy: Bool = false) {
+  package init(
+    for uses: [PermissionUse], of authorizer: PolicyAuthorizer, _ policies: [PolicySource], hasTenancy: Bool = false
+  ) {
     let uses = Self.named(uses.filter { $0.isGranted(by: authorizer) }, authorizer).minimal()
     var kept: Set<Origin> = []
     var used: Set<Origin> = []

@@ -67,7 +67,9 @@ package struct PermissionUse: Record, Hashable {
   var folderOfGeneratedName: String? {
     guard resource == .key else { return nil }
     let parts = name.wireBytes.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-    guard let place = parts.firstIndex(where: { Identifier.isValid(String(wire: Array($0))) }), place > 0 else { return nil }
+    guard let place = parts.firstIndex(where: { Identifier.isValid(String(wire: Array($0))) }), place > 0 else {
+      return nil
+    }
     return String(wire: parts[..<place].flatMap { $0 + "/".utf8 })
   }
 

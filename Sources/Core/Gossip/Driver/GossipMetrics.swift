@@ -84,7 +84,9 @@ struct GossipMetrics {
   mutating func sample(_ core: SerfCore, at now: UInt64) {
     sampledAt = now
     // An agent that is alone has no such metric, as in Consul. With a second member, an alert needs the zero before the first event.
-    if core.swim.nodes.values.count > 1 { _ = registry.declaredCounter("serf.member.flap", labels, help: "Members that came back soon after failing.") }
+    if core.swim.nodes.count > 1 {
+      _ = registry.declaredCounter("serf.member.flap", labels, help: "Members that came back soon after failing.")
+    }
     let statistics = core.statistics
     registry.gauge("memberlist.health.score", labels).set(Double(statistics.healthScore))
     for (name, depth) in [

@@ -25,7 +25,9 @@ package struct AuditBlindSpot: Record {
     until = now.adding(cause == .tooManySources ? .hours(24) : .minutes(11))
   }
 
-  package var destination: ServiceName { ServiceName(name, in: scopeName.isEmpty ? .default : Scope(described: scopeName)) }
+  package var destination: ServiceName {
+    ServiceName(name, in: scopeName.isEmpty ? .default : Scope(described: scopeName))
+  }
 
   /// One sentence for each cause that still holds.
   package static func caveats(_ all: [AuditBlindSpot], now: Timestamp) -> [String] {

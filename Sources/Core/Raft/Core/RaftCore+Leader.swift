@@ -183,7 +183,9 @@ extension RaftCore {
       let position = leadership.position(of: transfer.target)
     else { return }
     let progress = leadership.progress[position]
-    guard progress.matchIndex == log.lastIndex, commitIndex == log.lastIndex, progress.heartbeatsInFlight == 0 else { return }
+    guard progress.matchIndex == log.lastIndex, commitIndex == log.lastIndex, progress.heartbeatsInFlight == 0 else {
+      return
+    }
     self.leadership?.transfer?.timeoutNowSent = true
     emit(
       .send(OutgoingRequest(to: progress.server, term: term, body: .timeoutNow, context: .timeoutNow(term: term))))

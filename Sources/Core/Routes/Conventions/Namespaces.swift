@@ -8,14 +8,20 @@ package enum Namespaces {
     ("partition", "x-consul-partition", "X-Consul-Partition", "Partitions"),
   ]
 
-  package static func refusal(_ query: QueryParameters, _ head: RequestHead, _ memory: UnsafeRawBufferPointer, acceptsDefault: Bool)
+  package static func refusal(
+    _ query: QueryParameters, _ head: RequestHead, _ memory: UnsafeRawBufferPointer, acceptsDefault: Bool
+  )
     -> HTTPError?
   {
     for kind in kinds {
-      if let span = head.header(kind.header, in: memory), span.count > 0, !acceptsDefault || span.text(in: memory) != Scope.defaultName {
+      if let span = head.header(kind.header, in: memory), span.count > 0,
+        !acceptsDefault || span.text(in: memory) != Scope.defaultName
+      {
         return .badRequest("\(kind.plural) are not supported; remove the \(kind.shown) header")
       }
-      if !query.isEmpty, let value = query[kind.parameter], !value.isEmpty, !acceptsDefault || value != Scope.defaultName {
+      if !query.isEmpty, let value = query[kind.parameter], !value.isEmpty,
+        !acceptsDefault || value != Scope.defaultName
+      {
         return .badRequest(
           "\(kind.plural) are not supported; remove ?\(kind.parameter)")
       }

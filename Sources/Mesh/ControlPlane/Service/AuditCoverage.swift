@@ -17,7 +17,8 @@ struct AuditCoverage {
     let changed = next.filter { audits[$0.key] != $0.value }.keys
     audits = next
     if !changed.isEmpty { remindAt = now }
-    return exchange(&mayHaveConnections, with: true) ? changed.map { AuditBlindSpot(.openConnections, of: $0, now: now) } : []
+    return exchange(&mayHaveConnections, with: true)
+      ? changed.map { AuditBlindSpot(.openConnections, of: $0, now: now) } : []
   }
 
   /// Call it regularly for an Envoy that is registered with no agent.

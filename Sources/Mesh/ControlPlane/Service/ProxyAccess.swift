@@ -34,7 +34,9 @@ struct ProxyAccess: Sendable {
   }
 
   /// See `Authorizer.willNeed`.
-  func willNeed(_ permissions: () -> [Permission]) { (try? resolver.authorizer(for: token))?.in(scope).willNeed(permissions) }
+  func willNeed(_ permissions: () -> [Permission]) {
+    (try? resolver.authorizer(for: token))?.in(scope).willNeed(permissions)
+  }
 
   /// The same from memory, for a token that `check` has fetched.
   func refusal(of permission: Permission?) -> GRPCStatus? {

@@ -273,7 +273,8 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       let encoded = response.encoded { name in
         if response.type == .endpoints { return confined.endpoints[name]?.encoded }
         let resource = confined.resources?[response.type]?[name]
-        return (confined.hasRefusedSecret ? resource?.distinguished(by: response.nonce) : resource).map(EncodedResource.init)
+        return (confined.hasRefusedSecret ? resource?.distinguished(by: response.nonce) : resource).map(
+          EncodedResource.init)
       }
       call.send(ByteBuffer(grpcMessage: encoded))
       update(response.type) { $0.sentAt = WallClock.now() }
@@ -342,7 +343,11 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
       access.check(shared.withLock { $0.allowed }, on: call.loop) { [self] refusal in
         if let refusal { return call.finish(refusal) }
         // `consul connect envoy` reads the registration, and asks the agent for its gRPC port.
-        access.willNeed { shared.withLock { $0.registration }.map { [.serviceRead($0.service.service), .agentRead(plane.settings.nodeName)] } ?? [] }
+        access.willNeed {
+          shared.withLock { $0.registration }.map {
+            [.serviceRead($0.service.service), .agentRead(plane.settings.nodeName)]
+          } ?? []
+        }
       }
       if !status.node.isEmpty { report(confined.audit.blindSpotsWithoutAgent(now: WallClock.now())) }
       if let refusedAt = confined.refusedAt,

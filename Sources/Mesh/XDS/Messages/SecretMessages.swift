@@ -68,7 +68,8 @@ extension Translation {
 
   func roots(of tls: ClusterTLS, cluster: String) -> NamedSecret {
     tls.roots.isEmpty
-      ? ownRoots : NamedSecret(name: NamedSecret.rootsPrefix + "/cluster/\(cluster)") { ["trustedCa": .roots(tls.roots)] }
+      ? ownRoots
+      : NamedSecret(name: NamedSecret.rootsPrefix + "/cluster/\(cluster)") { ["trustedCa": .roots(tls.roots)] }
   }
 
   /// With peers, Envoy's SPIFFE validator picks the roots by the trust domain in the caller's certificate.

@@ -24,7 +24,10 @@ package final class BlockedRegistrations: Sendable {
 
   func add(_ request: RegisterRequest, in scope: Scope) {
     guard request.messagePack.count <= Self.bytesMax else { return }
-    let key = [scope.description, request.node, request.service?.id ?? "", (request.check ?? request.checks.first)?.checkID ?? ""]
+    let key = [
+      scope.description, request.node, request.service?.id ?? "",
+      (request.check ?? request.checks.first)?.checkID ?? "",
+    ]
     entries.withLock { entries in
       entries = entries.filter(\.value.isRecent)
       if entries.count < Self.countMax || entries[key] != nil { entries[key] = Entry(request: request, scope: scope) }

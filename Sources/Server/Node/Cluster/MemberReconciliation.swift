@@ -128,7 +128,8 @@ struct MemberReconciliation: Sendable {
     if node.node.isSameName(as: ownName) { return nil }
     guard state.hasCentralMaintenance(on: node.node) else { return transaction([TxnOp(TxnNodeOp(.deleteCAS, node))]) }
     // Agents are stopped during maintenance, which would end with the node. It stays, as a failed one.
-    return Self.status(of: node, in: state) == CheckStatus.critical.rawValue ? nil : transaction([Self.failure(of: node)])
+    return Self.status(of: node, in: state) == CheckStatus.critical.rawValue
+      ? nil : transaction([Self.failure(of: node)])
   }
 
   private func transaction(_ ops: [TxnOp]) -> Command {

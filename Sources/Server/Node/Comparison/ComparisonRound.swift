@@ -105,14 +105,17 @@ struct ComparisonRound: Sendable {
     let deadline = ContinuousClock.now + Self.patience + start.duration(to: .now) * 2
     return await withTaskGroup { group in
       for server in servers where server.id != raft.options.id {
-        group.addTask { (server.id, await reply(until: deadline, when: isHashed) { try await ask?(address(of: server)) }) }
+        group.addTask {
+          (server.id, await reply(until: deadline, when: isHashed) { try await ask?(address(of: server)) })
+        }
       }
       return await group.reduce(into: [raft.options.id: ownReply]) { $0[$1.0] = $1.1 }
     }
   }
 
   private func reply(
-    until deadline: ContinuousClock.Instant, when isReady: (StateHashes) -> Bool, _ fetch: () async throws -> StateHashes?
+    until deadline: ContinuousClock.Instant, when isReady: (StateHashes) -> Bool,
+    _ fetch: () async throws -> StateHashes?
   ) async -> Reply {
     do {
       while ContinuousClock.now < deadline, let hashes = try await fetch() {

@@ -158,7 +158,9 @@ private final class ArchiveProduction: SnapshotArchiveStream {
 }
 
 extension SnapshotArchiveWriter {
-  convenience init(_ state: any SnapshotContent, size: UInt64, at position: SnapshotPosition) throws(SnapshotArchiveError) {
+  convenience init(_ state: any SnapshotContent, size: UInt64, at position: SnapshotPosition)
+    throws(SnapshotArchiveError)
+  {
     let milliseconds = WallClock.nanoseconds / 1_000_000
     let servers = position.configuration.servers.map {
       SnapshotArchiveMetadata.Server(id: $0.id, address: $0.address, isVoter: $0.suffrage == .voter)

@@ -121,7 +121,8 @@ package final class ClusterBackend: Sendable {
       servers.failed(address)
     case .remote(let error):
       switch error.meaning {
-      case .noLeader, .shuttingDown, .rateLimited(elsewhere: true), .overloaded(elsewhere: true): servers.failed(address)
+      case .noLeader, .shuttingDown, .rateLimited(elsewhere: true), .overloaded(elsewhere: true):
+        servers.failed(address)
       default: break
       }
     case .malformed, .rateLimited, .shutDown: break

@@ -23,7 +23,8 @@ extension ClusterBackend {
   /// The CAs in the files of this client's server; nil if it does not tell them.
   package func manualAuthorities() async -> [String]? {
     guard !servers.includesConsul, let address = servers.first else { return nil }
-    return try? await ask(address, AutoEncryptSettings.authoritiesMethod, DCSpecificRequest(), on: client.anyLoop) as [String]
+    return try? await ask(address, AutoEncryptSettings.authoritiesMethod, DCSpecificRequest(), on: client.anyLoop)
+      as [String]
   }
 }
 

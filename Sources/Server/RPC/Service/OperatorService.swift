@@ -78,7 +78,9 @@ package struct OperatorService: Sendable {
         connection.loop.execute { [metadata] in
           connection.call(
             Self.path, message, metadata: metadata,
-            StatusReceiver { status in done(status.code == .ok ? .success(()) : .failure(.remote(RemoteError(status.message)))) })
+            StatusReceiver { status in
+              done(status.code == .ok ? .success(()) : .failure(.remote(RemoteError(status.message))))
+            })
         }
       }
     }

@@ -107,7 +107,11 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
       guard let length, let body = confined.received.readSlice(length: length) else { return }
       let response = try SnapshotResponse(decoding: body)
       let isSuccess = response.error.isEmpty
-      complete(isSuccess ? .success((response.meta, self)) : .failure(.remote(RemoteError(response.error, coded: CodedError(code: response.errorCode, message: response.error)))))
+      complete(
+        isSuccess
+          ? .success((response.meta, self))
+          : .failure(
+            .remote(RemoteError(response.error, coded: CodedError(code: response.errorCode, message: response.error)))))
     } catch {
       complete(.failure(.malformed("\(error)")))
     }

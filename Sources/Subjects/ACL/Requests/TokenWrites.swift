@@ -282,14 +282,3 @@ package struct TokenRecord: DescribedWrite, NamespacedWrite {
 
   package typealias Response = Bool
 }
-
-extension Timestamp {
-  package func adding(_ duration: GoDuration) -> Timestamp {
-    let (whole, part) = duration.nanoseconds.quotientAndRemainder(dividingBy: 1_000_000_000)
-    let total = Int64(nanoseconds) &+ part
-    let carry: Int64 = total >= 1_000_000_000 ? 1 : total < 0 ? -1 : 0
-    let (seconds, overflow) = self.seconds.addingReportingOverflow(whole &+ carry)
-    return Timestamp(
-      seconds: overflow ? Int64.max : seconds, nanoseconds: Int32(truncatingIfNeeded: total &- carry &* 1_000_000_000))
-  }
-}

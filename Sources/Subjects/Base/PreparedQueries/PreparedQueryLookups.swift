@@ -54,9 +54,12 @@ extension PreparedQueryEntry {
 extension StateSnapshot {
   /// The tokens with which queries run. A query for a failover may not be executed for months.
   package var tokensOfPreparedQueries: [HeldToken] {
-    tables.allScopes.flatMap { self.in($0).preparedQueries().value }.map(\.value).filter { !$0.token.isEmpty }.map { query in
+    tables.allScopes.flatMap { self.in($0).preparedQueries().value }.map(\.value).filter { !$0.token.isEmpty }.map {
+      query in
       let name = query.service.service
-      return HeldToken(query.token, in: query.service.scope) { [.nodeReadAll, name.contains("${") ? .serviceReadAll : .serviceRead(name)] }
+      return HeldToken(query.token, in: query.service.scope) {
+        [.nodeReadAll, name.contains("${") ? .serviceReadAll : .serviceRead(name)]
+      }
     }
   }
 }

@@ -107,7 +107,9 @@ package struct SessionRenew: NamespacedWrite {
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Row<Session>?> {
     guard let session = context.state.session(id).value else { return .immediate(nil) }
     try context.require(.sessionWrite(session.value.node))
-    try context.reader()?.willNeed { session.value.ownPermissions + context.state.keys(lockedBy: id).map { .keyWrite($0.value.key) } }
+    try context.reader()?.willNeed {
+      session.value.ownPermissions + context.state.keys(lockedBy: id).map { .keyWrite($0.value.key) }
+    }
     guard context.components.required((any SessionRenewing).self).arm(session) else { return .immediate(nil) }
     return .immediate(session)
   }

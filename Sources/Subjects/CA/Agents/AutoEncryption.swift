@@ -263,9 +263,12 @@ package final class AutoEncryption: Sendable {
   }
 
   private func trust(_ authorities: [String]) {
-    guard case .active(var active) = confined.state, Set(authorities) != Set(active.certificate.manualAuthorities) else { return }
+    guard case .active(var active) = confined.state, Set(authorities) != Set(active.certificate.manualAuthorities)
+    else { return }
     active.certificate.manualAuthorities = authorities
-    if use(active) { logger.info("\(settings.feature): the servers' CAs have changed", metadata: ["count": "\(authorities.count)"]) }
+    if use(active) {
+      logger.info("\(settings.feature): the servers' CAs have changed", metadata: ["count": "\(authorities.count)"])
+    }
   }
 
   /// Watches the CA roots. New roots are trusted immediately; a new active root requires a new certificate.

@@ -27,7 +27,8 @@ struct StateVoteTests {
   @Test(arguments: [("baa", 3, true), ("bba", 3, false), ("bb", 3, false), ("aaa", 3, true), ("aa", 2, true)])
   func `A suspended server completes a majority only if all voters agree`(hashes: String, voters: Int, decides: Bool) {
     let ballots = hashes.utf8.enumerated().map { number, hash in
-      StateVote.Ballot(server: RaftServer(id: "\(number)", address: ""), tables: ["KVS": UInt64(hash)], isSuspended: number == 0)
+      StateVote.Ballot(
+        server: RaftServer(id: "\(number)", address: ""), tables: ["KVS": UInt64(hash)], isSuspended: number == 0)
     }
     #expect(StateVote(ballots, voters: voters).hasMajority == decides)
   }

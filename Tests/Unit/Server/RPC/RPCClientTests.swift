@@ -167,9 +167,13 @@ import Testing
       .permissionDenied("token lacks 'key:read'")
     ),
     (.remote(RemoteError("Permission denied")), .permissionDenied("")),
-    (.remote(RemoteError("rate limit exceeded, try again later or against a different server")), .rateLimited(elsewhere: true)),
     (
-      .remote(RemoteError("rate limit exceeded for operation that can only be performed by the leader, try again later")),
+      .remote(RemoteError("rate limit exceeded, try again later or against a different server")),
+      .rateLimited(elsewhere: true)
+    ),
+    (
+      .remote(
+        RemoteError("rate limit exceeded for operation that can only be performed by the leader, try again later")),
       .rateLimited(elsewhere: false)
     ),
     (.rateLimited, .tooManyCalls),
@@ -187,7 +191,8 @@ import Testing
     let cases: [(RouteError, read: Bool, write: Bool)] = [
       (.local(.noLeader), true, true), (.local(.rejected("x")), false, false), (.remote(.connecting("x")), true, true),
       (.remote(.broken("EOF")), true, false), (.remote(.timeout), false, false),
-      (.remote(.remote(RemoteError("No cluster leader"))), true, true), (.remote(.remote(RemoteError("Must provide key"))), false, false),
+      (.remote(.remote(RemoteError("No cluster leader"))), true, true),
+      (.remote(.remote(RemoteError("Must provide key"))), false, false),
       (.remote(.remote(RemoteError("leadership lost while committing log"))), false, false),
     ]
     for (error, isRead, isWrite) in cases {

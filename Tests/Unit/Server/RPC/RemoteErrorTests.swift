@@ -14,17 +14,22 @@ struct RemoteErrorTests {
     .overloaded(elsewhere: false), .throttled, .signingLimit, .meshDisabled, .tooManyCalls,
   ]
 
-  static let misleading = (fixed.map(\.description) + ["EOF", "stream closed", MatchedPhrase.notLeader, MatchedPhrase.overBudget])
+  static let misleading =
+    (fixed.map(\.description) + ["EOF", "stream closed", MatchedPhrase.notLeader, MatchedPhrase.overBudget])
     .flatMap { [$0, "a: \($0)", "\": failed: \($0)"] }
 
-  private func denial(of key: String) -> ServerError { .denied(AccessRefusal(.keyRead(key), accessor: "a", isAnonymous: false)) }
+  private func denial(of key: String) -> ServerError {
+    .denied(AccessRefusal(.keyRead(key), accessor: "a", isAnonymous: false))
+  }
 
   private func received(_ failure: RPCFailure) throws -> RemoteError {
-    RemoteError(failure.text, coded: try CodedError(decoding: ByteBuffer(bytes: failure.coded?.messagePack ?? RPCBody.empty)))
+    RemoteError(
+      failure.text, coded: try CodedError(decoding: ByteBuffer(bytes: failure.coded?.messagePack ?? RPCBody.empty)))
   }
 
   private func isRetried(_ error: RemoteError) -> Bool {
-    RouteError.remote(.remote(error)).allowsRetry(of: RouteRequirements("KVS.Get", QueryOptions(in: .default)), byClient: true)
+    RouteError.remote(.remote(error)).allowsRetry(
+      of: RouteRequirements("KVS.Get", QueryOptions(in: .default)), byClient: true)
   }
 
   @Test(arguments: fixed)
@@ -37,7 +42,8 @@ struct RemoteErrorTests {
   @Test(arguments: misleading)
   func `A coded error is the same after two hops, whatever it says`(text: String) throws {
     let errors: [ServerError] = [
-      denial(of: text), .permissionDenied(text), .accessObjectNotFound(text), .invalid(text), .rejected(text), .storage(text),
+      denial(of: text), .permissionDenied(text), .accessObjectNotFound(text), .invalid(text), .rejected(text),
+      .storage(text),
       .peerRefused(text), .peerUnreachable(text),
     ]
     for error in errors {

@@ -191,7 +191,9 @@ import Testing
     var request = ReadArguments<KVGet>()
     request.datacenter = "elsewhere"
     for method in ["KVS.Get", "Status.Leader"] {
-      await #expect(throws: RPCError.remote(RemoteError("No path to datacenter", coded: CodedError(.noPathToDatacenter(""))))) {
+      await #expect(
+        throws: RPCError.remote(RemoteError("No path to datacenter", coded: CodedError(.noPathToDatacenter(""))))
+      ) {
         _ = try await server.client.call(method, request.messagePack, to: server.address, on: server.loop)
       }
     }

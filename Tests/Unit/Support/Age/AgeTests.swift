@@ -38,8 +38,10 @@ import Testing
   }
 
   @Test(arguments: [
-    ("-> other a\n", true), ("-> other\n" + String(repeating: "A", count: 64) + "\n", true), ("->\n", false), ("-> other  a\n", false),
-    ("-> other \n", false), ("-> öther\n", false), ("-> other\n" + String(repeating: "A", count: 68), false), ("-> scrypt a 1\n", false),
+    ("-> other a\n", true), ("-> other\n" + String(repeating: "A", count: 64) + "\n", true), ("->\n", false),
+    ("-> other  a\n", false),
+    ("-> other \n", false), ("-> öther\n", false), ("-> other\n" + String(repeating: "A", count: 68), false),
+    ("-> scrypt a 1\n", false),
   ])
   func stanzasOfOtherTypesHaveToBeWellFormed(stanza: String, isValid: Bool) {
     let header = "\(AgeHeader.version)\n-> first\n\n\(stanza)\n--- AAAA\n"

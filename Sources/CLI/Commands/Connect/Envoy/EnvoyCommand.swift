@@ -17,7 +17,8 @@ enum EnvoyCommand {
   // Consul's default, so that -bootstrap prints what Consul prints.
   private static let version = Flag.string(
     "envoy-version", default: "1.34.1",
-    "Envoy version for which -bootstrap generates the configuration. Without this flag, that of an installed Envoy is used.")
+    "Envoy version for which -bootstrap generates the configuration. Without this flag, that of an installed Envoy is used."
+  )
   private static let anyVersion = Flag.bool(
     "ignore-envoy-compatibility",
     "Start Envoy even if it is older than what the agent supports, and do not warn of an untested one.")
@@ -90,7 +91,9 @@ enum EnvoyCommand {
     // Scripts pass arbitrary values here, because Consul ignores the flag.
     let given = EnvoyVersion(invocation[version]) ?? .oldest
     guard agent.usesTLS, agent.authorities.isEmpty, !invocation.values.has(version) else { return given }
-    if let installed = try? await EnvoyProgram.find(invocation[binary], in: invocation.environment) { return installed.version }
+    if let installed = try? await EnvoyProgram.find(invocation[binary], in: invocation.environment) {
+      return installed.version
+    }
     invocation.console.warn(
       "There is no CA for the agent's gRPC port, so trusted_ca is empty, and Envoy 1.40 will not start. Pass -envoy-version, "
         + "-grpc-ca-file, or a port without TLS as -grpc-addr")

@@ -141,7 +141,9 @@ enum SnapshotAgentFlags {
     if !recipients.isEmpty { given.append((["encryption", "recipients"], .array(recipients.map(Dynamic.string)))) }
     if invocation[ClientFlags.stale] { given.append((["snapshot", "stale"], true)) }
     for (path, value) in given { layers.append(path.reversed().reduce(value) { .object(DynamicObject([($1, $0)])) }) }
-    return try SnapshotAgentSettings.merging(layers, flags: Set(given.map { $0.0.joined(separator: ".") })) { invocation.console.warn($0) }
+    return try SnapshotAgentSettings.merging(layers, flags: Set(given.map { $0.0.joined(separator: ".") })) {
+      invocation.console.warn($0)
+    }
   }
 
   private static func block(in path: String) throws -> Dynamic? {

@@ -136,7 +136,9 @@ struct SnapshotAgentSettings: Record {
   ///   - layers: blocks of files, then the flags. Later values replace earlier ones.
   ///   - flags: the paths that flags have set. In a file, a default value does not count as set: Consul's example lists them all.
   ///   - warn: is told of a setting without effect.
-  static func merging(_ layers: [Dynamic], flags: Set<String> = [], warn: (String) -> Void = { _ in }) throws(CommandFailure) -> SnapshotAgentSettings {
+  static func merging(_ layers: [Dynamic], flags: Set<String> = [], warn: (String) -> Void = { _ in })
+    throws(CommandFailure) -> SnapshotAgentSettings
+  {
     func merged(_ old: Dynamic?, _ new: Dynamic) -> Dynamic {
       guard var members = old?.object, let added = new.object else { return new }
       for (name, value) in added { members[name] = merged(members[name], value) }

@@ -39,7 +39,8 @@ struct AzureContainer: Bucket {
       var authorization = Authorization.sharedKey(key)
       if key.isEmpty {
         authorization = .bearer(
-          try await credentials.accessToken(for: "https://storage.azure.com", on: SystemDiscoveryHost(), retry: .storage))
+          try await credentials.accessToken(
+            for: "https://storage.azure.com", on: SystemDiscoveryHost(), retry: .storage))
       }
       return AzureContainer(
         account: settings.account, name: settings.container, endpoint: endpoint, authorization: authorization)

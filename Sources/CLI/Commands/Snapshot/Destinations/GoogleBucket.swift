@@ -45,7 +45,8 @@ struct GoogleBucket: Bucket {
       let response = try await part.sendToStorage(accepting: Self.incomplete)
       if response.isSuccess { return }
       // It may have kept less than it got. Without a range, it has kept nothing at all.
-      guard let last = response.range.map({ Int64($0.split(separator: "-").last ?? "") }) ?? -1, last < file.size - 1 else {
+      guard let last = response.range.map({ Int64($0.split(separator: "-").last ?? "") }) ?? -1, last < file.size - 1
+      else {
         throw CommandFailure("the store has kept a range that was not sent")
       }
       let start = exchange(&offset, with: last + 1)

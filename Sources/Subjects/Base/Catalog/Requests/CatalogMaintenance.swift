@@ -85,7 +85,8 @@ extension NodeService {
   /// The ID of the instance behind a sidecar. Like any ID, it defaults to the name.
   fileprivate var destinationID: String? {
     guard kind == ServiceKind.connectProxy else { return nil }
-    return proxy.value.destinationServiceID.isEmpty ? proxy.value.destinationServiceName : proxy.value.destinationServiceID
+    return proxy.value.destinationServiceID.isEmpty
+      ? proxy.value.destinationServiceName : proxy.value.destinationServiceID
   }
 }
 
@@ -104,7 +105,9 @@ extension StateSnapshot {
 
   /// The check for a sidecar that is registered during the maintenance of its instance.
   func maintenance(inheritedBy service: NodeService, node: String) -> HealthCheck? {
-    guard let destination = service.destinationID, centralMaintenance(of: service.id, node: node) == nil else { return nil }
+    guard let destination = service.destinationID, centralMaintenance(of: service.id, node: node) == nil else {
+      return nil
+    }
     return centralMaintenance(of: destination, node: node)?.inherited(by: service)
   }
 

@@ -27,7 +27,9 @@ package struct CatalogRegister: NamespacedWrite {
     if var service = request.service {
       try CatalogRules.complete(&service)
       request.service = service
-      if let check = context.state.maintenance(inheritedBy: service, node: request.node) { request.checks.append(check) }
+      if let check = context.state.maintenance(inheritedBy: service, node: request.node) {
+        request.checks.append(check)
+      }
     }
     try Self.completeChecks(&request)
     return .command(Command(request)) { (result) throws(ServerError) in

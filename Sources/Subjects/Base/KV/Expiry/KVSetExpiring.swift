@@ -1,5 +1,4 @@
 package import Model
-import ProconsulACL
 package import ProconsulKernel
 import ProconsulStore
 
