@@ -53,7 +53,7 @@ def test_every_route_answers_alike(agents):
         response = connections[agent].call(method, path, body, headers={"X-Consul-Token": token})
         if response.status == 200:
             return 200, "" if OWN.match(path) else response.text
-        return response.status, response.text.replace(agent.name, "NODE")
+        return response.status, re.sub(r"(server|client)-127[-\d]+", "NODE", response.text)
 
     for request in requests(create_token(agents[0], 'key "other" { policy = "read" }')):
         # The state may change between two answers, but not again and again.

@@ -48,6 +48,7 @@ def test_the_address_of_a_gateway_is_checked(mesh):
 def test_a_rejected_secret_is_shown_until_envoy_has_loaded_it(mesh, tmp_path):
     files = server_certificate(mesh.agent.binary, tmp_path)
     mesh.service("db", 5432)
+    mesh.sidecars("db")
     mesh.configure({"Kind": "file-system-certificate", "Name": "site", "Certificate": files["cert_file"], "PrivateKey": f"{tmp_path}/late.pem"})
     mesh.configure({"Kind": "api-gateway", "Name": "edge", "Listeners": [
         {"Name": "in", "Port": 8444, "Protocol": "tcp", "TLS": {"Certificates": [{"Kind": "file-system-certificate", "Name": "site"}]}}]})
@@ -56,6 +57,6 @@ def test_a_rejected_secret_is_shown_until_envoy_has_loaded_it(mesh, tmp_path):
     wait_until("Envoy has rejected it again and again", lambda: mesh.agent.log.read_text().count("Envoy rejected") >= 3)
     assert "refused secrets site" in mesh.consul("connect", "proxies")
     shutil.copy(files["key_file"], tmp_path / "late.pem")
-    wait_until("it is accepted", lambda: "up to date" in mesh.consul("connect", "proxies"))
+    wait_until("it is accepted", lambda: mesh.consul("connect", "proxies").count("up to date") == 2)
     wait_until("Envoy is ready", proxy.is_ready)
     assert ssl.get_server_certificate((mesh.ip, 8444)).split() == Path(files["cert_file"]).read_text().split()

@@ -18,7 +18,7 @@ import Testing
     let host = FakeHost(files: ["/c": file, "/t": #"{"id": "mine"}"#]) { _ in
       (200, #"{"access_token": "federated", "accessToken": "impersonated"}"#)
     }
-    let token = try await GoogleEnvironment.accessToken(scope: "storage", file: "/c", on: host)
+    let token = try await GoogleEnvironment.accessToken(scope: "storage", file: "/c", on: host, retry: .never)
     #expect(token.revealed == (impersonates ? "impersonated" : "federated"))
     let exchange = try #require(host.sent.first?.request)
     #expect(exchange.url == "https://sts.googleapis.com/v1/token" && exchange.text.hasSuffix("=jwt&subject_token=mine"))
