@@ -33,7 +33,7 @@ import Testing
     let recorded = try Dynamic(json: Array(recordedBootstrap.utf8))
     for words in ["-sidecar-for web", "-proxy-id web-sidecar-proxy", "-sidecar-for web -no-central-config"] {
       let (out, err) = try await runBinary("connect envoy \(words) -bootstrap", agent: agent.address)
-      #expect(err.isEmpty)
+      #expect(err.contains("trusted_ca is empty"))
       #expect(try Dynamic(json: Array(out.utf8)) == recorded, "\(words)")
     }
   }

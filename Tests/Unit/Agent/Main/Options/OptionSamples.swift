@@ -19,8 +19,9 @@ struct OptionSamples {
       CertificateTemplate(
         .authority(pathLengthMax: nil), subject: SubjectName(commonName: "authority"), validity: validity,
         usages: [.certificateSigning]), key: key)
-    let leaf = CertificateTemplate(
+    var leaf = CertificateTemplate(
       .leaf, subject: SubjectName(commonName: "agent"), validity: validity, usages: [.digitalSignature])
+    leaf.names = AlternativeNames(dnsNames: ["server.dc1.consul", "server.dc2.consul"])
     let files = [
       "ca.pem": authority.certificate.pem, "authorities/ca.pem": authority.certificate.pem,
       "cert.pem": try authority.sign(leaf, for: key.publicKey).pem, "key.pem": key.pem,

@@ -165,7 +165,7 @@ import Testing
   }
 
   /// The dissertation, section 3.10.
-  @Test func aTransferWaitsUntilTheTargetIsUpToDate() {
+  @Test func aTransferWaitsUntilTheTargetIsUpToDateAndAllWritesAreCommitted() {
     var harness = CoreHarness()
     harness.lead()
     let pending = harness.step(.propose([CoreHarness.command()])).requests.first { $0.to.id == "c" }
@@ -173,8 +173,9 @@ import Testing
     #expect(effects.requests.isEmpty)
     #expect(harness.step(.propose([CoreHarness.command()])).refusal == .leadershipTransferInProgress)
     guard let pending else { return #expect(Bool(false)) }
-    effects = harness.accept(pending)
-    guard case .timeoutNow? = effects.requests.first?.body else { return #expect(Bool(false)) }
+    // The target has the write, but a quorum does not yet.
+    #expect(harness.accept(pending).requests.isEmpty)
+    #expect(harness.makeDurable().requests.contains { if case .timeoutNow = $0.body { true } else { false } })
     effects = harness.request(
       .requestVote(RequestVoteRequest(term: 3, lastLogIndex: 3, lastLogTerm: 2, leadershipTransfer: true)), from: "c")
     #expect(effects.voteReply?.granted == true)
