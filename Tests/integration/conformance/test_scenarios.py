@@ -61,6 +61,16 @@ def conform():
     return module
 
 
+@pytest.fixture(scope="session")
+def python_folder(tmp_path_factory):
+    """Scenarios start `python3` and expect the packages of this one. Its own folder also has an Envoy that refuses the recorded
+    bootstrap files, for which `consul connect envoy` would print others."""
+    script = tmp_path_factory.mktemp("python") / "python3"
+    script.write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
+    script.chmod(0o755)
+    return script.parent
+
+
 @pytest.fixture(autouse=True)
 def private_address():
     """An agent without `bind_addr` looks for the machine's private address, and a namespace has none."""
@@ -74,9 +84,8 @@ def private_address():
 
 
 @pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.duration(duration(name))) for name in SCENARIOS])
-def test_answers_are_those_of_consul(name, conform, binary, tmp_path, monkeypatch, record_retry):
-    # Scenarios start `python3` and expect the packages of this one.
-    monkeypatch.setenv("PATH", os.path.dirname(sys.executable), prepend=os.pathsep)
+def test_answers_are_those_of_consul(name, conform, binary, python_folder, tmp_path, monkeypatch, record_retry):
+    monkeypatch.setenv("PATH", str(python_folder), prepend=os.pathsep)
     scenario = marked(FOLDER / f"scenarios/{name}.yaml", tmp_path)
 
     class Run(conform.Run):

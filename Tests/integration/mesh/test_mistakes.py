@@ -1,62 +1,62 @@
-"""What cannot work is refused or reported, instead of passing for a success."""
-import os
-import shutil
-import ssl
-import subprocess
-from pathlib import Path
+"""What is absent or wrong harms nothing else, and the agent names it."""
+import json
+import socket
 
 import pytest
-from harness import envoy_program, wait_until
-from harness.certificates import server_certificate
+from harness import get, wait_until
 
-pytestmark = pytest.mark.parametrize("kind", ["envoy"])
+from .calls import who
+from .marks import envoy_only
 
-
-def test_a_file_with_two_entries_writes_neither(mesh):
-    text = 'Kind = "service-defaults"\nName = "a"\nProtocol = "http"\n\nKind = "service-defaults"\nname = "b"\n'
-    refused = mesh.agent.cli("config", "write", "-", stdin=text, check=False)
-    assert refused.returncode == 1 and "Name is set in line 2 and again in line 6" in refused.stderr
-    assert mesh.agent.get("/v1/config/service-defaults") == []
+pytestmark = envoy_only
 
 
-def test_the_bootstrap_of_a_development_agent_suits_the_installed_envoy_or_comes_with_a_warning(start_mesh):
-    mesh = start_mesh(ip="127.0.0.1")
-    mesh.service("a", 8080)
-
-    def bootstrap(path):
-        command = [mesh.agent.binary, "connect", "envoy", "-sidecar-for=a", "-bootstrap"]
-        return subprocess.run(command, env=os.environ | {"PATH": str(path)}, capture_output=True, text=True, check=True)
-
-    assert "will not start" in bootstrap("/nowhere").stderr
-    file = mesh.agent.write("envoy.json", bootstrap(Path(envoy_program()).parent).stdout)
-    mesh.agent.spawn([envoy_program(), "-c", file, "--disable-hot-restart", "--concurrency", "1"])
-    wait_until("Envoy has its listener", lambda: "1 listeners" in mesh.consul("connect", "proxies"))
-
-
-def test_the_address_of_a_gateway_is_checked(mesh):
-    def register(*flags):
-        return mesh.agent.cli("connect", "envoy", "-gateway=mesh", "-register", "-bootstrap", *flags, check=False)
-
-    for flag in "-address=not:an:address", "-wan-address=a b:1", "-bind-address=lan=[x:y]:1":
-        assert "is not an address with a port" in register(flag).stderr
-    assert mesh.agent.get("/v1/agent/services") == {}
-    assert "192.0.2.7 is no IP address of this machine" in register("-address=192.0.2.7:8443").stderr
-    assert register("-address=192.0.2.7:8443", "-bind-address=lan=0.0.0.0:8443").stderr == register(f"-address={mesh.at(8443)}").stderr == ""
+def test_envoy_does_not_wait_for_services_without_instances(mesh):
+    mesh.speak("nobody")
+    mesh.service("web", 8080, upstreams={"nobody": 9191, "unknown": 9192})
+    proxy = mesh.begin_proxy("-sidecar-for", "web")
+    wait_until("a connected proxy", lambda: "web" in mesh.consul("connect", "proxies"))
+    wait_until("the proxy is ready", proxy.is_ready)
+    # An Envoy that waits in vain gives up after 15 s, counts that, and becomes ready as well.
+    counters = get(f"http://{proxy.admin}/stats?filter=init_fetch_timeout")[1].splitlines()
+    assert any(line.startswith("cluster.nobody") for line in counters), counters
+    assert all(line.endswith(": 0") for line in counters), counters
+    assert who(mesh.at(9191)) == 503
 
 
-@pytest.mark.duration(30)
-def test_a_rejected_secret_is_shown_until_envoy_has_loaded_it(mesh, tmp_path):
-    files = server_certificate(mesh.agent.binary, tmp_path)
-    mesh.service("db", 5432)
-    mesh.sidecars("db")
-    mesh.configure({"Kind": "file-system-certificate", "Name": "site", "Certificate": files["cert_file"], "PrivateKey": f"{tmp_path}/late.pem"})
-    mesh.configure({"Kind": "api-gateway", "Name": "edge", "Listeners": [
-        {"Name": "in", "Port": 8444, "Protocol": "tcp", "TLS": {"Certificates": [{"Kind": "file-system-certificate", "Name": "site"}]}}]})
-    mesh.configure({"Kind": "tcp-route", "Name": "db", "Parents": [{"Kind": "api-gateway", "Name": "edge"}], "Services": [{"Name": "db"}]})
-    proxy = mesh.begin_proxy("-gateway=api", "-register", "-service=edge", f"-address={mesh.at(8443)}")
-    wait_until("Envoy has rejected it again and again", lambda: mesh.agent.log.read_text().count("Envoy rejected") >= 3)
-    assert "refused secrets site" in mesh.consul("connect", "proxies")
-    shutil.copy(files["key_file"], tmp_path / "late.pem")
-    wait_until("it is accepted", lambda: mesh.consul("connect", "proxies").count("up to date") == 2)
-    wait_until("Envoy is ready", proxy.is_ready)
-    assert ssl.get_server_certificate((mesh.ip, 8444)).split() == Path(files["cert_file"]).read_text().split()
+@pytest.mark.duration(10)
+def test_a_listener_opens_once_its_port_is_free(mesh):
+    mesh.speak("nobody")
+    mesh.service("web", 8080, upstreams={"nobody": 9191})
+    with socket.create_server((mesh.ip, 9191)):
+        mesh.sidecars("web")
+        wait_until("the agent says so", lambda: "! closed listener nobody" in mesh.consul("connect", "proxies"))
+    wait_until("the listener is open", lambda: who(mesh.at(9191)) == 503)
+    wait_until("nothing is wrong any more", lambda: "!" not in mesh.consul("connect", "proxies"))
+
+
+def test_the_agent_names_what_envoy_refuses(mesh, api):
+    """A mistake that restricts the way to an upstream closes it until it is corrected; others leave it open."""
+    def extension(name, required=False, **arguments):
+        return {"EnvoyExtensions": [{
+            "Name": f"builtin/{name}", "Required": required, "Arguments": {"ProxyType": "connect-proxy", **arguments}}]}
+
+    def listener(**forwarding):
+        """One that a user wrote in place of the one for api."""
+        proxy = {"@type": "type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy", **forwarding}
+        written = {"name": "own", "address": {"socket_address": {"address": mesh.ip, "port_value": 9191}},
+                   "filter_chains": [{"filters": [{"name": "envoy.filters.network.tcp_proxy", "typed_config": proxy}]}]}
+        return {"UpstreamConfig": {"Overrides": [{"Name": "api", "EnvoyListenerJSON": json.dumps(written)}]}}
+
+    authorization = {"GrpcService": {"Target": {"Service": {"Name": "nobody"}}}}
+    for reason, answer, mistake in (
+            ("nobody is not an upstream", "api", extension("ext-authz", required=True, Config=authorization)),
+            ("script load error", "api", extension("lua", Listener="outbound", Script="this is no Lua")),
+            ("clutser", 0, listener(stat_prefix="own", clutser="api")),
+            ("closed listener api", 0, listener(stat_prefix="own"))):
+        mesh.configure({"Kind": "service-defaults", "Name": "web", **mistake})
+        wait_until(f"the agent says '{reason}'", lambda text=reason: text in mesh.consul("connect", "proxies"))
+        wait_until(f"web gets {answer}", lambda answer=answer: who(api) == answer)
+        mesh.configure({"Kind": "service-defaults", "Name": "web"})
+        wait_until("nothing is wrong any more", lambda: "!" not in mesh.consul("connect", "proxies"))
+        wait_until("web reaches api", lambda: who(api) == "api")

@@ -146,7 +146,7 @@ def test_the_counter_of_flaps_is_there_before_the_first_one(binary):
 
 
 @pytest.mark.parametrize("path", ["catalog/services?tag=x", "health/checks/a?passing", "health/state/any?passing", "agent/services?tag=x",
-                                  "kv/?keys&filter=x", "catalog/datacenters?node-meta=a:b", "status/leader?ns=team", "status/peers?at=1"])
+                                  "kv/?keys&filter=x", "catalog/datacenters?node-meta=a:b", "status/peers?at=1"])
 def test_a_parameter_that_consul_ignores_is_ignored(agents, path):
     for agent in agents:
         agent.put("/v1/kv/key", "")

@@ -137,7 +137,7 @@ final class Gate: Sendable {
     var options = QueryOptions(in: .default)
     var askedScope = AskedScope()
     if !endpoint.traits.contains(.outsideAPI) {
-      if !api.hasTenancy, route.level != .datacenter,
+      if !api.hasTenancy,
         let refusal = Namespaces.refusal(
           query, head, memory, acceptsDefault: endpoint.traits.contains(.acceptsDefaultScope))
       {
