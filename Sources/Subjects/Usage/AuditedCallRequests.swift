@@ -119,9 +119,9 @@ struct AuditedCallList: PlainQuery, NamespacedQuery {
   static let method = "Intention.AuditList"
   static var needsMesh: Bool { true }
 
-  var silentAgents: [String] = []
+  var gaps = ReportGaps()
 
-  func with(_ server: ServerContext) -> AuditedCallList { AuditedCallList(silentAgents: server.silentAgents) }
+  func with(_ server: ServerContext) -> AuditedCallList { AuditedCallList(gaps: ReportGaps(server)) }
 
   func evaluate(_ state: StateSnapshot) -> QueryResult<AuditReport> {
     var report = AuditReport()
@@ -136,7 +136,7 @@ struct AuditedCallList: PlainQuery, NamespacedQuery {
         report.auditsDefaultDeny
           || state.intentions(about: $0.destination.name, as: .destination).value.contains(where: \.isAudited)
       }
-    report.gaps.silentAgents = silentAgents
+    report.gaps = gaps
     return .immediate(report)
   }
 

@@ -125,10 +125,10 @@ struct RecordingRead: DescribedQuery, ACLQuery {
   }
 
   var accessor = ""
-  var silentAgents: [String] = []
+  var gaps = ReportGaps()
 
   func with(_ server: ServerContext) -> RecordingRead {
-    RecordingRead(accessor: accessor, silentAgents: server.silentAgents)
+    RecordingRead(accessor: accessor, gaps: ReportGaps(server))
   }
 
   func evaluate(_ state: StateSnapshot) -> QueryResult<Found> {
@@ -138,8 +138,28 @@ struct RecordingRead: DescribedQuery, ACLQuery {
       let held = found.recorded?.uses.flatMap { Self.usesOfLock(behind: $0, in: state) } ?? []
       found.recorded?.uses += held
     }
-    found.gaps.silentAgents = silentAgents
+    found.gaps = gaps
+    found.gaps.caveats += Self.emptyUpstreams(among: found.recorded?.uses ?? [], in: state).map {
+      "The upstream \($0.label) has no instances in the mesh, so the policy may lack the rules for its sidecars and their nodes"
+    }
     return .immediate(found)
+  }
+
+  /// The upstreams in this datacenter that a proxy has asked for in vain.
+  private static func emptyUpstreams(among uses: [PermissionUse], in state: StateSnapshot) -> [ServiceName] {
+    let read = Dictionary(grouping: uses.compactMap { $0.singleService(at: .read) }, by: \.name)
+    var upstreams: Set<ServiceName> = []
+    for own in uses.compactMap({ $0.singleService(at: .write) }) {
+      for proxy in state.in(own.scope).connectServiceNodes(own.name).value {
+        for upstream in proxy.service.value.proxy.value.upstreams
+        where upstream.datacenter.isEmpty && upstream.destinationPeer.isEmpty {
+          upstreams.formUnion(read[upstream.destinationName] ?? [])
+        }
+      }
+    }
+    return upstreams.filter { state.in($0.scope).connectServiceNodes($0.name).value.isEmpty }.sorted {
+      $0.label < $1.label
+    }
   }
 
   /// Whoever reads a locked key may hold the lock with a session that it never renews, or wait for its turn.

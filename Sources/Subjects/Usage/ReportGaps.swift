@@ -15,6 +15,13 @@ package struct ReportGaps: Record {
 
   package init() {}
 
+  /// The gaps that a server knows of from gossip.
+  init(_ server: ServerContext) {
+    silentAgents = server.silentAgents
+    guard let failed = server.components[AgentReleases.self]?.failedAgentCount, failed > 0 else { return }
+    caveats = ["\(failed == 1 ? "An agent has" : "\(failed) agents have") failed and cannot report; see consul members"]
+  }
+
   init(joining parts: [ReportGaps]) {
     for name in parts.flatMap(\.silentAgents) where !silentAgents.contains(name) { silentAgents.append(name) }
     for text in parts.flatMap(\.caveats) where !caveats.contains(text) { caveats.append(text) }

@@ -9,15 +9,34 @@ extension HCLObject {
   ///
   /// - Throws: if the file has two different values for a key that says which record it is.
   package func requireSingleRecord() throws(SeveralRecords) {
+    try requireSingleRecord { $0.isSameName(as: $1) }
+    for entry in entries { try entry.value.requireSingleRecords() }
+  }
+
+  fileprivate func requireSingleRecord(isKey: (String, String) -> Bool) throws(SeveralRecords) {
     for key in ["Kind", "Name", "Namespace", "Partition"] {
-      let given = entries.filter { $0.key.isSameName(as: key) }
+      let given = entries.filter { isKey($0.key, key) && $0.value.plain.string != nil }
       guard let first = given.first, let other = given.first(where: { $0.value.plain != first.value.plain }) else {
         continue
       }
       throw SeveralRecords(
         description:
-          "\(key) is set in line \(first.position.line) and again in line \(other.position.line): use one file for each"
+          "\(key) is set in line \(first.position.line) and again in line \(other.position.line): each record needs a file or block of its own"
       )
+    }
+  }
+}
+
+extension HCLValue {
+  /// An inner object may be a map, whose keys can differ in case alone.
+  fileprivate func requireSingleRecords() throws(HCLObject.SeveralRecords) {
+    switch kind {
+    case .list(let values): for value in values { try value.requireSingleRecords() }
+    case .object(let object):
+      try object.requireSingleRecord { $0 == $1 }
+      try object.requireSingleRecord { $0 == $1.lowercased() }
+      for entry in object.entries { try entry.value.requireSingleRecords() }
+    default: break
     }
   }
 }

@@ -61,3 +61,24 @@ def test_programs_that_were_idle_during_the_recording_work_after_a_restart(binar
         start("second")
         assert server.call("GET", "/v1/query/rare/execute", token="")["Nodes"]
         assert {client.request("GET", "/v1/kv/secret/key", token=token).status for token in tokens.values()} == {403}
+
+
+@pytest.mark.duration(30)
+def test_reports_warn_of_an_empty_upstream_and_of_a_failed_agent(binary, tmp_path, kind):
+    with https_cluster(binary, tmp_path, "127.78", {}) as cluster:
+        [server], [client] = cluster.servers, cluster.clients
+        token = create_token(server, WIDE)
+        accessor = "-accessor-id=" + server.call("GET", "/v1/acl/token/self", token=token)["AccessorID"]
+        server.cli("acl", "token", "record", accessor)
+        mesh = Mesh(client, kind)
+        mesh.service("web", 8080, upstreams={"late": 9191})
+        mesh.proxies(("-sidecar-for", "web", f"-token={token}"))
+
+        def warns(text, *command):
+            result = server.cli(*command, check=False)
+            return result.returncode == 2 and text in result.stderr
+
+        wait_until("the upstream is named", lambda: warns("upstream late has no instances", "acl", "token", "least-policy", accessor))
+        client.kill()
+        wait_until("the audit is incomplete", lambda: warns("An agent has failed", "intention", "audit"))
+        assert warns("An agent has failed", "acl", "token", "least-policy", accessor)

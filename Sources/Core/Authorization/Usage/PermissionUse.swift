@@ -63,6 +63,11 @@ package struct PermissionUse: Record, Hashable {
   /// The key and its namespace, if this is about a single one.
   package var singleKey: (name: String, scope: Scope)? { resource == .key && extent == .exact ? (name, scope) : nil }
 
+  /// The service, if this is about a single one at the given level.
+  package func singleService(at wanted: AccessLevel) -> ServiceName? {
+    resource == .service && extent == .exact && level == wanted ? ServiceName(name, in: scope) : nil
+  }
+
   /// The folder in front of a UUID in a key. Semaphores and `consul exec` name keys after their session, which is new each time.
   var folderOfGeneratedName: String? {
     guard resource == .key else { return nil }

@@ -1,6 +1,7 @@
 /// The releases that the agents run, as far as a server knows them from gossip. Failed agents count, since they may return.
 package struct AgentReleases: Sendable {
-  package typealias Agents = @Sendable () -> [(name: String, build: String)]
+  package typealias Agent = (name: String, build: String, isAlive: Bool)
+  package typealias Agents = @Sendable () -> [Agent]
 
   private let local: Agents
   private let remote: Agents
@@ -13,10 +14,12 @@ package struct AgentReleases: Sendable {
     self.remote = remote
   }
 
+  package var failedAgentCount: Int { local().count { !$0.isAlive } }
+
   package func agents(lacking feature: LogFeature) -> [String] { Self.names(in: local(), lacking: feature) }
   package func remoteServers(lacking feature: LogFeature) -> [String] { Self.names(in: remote(), lacking: feature) }
 
-  private static func names(in agents: [(name: String, build: String)], lacking feature: LogFeature) -> [String] {
+  private static func names(in agents: [Agent], lacking feature: LogFeature) -> [String] {
     let outdated = Set(agents.map(\.build)).filter { ServerSoftware(build: $0).map(feature.isKnown) != true }
     return agents.filter { outdated.contains($0.build) }.map(\.name)
   }

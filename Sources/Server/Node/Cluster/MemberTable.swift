@@ -245,11 +245,11 @@ package final class MemberTable: Sendable {
   }
 
   var releases: AgentReleases {
-    @Sendable func builds(of members: [ClusterMember]) -> [(name: String, build: String)] {
+    @Sendable func builds(of members: [ClusterMember]) -> [AgentReleases.Agent] {
       // A renamed agent remains in gossip for a while under its old name, as failed.
       let alive = Set(members.filter { $0.status == .alive }.map(\.nodeID))
       return members.filter { $0.status == .alive || ($0.status != .left && !alive.contains($0.nodeID)) }
-        .map { ($0.name, $0.tags["build"] ?? "") }.sorted { bytewiseLess($0.0, $1.0) }
+        .sorted { bytewiseLess($0.name, $1.name) }.map { ($0.name, $0.tags["build"] ?? "", $0.status == .alive) }
     }
     return AgentReleases { [self] in
       builds(of: state.withLock { $0.lan.members + $0.partitions.values.flatMap(\.members) })

@@ -30,6 +30,9 @@ package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
     guard let node = context.state.node(named: node)?.value.node, serviceID.isEmpty || service != nil else {
       return .immediate(false)
     }
+    if !isEnabled, let service, let cause = context.state.maintenance(behind: service, node: node) {
+      throw .invalid("this is the sidecar of \(cause.serviceID.goQuoted): end the maintenance of that instance first")
+    }
     var check = HealthCheck()
     check.node = node
     check.serviceID = service?.id ?? ""
@@ -82,11 +85,14 @@ extension HealthCheck {
 }
 
 extension NodeService {
-  /// The ID of the instance behind a sidecar. Like any ID, it defaults to the name.
-  fileprivate var destinationID: String? {
-    guard kind == ServiceKind.connectProxy else { return nil }
-    return proxy.value.destinationServiceID.isEmpty
-      ? proxy.value.destinationServiceName : proxy.value.destinationServiceID
+  /// A proxy that names no instance is taken for the sidecar of the one that has its local port, or the default ID.
+  fileprivate func isSidecar(of instance: NodeService) -> Bool {
+    guard kind == ServiceKind.connectProxy, !id.isSameName(as: instance.id) else { return false }
+    let proxy = proxy.value
+    guard proxy.destinationServiceID.isEmpty else { return proxy.destinationServiceID.isSameName(as: instance.id) }
+    guard proxy.destinationServiceName.isSameName(as: instance.service) else { return false }
+    return proxy.localServicePort == 0 || instance.port == 0
+      ? instance.id.isSameName(as: instance.service) : proxy.localServicePort == instance.port
   }
 }
 
@@ -98,17 +104,27 @@ extension StateSnapshot {
   /// The sidecars of an instance, except those that an operator has put into maintenance themselves.
   fileprivate func sidecarsFollowing(_ service: NodeService, node: String) -> [NodeService] {
     (nodeServices(node).value?.services ?? []).map(\.value).filter { other in
-      other.destinationID?.isSameName(as: service.id) == true && !other.id.isSameName(as: service.id)
+      other.isSidecar(of: service)
         && [nil, HealthCheck.inheritedName].contains(centralMaintenance(of: other.id, node: node)?.name)
     }
   }
 
   /// The check for a sidecar that is registered during the maintenance of its instance.
   func maintenance(inheritedBy service: NodeService, node: String) -> HealthCheck? {
-    guard let destination = service.destinationID, centralMaintenance(of: service.id, node: node) == nil else {
-      return nil
+    guard let check = maintenance(behind: service, node: node), centralMaintenance(of: service.id, node: node) == nil
+    else { return nil }
+    return check.inherited(by: service)
+  }
+
+  /// The maintenance of the instance behind a sidecar.
+  fileprivate func maintenance(behind sidecar: NodeService, node: String) -> HealthCheck? {
+    guard sidecar.kind == ServiceKind.connectProxy else { return nil }
+    let named = sidecar.proxy.value.destinationServiceID
+    guard named.isEmpty else {
+      return named.isSameName(as: sidecar.id) ? nil : centralMaintenance(of: named, node: node)
     }
-    return centralMaintenance(of: destination, node: node)?.inherited(by: service)
+    let instance = nodeServices(node).value?.services.first { sidecar.isSidecar(of: $0.value) }
+    return instance.flatMap { centralMaintenance(of: $0.value.id, node: node) }
   }
 
   /// Whether a node of this partition is in central maintenance, or an instance on it in any namespace.
