@@ -240,11 +240,16 @@ def test_a_team_follows_and_takes_back_its_own_keys_through_a_secured_client_age
 @pytest.mark.parametrize("request_line", [
     "GET /v1/kv-changes/?limit=0", "GET /v1/kv-changes/?index=", "GET /v1/kv-history/", "GET /v1/kv-history/a?at=now",
     "GET /v1/kv-list/?separator=/", "GET /v1/kv-list/?index=5", "PUT /v1/kv-rollback/a", "PUT /v1/kv-rollback/?to=1",
-    "GET /v1/kv-changes/?filter=Key==a", "GET /v1/kv/a?at=3", "GET /v1/catalog/service/web?sameness-group=g", "GET /v1/session/list?peer=east",
+    "GET /v1/kv/a?at=3", "GET /v1/catalog/service/web?sameness-group=g", "GET /v1/session/list?peer=east",
     "DELETE /v1/kv-history/", "PUT /v1/kv-ttl/a", "PUT /v1/kv-ttl/a?ttl=30", "PUT /v1/kv-ttl/a?ttl=-1s", "PUT /v1/kv-ttl/a?ttl=5s&acquire=x",
 ])
 def test_a_request_that_is_unclear_is_refused(development_agent, request_line):
     assert development_agent.request(*request_line.split()).status == 400
+
+
+def test_a_filter_on_the_feed_is_ignored_with_a_warning(development_agent):
+    assert development_agent.request("GET", "/v1/kv-changes/?filter=Key==a").status == 200
+    wait_until("it is logged", lambda: "a parameter that its route ignores" in development_agent.log.read_text())
 
 
 @pytest.fixture(scope="module")

@@ -124,7 +124,7 @@ def test_what_selects_data_is_honoured_or_refused(binary, tmp_path):
             assert client.get(f"/v1/{path}?peer=nobody") == [], path
         assert list(client.get("/v1/catalog/node/n1?peer=east")["Services"]) == ["web"]
         for method, path, body in [
-            ("GET", "/v1/kv-changes/?filter=Key==a", None), ("GET", "/v1/catalog/service/web?sameness-group=all", None),
+            ("GET", "/v1/kv-changes/?peer=east", None), ("GET", "/v1/catalog/service/web?sameness-group=all", None),
             ("GET", "/v1/kv/a?peer=east", None), ("PUT", "/v1/session/create", {"Namespace": "x"}),
             ("PUT", "/v1/txn", [{"KV": {"Verb": "set", "Key": "a", "Namespace": "x"}}]),
         ]:
