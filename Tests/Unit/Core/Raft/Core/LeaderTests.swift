@@ -246,6 +246,7 @@ import Testing
     where [furthest, "n"].contains(request.to.id) {
       _ = harness.accept(request)
     }
+    _ = harness.makeDurable()
     let request = harness.step(.transferLeadership(to: nil)).requests.last
     #expect(request?.to.id == furthest)
     guard case .timeoutNow? = request?.body else { return #expect(Bool(false)) }
