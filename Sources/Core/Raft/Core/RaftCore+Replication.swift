@@ -61,8 +61,9 @@ extension RaftCore {
       progress.noteContact(sentAt: sentAt)
       progress.matchIndex = max(progress.matchIndex, sent.last)
       progress.failures = 0
+      // A late reply counts too: the log may be compacted up to what it has committed, and a damaged leader sends no snapshot.
+      progress.nextIndex = max(progress.nextIndex, sent.last + 1)
       if isCurrent {
-        progress.nextIndex = max(progress.nextIndex, sent.last + 1)
         if progress.mode == .probe { progress.mode = .pipeline }
         if progress.isRemovalCommitted, let removal = progress.removal, sent.last >= removal.through {
           leadership?.progress.remove(at: position)
