@@ -51,7 +51,8 @@ struct GoogleBucket: Bucket {
       }
       let start = exchange(&offset, with: last + 1)
       if offset > furthest {
-        (furthest, setbacks) = (offset, 0)
+        furthest = offset
+        setbacks = 0
       } else if offset <= start {
         setbacks += 1
         guard let pause = RetryRule.storage.pause(after: setbacks) else {
