@@ -82,7 +82,8 @@ extension RaftCore {
       }
     default:
       guard isCurrent else { break }
-      progress.restart(at: sent.previous + 1)
+      // The reply to another request may have confirmed more in the meantime.
+      progress.restart(at: max(sent.previous, progress.matchIndex) + 1)
       progress.failures += 1
       progress.retryAt = now + Progress.backoff(failures: progress.failures)
     }

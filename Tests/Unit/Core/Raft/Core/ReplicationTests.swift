@@ -205,6 +205,18 @@ import Testing
     #expect(harness.core.leadership?.progress.first { $0.server.id == "b" }?.failures == 0)
   }
 
+  @Test(arguments: [false, true]) func confirmedEntriesAreNotSentAgainAfterAFailure(isReplyLate: Bool) throws {
+    var harness = CoreHarness()
+    harness.lead()
+    let first = try #require(harness.step(.propose([CoreHarness.command()])).requests.first { $0.to.id == "b" })
+    let second = try #require(harness.step(.propose([CoreHarness.command()])).requests.first { $0.to.id == "b" })
+    if !isReplyLate { _ = harness.accept(second) }
+    _ = harness.step(.response(.failure(.unreachable("down")), from: "b", first.context))
+    if isReplyLate { _ = harness.accept(second) }
+    #expect(
+      harness.core.leadership?.progress.first { $0.server.id == "b" }?.nextIndex == harness.core.log.lastIndex + 1)
+  }
+
   /// Older servers send no id.
   @Test(arguments: [("b:1", "b"), ("x:1", "")]) func aLeaderWithoutAnIDIsKnownByItsAddress(
     address: ServerAddress, id: ServerID
