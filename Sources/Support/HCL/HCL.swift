@@ -87,6 +87,8 @@ package struct HCLPosition: Sendable, Equatable, CustomStringConvertible {
 package struct HCLObject: Sendable, Equatable {
   package var entries: [HCLEntry]
   package var position: HCLPosition
+  /// The members of a JSON object that a later member of the same name has replaced.
+  var overridden: [HCLEntry] = []
 
   package init(entries: [HCLEntry], position: HCLPosition = .start) {
     self.entries = entries

@@ -15,7 +15,7 @@ extension HCLObject {
 
   fileprivate func requireSingleRecord(isKey: (String, String) -> Bool) throws(SeveralRecords) {
     for key in ["Kind", "Name", "Namespace", "Partition"] {
-      let given = entries.filter { isKey($0.key, key) && $0.value.plain.string != nil }
+      let given = (overridden + entries).filter { isKey($0.key, key) && $0.value.plain.string != nil }
       guard let first = given.first, let other = given.first(where: { $0.value.plain != first.value.plain }) else {
         continue
       }

@@ -83,8 +83,13 @@ private struct TreeBuilder: JSONBuilder {
   /// Of members with the same name, the last one wins (undefined in RFC 8259, section 4, but common practice).
   func object(_ members: [HCLEntry], at place: HCLPosition) -> HCLValue {
     var seen: Set<String> = []
-    let kept = members.reversed().filter { seen.insert($0.key).inserted }
-    return HCLValue(.object(HCLObject(entries: kept.reversed(), position: place)), at: place)
+    var object = HCLObject(entries: [], position: place)
+    for member in members.reversed() {
+      if seen.insert(member.key).inserted { object.entries.append(member) } else { object.overridden.append(member) }
+    }
+    object.entries.reverse()
+    object.overridden.reverse()
+    return HCLValue(.object(object), at: place)
   }
 
   mutating func locate(_ error: JSONError) -> HCLError {

@@ -19,6 +19,8 @@ def test_a_file_with_two_entries_writes_neither(mesh):
     assert mesh.agent.get("/v1/config/service-defaults") == []
     text = 'Kind = "service-intentions" Name = "z" Sources = [{ Name = "a" Action = "deny"\nName = "b" Action = "allow" }]'
     assert "Name is set in line 1 and again in line 2" in mesh.agent.cli("config", "write", "-", stdin=text, check=False).stderr
+    text = '{"Kind": "service-defaults", "Name": "a",\n"Name": "b"}'
+    assert "Name is set in line 1 and again in line 2" in mesh.agent.cli("config", "write", "-", stdin=text, check=False).stderr
 
 
 def test_the_bootstrap_of_a_development_agent_suits_the_installed_envoy_or_comes_with_a_warning(start_mesh):
