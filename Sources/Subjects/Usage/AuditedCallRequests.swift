@@ -45,6 +45,7 @@ struct AuditedCallReport: DescribedWrite, NamespacedWrite {
       throw .invalid("the report is too large, or about another namespace")
     }
     for call in calls { try context.require(.serviceWrite(call.destination.name)) }
+    context.components[ReportHorizon.self]?.noteReport()
     return context.observe { [now = context.now] draft in
       for var call in calls {
         // A proxy's clock may be wrong. Too late a time only keeps the call in view.
@@ -120,16 +121,19 @@ struct AuditedCallList: PlainQuery, NamespacedQuery {
   static var needsMesh: Bool { true }
 
   var gaps = ReportGaps()
+  /// See `ReportHorizon`.
+  var horizon: UInt64?
 
-  func with(_ server: ServerContext) -> AuditedCallList { AuditedCallList(gaps: ReportGaps(server)) }
+  func with(_ server: ServerContext) -> AuditedCallList {
+    AuditedCallList(gaps: ReportGaps(server), horizon: server.components[ReportHorizon.self]?.index)
+  }
 
   func evaluate(_ state: StateSnapshot) -> QueryResult<AuditReport> {
     var report = AuditReport()
     report.auditsDefaultDeny = state.entry(MeshDefaults.self, "mesh")?.auditsDefaultDeny ?? false
-    report.calls = state.observations(prefix: AuditedCall.keyPrefix + AuditedCall.key(of: state.scope)).compactMap {
-      found in
-      AuditedCall(stored: found.value).flatMap { state.auditedDenials(of: $0).remaining }
-    }
+    let reported = state.observations(prefix: AuditedCall.keyPrefix + AuditedCall.key(of: state.scope))
+      .compactMap { AuditedCall(stored: $0.value) }
+    report.calls = reported.compactMap { state.auditedDenials(of: $0).remaining }
     report.blindSpots = state.observations(prefix: AuditBlindSpot.keyPrefix + AuditedCall.key(of: state.scope))
       .compactMap { AuditBlindSpot(stored: $0.value) }
       .filter {
@@ -137,7 +141,19 @@ struct AuditedCallList: PlainQuery, NamespacedQuery {
           || state.intentions(about: $0.destination.name, as: .destination).value.contains(where: \.isAudited)
       }
     report.gaps = gaps
+    if reported.isEmpty, let horizon, Self.hasAudit(in: state, changedAfter: horizon) {
+      report.gaps.caveats.append("The audit has only just begun or changed, and the proxies have yet to report")
+    }
     return .immediate(report)
+  }
+
+  private static func hasAudit(in state: StateSnapshot, changedAfter index: UInt64) -> Bool {
+    if let mesh = state.entry(MeshDefaults.self, "mesh"), mesh.auditsDefaultDeny, mesh.common.modifyIndex > index {
+      return true
+    }
+    return state.entries(ServiceIntentions.self).contains {
+      $0.common.modifyIndex > index && $0.intentions.contains(where: \.isAudited)
+    }
   }
 
   static func joined(_ parts: [AuditReport]) -> AuditReport? { AuditReport(joining: parts) }

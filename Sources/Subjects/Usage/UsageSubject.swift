@@ -14,7 +14,10 @@ enum UsageSubject: Subject {
   ]
   static var endpoints: [Endpoint] { TokenUsageEndpoints.all + AuditEndpoints.all }
 
-  static func addLeaderTasks(to leader: inout LeaderContext) { leader.add(ObservationWriter(leader)) }
+  static func addLeaderTasks(to leader: inout LeaderContext) {
+    leader.add(ObservationWriter(leader))
+    leader.add(ReportHorizon(leader))
+  }
 }
 
 extension LogFeature {

@@ -133,12 +133,15 @@ def test_the_calls_of_a_peer_are_reported_under_its_name(clusters):  # noqa: F81
     assert reported(east.agent) == set()
 
 
-@pytest.mark.duration(10)
+@pytest.mark.duration(30)
 @pytest.mark.parametrize("kind", ["builtin"])
 def test_a_native_service_is_audited_and_only_a_destination_may_report(start_mesh):
     mesh = start_mesh(ACCESS_CONTROL | {"default_intention_policy": "allow"}, token=ACCESS_CONTROL["acl"]["tokens"]["master"])
     agent = mesh.agent
     mesh.consul("intention", "audit", "-start")
+    early = agent.cli("intention", "audit", check=False)
+    assert early.returncode == 2 and "only just begun" in early.stderr
+    wait_until("the proxies have had their time", lambda: "Caveats" not in agent.get(AUDIT), seconds=40)
     forged = [{"SourceName": "thief", "DestinationName": "db"}]
     assert agent.request("POST", "/v1/agent/connect/audit", forged, token=create_token(agent, 'service "web" { policy = "write" }')).status == 403
     assert agent.call("POST", "/v1/agent/connect/authorize", {"Target": "db", "ClientCertURI": "spiffe://a.consul/ns/default/dc/dc1/svc/web"})["Authorized"]
@@ -194,6 +197,6 @@ def test_a_pooled_connection_from_before_the_audit_is_reported_or_warned_of(mesh
         wait_until("it is reported", lambda: who(mesh.at(9191)) and reported(mesh.agent))
         assert "Caveats" not in mesh.agent.get(AUDIT)
         return
-    wait_until("the agent has told", lambda: "Caveats" in mesh.agent.get(AUDIT))
+    wait_until("the agent has told", lambda: "calls to api, web" in str(mesh.agent.get(AUDIT).get("Caveats")))
     result = mesh.agent.cli("intention", "audit", check=False)
     assert result.returncode == 2 and "calls to api, web may be missing" in result.stderr and "No reported call" not in result.stdout
