@@ -3,6 +3,7 @@ import Model
 package import NIOCore
 import ProconsulCA
 import ProconsulKernel
+import ProconsulStore
 import Synchronization
 package import TransportSecurity
 
@@ -49,7 +50,16 @@ package final class ServerCredentials: Sendable {
     query?.cancel()
   }
 
+  /// A server that starts without a quorum answers no query, but has to accept its clients by the roots that it has stored.
+  private func takeStoredRoots() {
+    guard !server.answersStaleReads, !state.withLock({ $0.isStopped }) else { return }
+    let roots = ConnectCARoots().evaluate(server.store.current).value
+    if !roots.activeID.isEmpty { take(roots) }
+    loop.scheduleTask(in: .milliseconds(250)) { [weak self] () -> Void in self?.takeStoredRoots() }
+  }
+
   private func follow() {
+    takeStoredRoots()
     let watch = RepeatedQuery.roots(after: 0, backend: server, on: loop) { [weak self] in self?.take($0.value) }
     let isStopped = state.withLock { state in
       state.query = watch

@@ -5,7 +5,7 @@ import time
 
 import grpc
 import pytest
-from harness import Agent, server_certificate, wait_until, wait_until_passes
+from harness import Agent, Cluster, server_certificate, wait_until, wait_until_passes
 from harness.secured import ACCESS_CONTROL, ROOT_TOKEN
 from joserfc import jwk, jwt
 
@@ -85,6 +85,18 @@ def test_a_client_that_meets_servers_before_it_has_its_certificate_catches_up_wh
         wait_until("the service is in the catalog", lambda: server.ask("/v1/catalog/service/web"))
         # The agent fetches them on the same occasions on which it syncs, but not on a timer.
         assert client.request("GET", "/v1/agent/connect/ca/roots").headers["X-Cache"] == "HIT"
+
+
+@pytest.mark.duration(15)
+def test_a_server_that_restarts_without_a_quorum_accepts_its_clients(binary, tmp_path):
+    files = server_certificate(binary, tmp_path)
+    of_client = {**ACCESS_CONTROL, **VERIFIED, "ca_file": files["ca_file"], "encrypt": KEY, "auto_encrypt": {"tls": True}}
+    of_servers = server_config(files) | {"auto_encrypt": {"allow_tls": True}}
+    with Cluster(binary, "127.141", of_servers, clients=1, client_config=of_client, token=ROOT_TOKEN) as cluster:
+        for server in cluster.servers:
+            server.stop()
+        cluster.servers[0].start()
+        wait_until("the server tells its peers", lambda: len(cluster.clients[0].ask("/v1/status/peers") or []) == 3)
 
 
 def read_once_written(file):
