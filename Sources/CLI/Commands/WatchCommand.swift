@@ -77,7 +77,10 @@ enum WatchCommand {
     }
     let watch = try watch(invocation)
     let client = try invocation.client()
-    _ = try await explaining("Error querying Consul agent") { try await client.status.leader() }
+    // Any response shows that the agent is there. This route needs no server, so a watch also starts during an outage.
+    _ = try await explaining("Error querying Consul agent") {
+      try await client.send(APIRequest("GET", "/v1/agent/version"))
+    }
     guard !invocation.arguments.isEmpty else {
       let update = try await explaining("Error querying Consul agent") { try await watch.query(client) }
       invocation.console.out(pretty(update.json))
