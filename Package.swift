@@ -668,7 +668,8 @@ let unitTests: [Target] = [
   tests(
     "ProconsulLastGoodTests", at: "Tests/Unit/Agent/LastGood",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulBackendTestSupport",
+      "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBackendTestSupport",
       "ProconsulBaseSubjects", "ProconsulKernel", "ProconsulLastGood",
     ]),
   tests(
@@ -693,6 +694,7 @@ let unitTests: [Target] = [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS",
       "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA",
       "ProconsulCertificates", "ProconsulControlPlane", "ProconsulDNS", "ProconsulHTTPAPI", "ProconsulKernel",
+      "ProconsulLastGood",
       "ProconsulLocalAgent", "ProconsulOperator", "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft",
       "ProconsulRoutes", "ProconsulServer", "ProconsulStore", "ProconsulSubjects", "ProconsulTelemetry",
       "ProconsulTestSupport", "TransportSecurity",

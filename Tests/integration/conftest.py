@@ -30,6 +30,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--unoptimised", default=PROJECT / ".build/quick/release/proconsul", help="the build that has planted bugs")
     group.addoption("--consul", default=PROJECT / ".build/consul/consul", help="a real Consul, from Tests/integration/download.sh")
     group.addoption("--rounds", type=int, help="rounds of changing addresses (default: 21), and of planned restarts (9)")
+    group.addoption("--outage", type=int, default=0, help="further seconds for which real programs have to do without servers")
     group.addoption("--seed", type=int, default=0, help="determines the random choices of tests")
     group.addoption("--meshes", type=int, default=20, help="how many random meshes the differential test runs")
     group.addoption("--first-mesh", type=int, default=0, help="the seed of the first of them")

@@ -3,7 +3,6 @@ import Model
 import NIOCore
 import ProconsulBaseSubjects
 import ProconsulKernel
-import ProconsulRPC
 import Synchronization
 
 /// Follows the health of a service as a program on the agent's machine would, with `?stale` and `?index`.
@@ -19,22 +18,19 @@ final class ServiceWatch: Sendable {
   let service: Int
   private let query: HealthServiceNodes
   private let backend: any Backend
-  private let views: HealthViews?
   private let scope: Scope
   private let token: String
   private let loop: any EventLoop
   private let received: @Sendable ([ServiceInstance]) -> Void
   private let state = Mutex(State())
 
-  /// - Parameter views: nil sends blocking queries to the servers.
   init(
-    _ service: Int, named name: String, _ backend: any Backend, _ views: HealthViews?, in scope: Scope, token: String,
+    _ service: Int, named name: String, _ backend: any Backend, in scope: Scope, token: String,
     on loop: any EventLoop, received: @escaping @Sendable ([ServiceInstance]) -> Void
   ) {
     self.service = service
     query = HealthServiceNodes(service: name)
     self.backend = backend
-    self.views = views
     self.scope = scope
     self.token = token
     self.loop = loop
@@ -70,14 +66,7 @@ final class ServiceWatch: Sendable {
       received(answer.value)
       loop.execute { self.ask(after: answer.index, failures: 0) }
     }
-    let direct: @Sendable () -> (any PendingQuery)? = { [self, options] in backend.query(query, options, on: loop, done)
-    }
-    let pending =
-      if let views {
-        views.read(query, options, on: loop, fallback: direct) { done($0.map(\.answer)) }
-      } else {
-        direct()
-      }
+    let pending = backend.query(query, options, on: loop, done)
     state.withLock { $0.pending = pending }
   }
 }

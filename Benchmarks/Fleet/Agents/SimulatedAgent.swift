@@ -8,7 +8,7 @@ import ProconsulLocalAgent
 import ProconsulRPC
 import Synchronization
 
-/// A client agent without listeners, files and a member list. Its registrations, anti-entropy, connections, failover and views
+/// A client agent without listeners, files and a member list. Its registrations, anti-entropy, connections, failover and cache
 /// are the code of a real one.
 final class SimulatedAgent: Sendable {
   /// The defaults of `sync_coordinate_interval_min` in seconds, and of `sync_coordinate_rate_target`.
@@ -20,7 +20,7 @@ final class SimulatedAgent: Sendable {
   private let loop: any EventLoop
   private let token: String
   private let backend: ClusterBackend
-  private let views: HealthViews
+  private let cache: AgentCache
   private let local: LocalAgent
   let watches: [ServiceWatch]
   private let isKilled = Atomic(false)
@@ -40,14 +40,13 @@ final class SimulatedAgent: Sendable {
     servers.includesConsul = environment.settings.isConsul
     let client = RPCClient(group: loop, settings: calls, logger: environment.logger)
     let backend = ClusterBackend(datacenter: datacenter, servers: servers, client: client)
-    let views = HealthViews(
-      datacenter: datacenter, servers: servers, connections: StreamConnections(group: loop, settings: calls),
-      group: loop)
+    let streams = environment.settings.streams ? HealthStreams(backend) : nil
+    let cache = AgentCache(backend: backend, streams: streams, isRemote: { _ in true })
     self.backend = backend
-    self.views = views
+    self.cache = cache
     watches = layout.services(watchedBy: number).map { service in
       ServiceWatch(
-        service, named: layout.name(ofService: service), backend, environment.settings.streams ? views : nil,
+        service, named: layout.name(ofService: service), cache,
         in: environment.scope, token: token, on: loop
       ) { [changes = environment.changes] in changes.received($0, ofService: service, by: number) }
     }
@@ -111,7 +110,7 @@ final class SimulatedAgent: Sendable {
     isKilled.store(true, ordering: .relaxed)
     local.stop()
     for watch in watches { watch.cancel() }
-    views.shutdown()
+    cache.shutdown()
     backend.client.shutdown()
   }
 

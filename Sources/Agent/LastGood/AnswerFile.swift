@@ -14,8 +14,7 @@ struct AnswerFile: Record {
   /// See `LastGoodSettings`.
   var scope = ""
   var salt = Bytes()
-  /// The gossip addresses of the servers. Gossip forgets those that have failed when the agent restarts.
-  var servers: [String] = []
+  var cluster = KnownCluster()
   var tokens: [KeptToken] = []
   var answers: [SealedAnswer] = []
 
@@ -69,10 +68,19 @@ struct AnswerFile: Record {
     $0.field("Version", \.version)
     $0.field("Scope", \.scope)
     $0.field("Salt", \.salt)
-    $0.field("Servers", \.servers)
+    $0.field("Servers", \.cluster.servers)
+    $0.field("ClusterID", \.cluster.id)
     $0.field("Tokens", \.tokens)
     $0.field("Answers", \.answers)
   }
+}
+
+/// The cluster that the answers are from.
+struct KnownCluster: Sendable, Equatable {
+  /// See `ClusterIdentity`.
+  var id = ""
+  /// The gossip addresses of the servers. Gossip forgets those that have failed when the agent restarts.
+  var servers: [String] = []
 }
 
 /// A token that the servers have confirmed.
@@ -93,8 +101,8 @@ struct KeptToken: Record {
 }
 
 struct SealedAnswer: Record {
-  /// From the lowest to the highest, which is the order in which answers give way to others.
-  enum Rank: Int { case empty, ordinary, alwaysKept }
+  /// The file has the raw values, and no answer that is only kept in memory.
+  enum Rank: Int { case empty, ordinary, listed, inMemory }
 
   /// See `AnswerSeal`, like the next two.
   var name = Bytes()
@@ -104,7 +112,8 @@ struct SealedAnswer: Record {
   var confirmedAt = 0
   var rank = Rank.ordinary.rawValue
 
-  init() {}
+  /// Answers with a lower priority give way to others first.
+  var priority: Int { [Rank.empty, .inMemory, .ordinary, .listed].firstIndex { $0.rawValue == rank } ?? 0 }
 
   /// In bytes, with its names and its share of the table.
   var size: Int { content.count + 256 }

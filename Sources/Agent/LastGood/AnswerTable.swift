@@ -6,40 +6,45 @@ struct AnswerTable: Sendable {
   /// A token is confirmed again after so many minutes. After twice as many it reads nothing, since it may have been deleted.
   static let confirmationMinutes = 5
 
-  private let ageMax: Int
-  private let sizeMax: Int
+  private var ageMax = 0
+  private var sizeMax = 0
   private(set) var answers: [Bytes: SealedAnswer] = [:]
   private(set) var tokens: [Bytes: KeptToken] = [:]
   /// In bytes.
   private(set) var size = 0
+  private(set) var latestConfirmation: Int?
 
   init(_ settings: LastGoodSettings, _ file: AnswerFile = AnswerFile()) {
-    ageMax = Int(settings.ageMax.nanoseconds / 1_000_000_000)
-    sizeMax = settings.sizeMax
+    apply(settings)
     for token in file.tokens { tokens[token.name] = token }
-    for answer in file.answers { put(answer) }
+    for answer in file.answers where answer.confirmedAt >= 0 && answer.rank != SealedAnswer.Rank.inMemory.rawValue {
+      put(answer)
+    }
+  }
+
+  mutating func apply(_ settings: LastGoodSettings) {
+    ageMax = Int(settings.ageMax.nanoseconds / 1_000_000_000)
+    sizeMax = settings.isEnabled ? settings.sizeMax : 0
+    if size > sizeMax { makeRoom() }
   }
 
   // MARK: Answers
 
   /// An answer that would displace half of the others is refused, and takes its predecessor with it.
-  ///
-  /// - Returns: whether it is kept.
-  @discardableResult
-  mutating func put(_ answer: SealedAnswer) -> Bool {
+  mutating func put(_ answer: SealedAnswer) {
     remove(answer.name)
-    guard answer.size <= sizeMax / 2 else { return false }
+    guard answer.size <= sizeMax / 2 else { return }
     answers[answer.name] = answer
     size += answer.size
     if size > sizeMax || answers.count > Self.countMax { makeRoom() }
-    return answers[answer.name] != nil
+    latestConfirmation = max(latestConfirmation ?? .min, answer.confirmedAt)
   }
 
   mutating func remove(_ name: Bytes) { size -= answers.removeValue(forKey: name)?.size ?? 0 }
 
   /// Frees a tenth, so that the sorting is rare.
   private mutating func makeRoom() {
-    for answer in answers.values.sorted(by: { ($0.rank, $0.confirmedAt) < ($1.rank, $1.confirmedAt) }) {
+    for answer in answers.values.sorted(by: { ($0.priority, $0.confirmedAt) < ($1.priority, $1.confirmedAt) }) {
       if size <= sizeMax / 10 * 9, answers.count <= Self.countMax / 10 * 9 { return }
       remove(answer.name)
     }
@@ -48,19 +53,22 @@ struct AnswerTable: Sendable {
   func isTooOld(confirmedAt: Int, now: Int) -> Bool { confirmedAt < now - ageMax }
 
   /// Drops the answers that are too old, and the tokens without an answer.
-  mutating func expire(now: Int) {
+  ///
+  /// - Returns: the names of the tokens that stay.
+  mutating func expire(now: Int, sparing spared: Set<Bytes>) -> Set<Bytes> {
     for answer in answers.values where isTooOld(confirmedAt: answer.confirmedAt, now: now) { remove(answer.name) }
-    let used = Set(answers.values.lazy.map(\.tokenName))
+    let used = spared.union(answers.values.lazy.map(\.tokenName))
     tokens = tokens.filter { used.contains($0.key) }
+    return used
   }
 
   // MARK: Tokens
 
-  mutating func confirm(_ name: Bytes, expiration: Timestamp?) {
+  mutating func confirm(_ name: Bytes, expiration: Timestamp?) -> Bool {
     var token = KeptToken()
     token.name = name
     token.expiration = expiration
-    tokens[name] = token
+    return tokens.updateValue(token, forKey: name) == nil
   }
 
   /// The servers do not know the token.

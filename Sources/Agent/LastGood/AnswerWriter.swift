@@ -2,6 +2,7 @@ import Logging
 import Model
 import NIOCore
 import ProconsulFiles
+import ProconsulKernel
 import ProconsulSystem
 import ProconsulTelemetry
 import Synchronization
@@ -9,37 +10,34 @@ import Synchronization
 /// Seals the answers and writes their file, on a thread of its own. No failure here fails a read.
 final class AnswerWriter: Sendable {
   private struct State {
-    var servers: [String]
-    var hasLeft = false
+    var cluster: KnownCluster
+    var unsealed: [ObjectIdentifier: (entry: CacheEntry, result: UntypedResult, label: SealedAnswer)] = [:]
+    var sealedBytes = 0
     var isBusy = false
     var needsWriting = false
     var nextWrite = NIODeadline.distantPast
-    var sweeps = 0
     var hasFailed = false
   }
 
   /// The whole file is written each time, so a large one is written less often.
   private static let bytesPerSecond = 64 << 10
-  /// Without changes, the file is written with every so many sweeps, for the times of confirmation.
-  private static let sweepsPerWrite = 5
   private static let failures = MetricsRegistry.shared.counter("last_good.failures")
 
-  let store: AnswerStore
-  private let settings: LastGoodSettings
+  let archive: AnswerArchive
   private let logger: Logger
   private let worker = WorkerThread(name: "last-good")
   private let state: Mutex<State>
 
   init(_ settings: LastGoodSettings, logger: Logger) {
-    self.settings = settings
     self.logger = logger
     let file = Self.read(settings, logger)
-    store = AnswerStore(settings, file)
-    state = Mutex(State(servers: file?.servers ?? []))
+    archive = AnswerArchive(settings, file)
+    state = Mutex(State(cluster: file?.cluster ?? KnownCluster()))
+    if !settings.isEnabled || !settings.persists { write(settings) }
   }
 
   private static func read(_ settings: LastGoodSettings, _ logger: Logger) -> AnswerFile? {
-    guard let path = settings.path, FileSystem.exists(path) else { return nil }
+    guard settings.isEnabled, settings.persists, let path = settings.path, FileSystem.exists(path) else { return nil }
     do {
       // An earlier process may have had a higher limit.
       let file = try AnswerFile(bytes: try Files.read(path, limit: max(settings.sizeMax, 1 << 30)))
@@ -52,57 +50,70 @@ final class AnswerWriter: Sendable {
     }
   }
 
-  var serverAddresses: [String] { state.withLock { $0.servers } }
+  var cluster: KnownCluster {
+    get { state.withLock { $0.cluster } }
+    set { state.withLock { if exchange(&$0.cluster, with: newValue) != newValue { $0.needsWriting = true } } }
+  }
 
-  /// An empty list changes nothing: a restarted agent knows no server at first.
-  func remember(servers: [String]) {
+  func add(_ result: UntypedResult, of entry: CacheEntry, label: SealedAnswer) {
+    state.withLock { $0.unsealed[ObjectIdentifier(entry)] = (entry, result, label) }
+  }
+
+  /// - Parameter isUrgent: whether the file has something that it must not have.
+  func setNeedsWriting(isUrgent: Bool = false) {
     state.withLock { state in
-      guard !state.hasLeft, !servers.isEmpty, servers != state.servers else { return }
-      state.servers = servers
       state.needsWriting = true
+      if isUrgent { state.nextWrite = .distantPast }
     }
   }
 
-  func forgetServers() {
-    state.withLock { state in
-      state.hasLeft = true
-      state.servers = []
-    }
+  /// Whether so many bytes have been sealed since this was last true.
+  func hasSealed(moreThan size: Int) -> Bool {
+    state.withLock { $0.sealedBytes > size && exchange(&$0.sealedBytes, with: 0) > 0 }
   }
 
   /// Seals what has changed, and writes the file if it is time.
-  func proceed(sweeping: Bool, now: Int) {
-    guard sweeping || store.hasNews || state.withLock({ $0.needsWriting }) else { return }
-    guard state.withLock({ !exchange(&$0.isBusy, with: true) }) || sweeping else { return }
+  func proceed(_ settings: LastGoodSettings) {
+    guard state.withLock({ ($0.needsWriting || !$0.unsealed.isEmpty) && !exchange(&$0.isBusy, with: true) }) else {
+      return
+    }
     worker.run { [self] in
-      store.sealChanges()
-      if sweeping { store.sweep(now: now) }
-      let hasChanged = store.takeChange()
-      let isDue = state.withLock { state in
-        if sweeping { state.sweeps += 1 }
-        if hasChanged || (sweeping && state.sweeps.isMultiple(of: Self.sweepsPerWrite)) { state.needsWriting = true }
-        return state.nextWrite <= .now() && exchange(&state.needsWriting, with: false)
-      }
-      if isDue { write() }
+      let isDue = state.withLock { $0.nextWrite <= .now() && exchange(&$0.needsWriting, with: false) }
+      seal()
+      if isDue { write(settings) }
       state.withLock { $0.isBusy = false }
     }
   }
 
-  func finish(now: Int) {
-    worker.runAndWait { [self] in
-      store.sweep(now: now)
-      write()
+  func sweep(now: Int) {
+    worker.run { [self] in
+      state.withLock { archive.sweep(now: now, sparing: Set($0.unsealed.values.map(\.entry.options.token))) }
     }
   }
 
-  private func write() {
+  func finish(_ settings: LastGoodSettings) {
+    worker.runAndWait { [self] in
+      seal()
+      write(settings)
+    }
+  }
+
+  private func seal() {
+    for (entry, result, label) in state.withLock({ exchange(&$0.unsealed, with: [:]) }).values {
+      let size = archive.put(entry.stored(result), to: entry.storedName, token: entry.options.token, label: label)
+      state.withLock { $0.sealedBytes += size }
+    }
+  }
+
+  private func write(_ settings: LastGoodSettings) {
     guard let path = settings.path else { return }
-    var file = store.file
+    guard settings.isEnabled, settings.persists else { return (try? FileSystem.removeFile(path)) ?? () }
+    var file = archive.file
     file.scope = settings.scope
-    file.servers = serverAddresses
+    file.cluster = cluster
     let temporary = path + ".tmp"
-    let pause = TimeAmount.seconds(1 + Int64(store.usage.size / Self.bytesPerSecond))
-    state.withLock { $0.nextWrite = .now() + pause }
+    let size = file.answers.reduce(0) { $0 + $1.size }
+    state.withLock { $0.nextWrite = .now() + .seconds(1 + Int64(size / Self.bytesPerSecond)) }
     do {
       let output = try OpenFile(temporary, .overwrite, permissions: 0o600)
       try file.write { try output.write($0) }

@@ -1,52 +1,71 @@
 import Model
 import NIOCore
+import ProconsulKernel
 
-/// Decides when no server counts as answering. A pure core.
+/// Decides whether a server of the agent's own cluster counts as answering. A pure core.
 ///
-/// A read that fails or takes long is only a suspicion. A probe then decides, and is repeated until one succeeds.
+/// A read that fails or takes long is only a suspicion. A survey of all servers then decides, and is repeated until one answers.
 struct Reachability: Sendable {
-  enum Change: Equatable { case lost, regained }
-
-  /// Longer than the agent takes to move its calls away from one silent server.
-  private static let firstTimeout = TimeAmount.seconds(2)
-  /// A held call backs off, so a new one finds a returning server sooner.
-  private static let laterTimeout = TimeAmount.seconds(1)
   private static let pauseMin = TimeAmount.milliseconds(200)
-  /// Each agent resumes its queries and streams when its own probe succeeds. This lets about 330 of them do so in a second.
+  /// Each agent resumes its queries and streams when its own survey succeeds. This lets about 330 of them do so in a second.
   private static let pausePerNode = TimeAmount.milliseconds(3)
   private static let pauseMax = TimeAmount.seconds(30)
+  /// The time in which streams deliver what the agent has synced.
+  private static let settlingTime = TimeAmount.seconds(2)
+  /// The registrations of some agents never rest or are never accepted.
+  private static let recoveryMax = TimeAmount.minutes(2)
 
+  /// The cluster that the kept answers are from; "" if it is not known.
+  var clusterID = ""
+  var isSuspected = false
   /// Nil while the servers answer.
   private(set) var lostAt: NIODeadline?
-  private var probeStart: NIODeadline?
-  private var nextProbe = NIODeadline.distantPast
-  private var isSuspected = false
+  /// Whether the servers that answer belong to another cluster.
+  private(set) var isReplaced = false
+  private(set) var recovery: (start: NIODeadline, unsettledAt: NIODeadline)?
+  private var surveyStart: NIODeadline?
+  private var nextSurvey = NIODeadline.distantPast
 
-  mutating func suspect() { isSuspected = true }
-
-  /// - Returns: the timeout of a probe that has to be sent now; nil if none has.
-  mutating func beginProbe(now: NIODeadline) -> TimeAmount? {
-    guard isSuspected || lostAt != nil, probeStart == nil, now >= nextProbe else { return nil }
-    probeStart = now
-    return lostAt == nil ? Self.firstTimeout : Self.laterTimeout
+  func contact(now: NIODeadline) -> ServerContact {
+    guard let lostAt else { return recovery == nil ? .steady : .recovering }
+    return now - lostAt < LastGood.patience ? .interrupted : .outage
   }
 
-  /// - Parameter nodes: the size of the cluster.
-  mutating func probeEnded(
-    wasAnswered: Bool, nodes: Int, now: NIODeadline, using random: inout some RandomNumberGenerator
-  ) -> Change? {
-    let start = probeStart.take() ?? now
-    isSuspected = false
+  /// - Parameter isUrgent: whether a request waits for the survey.
+  /// - Returns: whether a survey has to begin now.
+  mutating func beginSurvey(isUrgent: Bool, now: NIODeadline) -> Bool {
+    guard surveyStart == nil, isUrgent || ((isSuspected || lostAt != nil) && now >= nextSurvey) else { return false }
+    surveyStart = now
+    return true
+  }
+
+  /// - Parameters:
+  ///   - found: nil if no server has answered.
+  ///   - hasAnswers: whether the agent has anything to lose to another cluster.
+  ///   - nodes: the size of the cluster.
+  mutating func surveyEnded(
+    _ found: ClusterIdentity?, hasAnswers: Bool, nodes: Int, now: NIODeadline,
+    using random: inout some RandomNumberGenerator
+  ) {
+    assert(surveyStart != nil)
+    let start = surveyStart.take() ?? now
+    isSuspected = found?.id == ClusterIdentity.undecided
     let pause = min(max(Self.pauseMin, Self.pausePerNode * nodes), Self.pauseMax).nanoseconds
     // Agents lose their servers at the same time, and must not return together.
-    let shortest = wasAnswered || lostAt != nil ? pause * 9 / 10 : 0
-    nextProbe = start + .nanoseconds(.random(in: shortest...pause, using: &random))
-    if wasAnswered { return answered() }
-    guard lostAt == nil else { return nil }
-    lostAt = start
-    return .lost
+    let shortest = found != nil || lostAt != nil ? pause * 9 / 10 : 0
+    nextSurvey = start + .nanoseconds(.random(in: shortest...pause, using: &random))
+    isReplaced =
+      found.map { hasAnswers && !$0.isAccepted && !clusterID.isEmpty && !["", clusterID].contains($0.id) } ?? false
+    guard let found, !isReplaced else { return lostAt = lostAt ?? start }
+    if !found.id.isEmpty { clusterID = isSuspected ? "" : found.id }
+    if lostAt.take() != nil, hasAnswers { recovery = (start: now, unsettledAt: now) }
   }
 
-  /// A server has answered a call.
-  mutating func answered() -> Change? { lostAt.take() == nil ? nil : .regained }
+  /// - Parameter isSettled: whether the catalog has the agent's registrations, and they have not changed since the last call.
+  mutating func followRecovery(isLeaderless: Bool, isSettled: Bool, now: NIODeadline) {
+    if isLeaderless { recovery = (start: now, unsettledAt: now) }
+    if !isSettled { recovery?.unsettledAt = now }
+    guard let (start, unsettledAt) = recovery else { return }
+    if now - unsettledAt >= Self.settlingTime || now - start >= Self.recoveryMax { recovery = nil }
+  }
 }

@@ -31,6 +31,29 @@ final class RegistrationObserver: PendingQuery {
 }
 
 extension LocalAgent {
+  /// Grows with each change of a service or a check, in any namespace.
+  package var revision: Int { namespaces.revision.load(ordering: .sequentiallyConsistent) }
+
+  /// The services of this namespace, each with the token that registers it.
+  package var registrations: [(service: NodeService, token: String)] {
+    core.withLock { core in core.state.presentServices.map { ($0.service, core.tokens.token($0.token, $0.origin)) } }
+  }
+
+  /// The agent's node as the catalog would have it.
+  package var catalogNode: Node {
+    let own = node
+    var row = Node()
+    row.id = own.id
+    row.node = own.name
+    row.address = own.address
+    row.datacenter = datacenter
+    row.partition = scope.partitionOrEmpty
+    row.taggedAddresses = own.taggedAddresses
+    row.meta = own.meta
+    row.locality = own.locality
+    return row
+  }
+
   /// Watches a local service. Reports its registration before this call returns and after every change; nil while the
   /// service does not exist. Continues until it is cancelled or the agent stops.
   ///

@@ -229,6 +229,7 @@ package final class LocalAgent: Sendable {
       let changes = core.state.takeChanges()
       needsSync = changes.needsSync
       guard !changes.services.isEmpty else { return result }
+      namespaces.revision.add(1, ordering: .sequentiallyConsistent)
       notices = core.aliasNotices(changes.services) + core.waiterNotices(changes.services)
       notices += core.observerNotices(changes.services) + core.managedNotices(changes.services)
       notices += followConfigurations(of: changes.services, &core)

@@ -30,6 +30,8 @@ final class LocalNamespaces: Sendable {
 
   /// Held while registrations change in any namespace, because they all take ports from the same ranges.
   let operations = Mutex(())
+  /// See `LocalAgent.revision`.
+  let revision = Atomic(0)
   private let checks: Checks
   private let state = Mutex(State())
 

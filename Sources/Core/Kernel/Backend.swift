@@ -27,6 +27,10 @@ package struct QueryOptions: Sendable, Equatable {
   package var maxStale = GoDuration.zero
   /// The freshness required of a response from the agent's cache; nil bypasses the cache.
   package var cache: CacheFreshness?
+  /// Whether a read in the default mode takes the last good answer in an outage. Stale reads always do.
+  package var acceptsLastGood = false
+  /// Set by the agent's cache.
+  package var held: HeldReply?
 
   package init(in scope: Scope) { self.scope = scope }
 }
@@ -47,10 +51,25 @@ package struct Answer<Reply: Sendable>: Sendable {
   package var isStreamed = false
   /// Set if no server answered, and this is the last good answer: the seconds since one confirmed it.
   package var lastGoodAge: UInt64?
+  /// Set if the agent's cache had the answer already: the seconds for which it may have been out of date.
+  package var cacheAge: UInt64?
 
   package init(value: Reply, index: UInt64) {
     self.value = value
     self.index = index
+  }
+
+  /// Another value with the same metadata.
+  package func with<Other>(_ value: Other) -> Answer<Other> {
+    var other = Answer<Other>(value: value, index: index)
+    other.accessIndex = accessIndex
+    other.lastContactMilliseconds = lastContactMilliseconds
+    other.knownLeader = knownLeader
+    other.isFiltered = isFiltered
+    other.isStreamed = isStreamed
+    other.lastGoodAge = lastGoodAge
+    other.cacheAge = cacheAge
+    return other
   }
 
   /// Whether the last contact of the responding server with the leader exceeds a limit.

@@ -8,20 +8,44 @@ package import ProconsulTelemetry
 ///
 /// A server executes it with `evaluate`. Over RPC, the query is sent as `request` and its result returned as `Response`
 /// (see `Calls/`).
-package protocol ReadQuery: Sendable {
+package protocol ReadQuery: EvaluatedQuery, AuthorizedQuery, ScopedQuery, AdmittedQuery, ReusedQuery, TransportedQuery {
+}
+
+/// What each query has to say. The other concerns have defaults.
+package protocol QueryDefinition: Sendable {
   associatedtype Reply: Sendable
   associatedtype Request: RPCReadRequest
   associatedtype Response: FieldValue
   /// The RPC method, such as `KVS.Get`.
   static var method: String { get }
-  /// The metric for the duration of non-blocking reads; nil if there is none.
-  static var duration: MetricSample? { get }
   /// The result in one version of the state. Pure; runs on the thread that received the request.
   func evaluate(_ state: StateSnapshot) -> QueryResult<Reply>
+  /// The RPC request, without the `QueryOptions`.
+  var request: Request { get }
+  init(request: Request) throws(ServerError)
+  /// The RPC response, without query metadata.
+  static func response(_ reply: Reply) throws(ServerError) -> Response
+  static func reply(_ response: Response) -> Reply
+}
+
+/// What a server does around the evaluation.
+package protocol EvaluatedQuery: QueryDefinition {
   /// Whether `evaluate` only preselects, because the cost of the remaining work depends on the caller's input.
   var needsRefining: Bool { get }
   /// The remaining work. Runs off the event loops, after ACL filtering.
   func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply
+  /// Adds what only servers know, before the query is executed.
+  func with(_ server: ServerContext) -> Self
+  /// An index that the caller says this cluster has reached, if the query has to know whether that is true.
+  var claimedIndex: UInt64? { get }
+  /// The metric for the duration of non-blocking reads; nil if there is none.
+  static var duration: MetricSample? { get }
+  /// Updates the query's counters, once per read.
+  func count(_ answer: Reply)
+}
+
+/// What a token may see of the result.
+package protocol AuthorizedQuery: QueryDefinition {
   /// Whether anyone may run the query, even with an unknown token.
   var isOpen: Bool { get }
   /// The permission that the whole query requires; nil if results are only filtered, or not restricted at all.
@@ -35,30 +59,10 @@ package protocol ReadQuery: Sendable {
   func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<Reply>
   /// Whether the response includes query metadata. One for a request that was rejected as malformed does not.
   func includesMetadata(_ reply: Reply) -> Bool
-  /// Adds what only servers know, before the query is executed.
-  func with(_ server: ServerContext) -> Self
-  /// An index that the caller says this cluster has reached, if the query has to know whether that is true.
-  var claimedIndex: UInt64? { get }
-  /// Why a server with these settings does not answer the query; nil if it does.
-  func refusal(by server: ServerContext) -> ServerError?
-  /// Updates the query's counters, once per read.
-  func count(_ answer: Reply)
+}
 
-  /// Whether this is a `GRPCQuery`, which is cheaper to ask than a cast.
-  static var usesGRPC: Bool { get }
-  /// The RPC request, without the `QueryOptions`.
-  var request: Request { get }
-  init(request: Request) throws(ServerError)
-  /// The RPC response, without query metadata.
-  static func response(_ reply: Reply) throws(ServerError) -> Response
-  static func reply(_ response: Response) -> Reply
-  /// Whether the result is expensive to encode.
-  static func isLong(_ reply: Reply) -> Bool
-  /// The result that servers report with this error message; nil for real errors.
-  static func reply(error: ErrorChain) -> Reply?
-  /// The query metadata of a response that has any.
-  static func meta(of response: Response) -> RPCQueryMeta?
-  static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
+/// How a read relates to namespaces and partitions.
+package protocol ScopedQuery: QueryDefinition {
   /// Whether it is a `NamespacedQuery`. All others are refused outside the default namespace.
   static var isNamespaced: Bool { get }
   /// Whether it is a `PartitionedQuery`.
@@ -67,34 +71,49 @@ package protocol ReadQuery: Sendable {
   func isExported(to partition: String, by state: StateSnapshot) -> Bool?
   /// The partition that asks, if the result is to be empty unless it is exported to that one, whatever the token may read.
   var importer: String? { get }
-
   /// The result for all namespaces, from those for each; nil if there is none.
   static func joined(_ parts: [Reply]) -> Reply?
-
   /// The same query without what it reads of nodes, which a result for all namespaces has once.
   var withoutNodes: Self { get }
+}
 
+/// Which servers execute a read.
+package protocol AdmittedQuery: Sendable {
+  /// Why a server with these settings does not answer the query; nil if it does.
+  func refusal(by server: ServerContext) -> ServerError?
   /// Whether the query is rejected if the service mesh is disabled (`connect.enabled`).
   static var needsMesh: Bool { get }
   /// Whether the query is rejected if local tokens are disabled.
   static var needsLocalTokens: Bool { get }
-  /// Whether secondary datacenters store the result, so that none of its fields may be lost.
-  static var isReplicated: Bool { get }
   /// In a secondary datacenter, the query to send to the primary instead; nil if it is executed locally.
   func forPrimary(_ here: ForwardingContext) -> Self?
-  /// Applies a filter expression, if the response is a collection.
-  static func filter(_ response: inout Response, by expression: String) throws(FilterError)
+}
 
-  /// Under which an agent keeps the last result of this query; nil if it keeps none (`Reuse/CacheableElement.swift`).
-  var heldReplyKey: RecentResults.Key? { get }
-  /// Whether a client agent keeps its last good answer (`KeptQuery`).
-  static var isKept: Bool { get }
-  /// Equal for equal queries that are kept.
-  var keptHash: Int { get }
+/// How agents avoid repeating the work for a result.
+package protocol ReusedQuery: QueryDefinition {
+  /// The query itself if it is a `KeptQuery`, which is cheaper to ask than a cast.
+  var cacheQuestion: (any CacheQuestion)? { get }
+  /// Whether the result is expensive to encode.
+  static func isLong(_ reply: Reply) -> Bool
   /// Under which a server keeps the encoding of a result; nil if it keeps none.
   static func key(of reply: Reply) -> RecentResults.Key?
   /// A received result, made of the rows that the agent already holds wherever those are equal.
   static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply
+}
+
+/// What a call carries besides the query and its result.
+package protocol TransportedQuery: QueryDefinition {
+  /// Whether this is a `GRPCQuery`, which is cheaper to ask than a cast.
+  static var usesGRPC: Bool { get }
+  /// The result that servers report with this error message; nil for real errors.
+  static func reply(error: ErrorChain) -> Reply?
+  /// The query metadata of a response that has any.
+  static func meta(of response: Response) -> RPCQueryMeta?
+  static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
+  /// Whether secondary datacenters store the result, so that none of its fields may be lost.
+  static var isReplicated: Bool { get }
+  /// Applies a filter expression, if the response is a collection.
+  static func filter(_ response: inout Response, by expression: String) throws(FilterError)
 }
 
 extension ReadQuery {
@@ -123,9 +142,7 @@ extension ReadQuery {
   package static func meta(of response: Response) -> RPCQueryMeta? { nil }
   package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
   package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}
-  package var heldReplyKey: RecentResults.Key? { nil }
-  package var keptHash: Int { 0 }
-  package static var isKept: Bool { false }
+  package var cacheQuestion: (any CacheQuestion)? { nil }
   package static func key(of reply: Reply) -> RecentResults.Key? { nil }
   package static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply { reply }
 }

@@ -5,6 +5,7 @@ package import ProconsulStore
 
 /// The CA roots that the mesh trusts.
 package struct ConnectCARoots: CacheableQuery, PlainQuery {
+  package typealias Reply = CARoots
   package static let method = "ConnectCA.Roots"
   package static var needsMesh: Bool { true }
 

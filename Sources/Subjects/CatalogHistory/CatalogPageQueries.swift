@@ -5,6 +5,8 @@ package import ProconsulStore
 
 /// The changes of nodes, instances and checks after an index, oldest first.
 package struct CatalogListChanges: CatalogPageQuery {
+  package typealias Reply = PendingPage<CatalogPageContent.Value>
+  package typealias Response = IndexedReply<CatalogPageContent>
   package static let method = "Catalog.ListChanges"
 
   package var cursor = FeedCursor()
@@ -36,6 +38,8 @@ package struct CatalogListChanges: CatalogPageQuery {
 
 /// All nodes, instances and checks at one index, as registrations. The feed goes on from there.
 package struct CatalogListContents: CatalogPageQuery {
+  package typealias Reply = PendingPage<CatalogPageContent.Value>
+  package typealias Response = IndexedReply<CatalogPageContent>
   package static let method = "Catalog.ListContents"
 
   package init() {}
@@ -79,6 +83,8 @@ package struct CatalogListContents: CatalogPageQuery {
 
 /// What has happened to a service, a node or the whole catalog, newest first. A page never ends within a transaction.
 package struct CatalogTimeline: CatalogPageQuery {
+  package typealias Reply = PendingPage<CatalogPageContent.Value>
+  package typealias Response = IndexedReply<CatalogPageContent>
   package static let method = "Catalog.Timeline"
 
   /// With the nodes that have or had an instance of it. "" for any, like the next.

@@ -44,6 +44,7 @@ package struct FederationStateList: PlainQuery, SinglePermissionQuery {
 
 /// The mesh gateways of all datacenters that have any.
 package struct FederationGateways: CacheableQuery, PlainQuery {
+  package typealias Reply = [String: [CheckServiceNode]]
   package static let method = "FederationState.ListMeshGateways"
   package static let duration = RequestMetrics.duration("federation_state.list_mesh_gateways")
 

@@ -6,6 +6,8 @@ package import ProconsulStore
 
 /// The changes below a prefix after an index, oldest first. A page never ends within a transaction.
 package struct KVListChanges: KeyPageQuery {
+  package typealias Reply = PendingPage<KeyPageContent.Value>
+  package typealias Response = IndexedReply<KeyPageContent>
   package static let method = "KVS.ListChanges"
 
   package var prefix = ""
@@ -51,6 +53,8 @@ package struct KVListChanges: KeyPageQuery {
 
 /// The versions of a key, or the changes below a prefix, newest first. A page never ends within a transaction.
 package struct KVListVersions: KeyPageQuery {
+  package typealias Reply = PendingPage<KeyPageContent.Value>
+  package typealias Response = IndexedReply<KeyPageContent>
   package static let method = "KVS.ListVersions"
 
   package var key = ""

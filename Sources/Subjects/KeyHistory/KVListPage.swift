@@ -5,6 +5,8 @@ package import ProconsulStore
 
 /// One page of the keys below a prefix, or one key, now or at an earlier index.
 package struct KVListPage: KeyPageQuery {
+  package typealias Reply = PendingPage<KeyPageContent.Value>
+  package typealias Response = IndexedReply<KeyPageContent>
   package static let method = "KVS.ListPage"
 
   package var key = ""

@@ -61,12 +61,17 @@ package struct RaftStats: Record {
   package var lastContact = ""
   package var lastTerm: UInt64 = 0
   package var lastIndex: UInt64 = 0
+  /// See `ClusterIdentity`, like the next.
+  package var clusterID = ""
+  package var isClusterAccepted = false
 
   package init() {}
 
   package var isOfLeader: Bool { lastContact == "0" }
 
   package static let schema = Schema<RaftStats>("structs.RaftStats") {
+    $0.field("ClusterID", \.clusterID, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("ClusterAccepted", \.isClusterAccepted, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("LastContact", \.lastContact)
     $0.field("LastTerm", \.lastTerm)
     $0.field("LastIndex", \.lastIndex)

@@ -40,6 +40,7 @@ struct NamespaceRead: DescribedQuery, IndexedQuery {
 
 /// The namespaces in which the token has any permission, by name.
 struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
+  typealias Reply = [Namespace]
   static let method = "Namespace.List"
   static var isReplicated: Bool { true }
 

@@ -21,26 +21,28 @@ struct LastGoodTarget: FuzzTarget {
   var corpus: [[UInt8]] {
     var empty = AnswerFile()
     empty.salt = Bytes([UInt8](repeating: 7, count: 32))
-    let store = AnswerStore(Self.settings, empty)
+    let store = AnswerArchive(Self.settings, empty)
     for token in Self.readers {
-      _ = store.keep([1, 2, 3], named: "leaf", token: token, confirmedAt: Self.now)
+      _ = store.admit(token)
+      store.put(
+        StoredAnswer(reply: Bytes([1, 2, 3])), to: Array("leaf".utf8), token: token,
+        label: SealedAnswer(confirmedAt: Self.now))
       store.confirm(token, expiration: Timestamp(unixSeconds: 1_900_000_000))
     }
-    store.sealChanges()
     return [store.file.messagePack]
   }
 
   func take(_ input: [UInt8]) throws(BrokenPromise) -> Outcome {
-    let store: AnswerStore
+    let store: AnswerArchive
     do {
-      store = AnswerStore(Self.settings, try AnswerFile(bytes: input + Array(SHA256.hash(data: input))))
+      store = AnswerArchive(Self.settings, try AnswerFile(bytes: input + Array(SHA256.hash(data: input))))
     } catch {
       return .refused(by: error)
     }
     guard store.usage.size <= Self.settings.sizeMax else { throw BrokenPromise(what: "it keeps more than its limit") }
-    let found = Self.readers.compactMap { store.find(named: "leaf", token: $0, now: Self.now) }
+    let found = Self.readers.compactMap { store.find(Array("leaf".utf8), token: $0)?.content.reply.bytes }
     guard found.allSatisfy({ $0 == [1, 2, 3] }) else { throw BrokenPromise(what: "a changed answer was opened") }
-    store.ageTokens()
+    store.withTable { $0.ageTokens() }
     store.sweep(now: Self.now)
     guard (try? AnswerFile(bytes: store.file.bytes))?.answers.count == store.usage.count else {
       throw BrokenPromise(what: "what was read cannot be written and read again")

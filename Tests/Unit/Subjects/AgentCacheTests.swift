@@ -41,14 +41,10 @@ private final class CacheBench {
   let servers = ScriptedServers()
   let loop = EmbeddedEventLoop()
   let cache: AgentCache
-  private let clock = ManualClock()
 
-  init() { cache = AgentCache(backend: ScriptedBackend.absent(), now: { [clock] in clock.now }) }
+  init() { cache = AgentCache(backend: ScriptedBackend.absent()) }
 
-  func pass(_ seconds: Int64) {
-    clock.advance(seconds)
-    loop.advanceTime(by: .seconds(seconds))
-  }
+  func pass(_ seconds: Int64) { loop.advanceTime(by: .seconds(seconds)) }
 
   @discardableResult
   func read(
@@ -63,30 +59,45 @@ private final class CacheBench {
     change(&freshness)
     options.cache = freshness
     let reading = Reading()
-    let pending = cache.read(question, mode: mode, options, on: loop) { [servers] position, loop, completion in
-      servers.fetch(position.index, loop, completion)
-    } completion: { result in
-      reading.result.withLock { $0 = result }
-    }
+    let done: ScriptedServers.Completion = { result in reading.result.withLock { $0 = result } }
+    let pending =
+      switch mode {
+      case .followed: cache.read(ScriptedQuestion<Bool>(name: question, servers: servers), options, on: loop, done)
+      case .fetched: cache.read(ScriptedQuestion<Never>(name: question, servers: servers), options, on: loop, done)
+      }
     reading.pending.withLock { $0 = pending }
     return reading
   }
 }
 
-private final class ManualClock: Sendable {
-  private let time = Mutex<UInt64>(1_000_000_000)
-  var now: UInt64 { time.withLock { $0 } }
-  func advance(_ seconds: Int64) { time.withLock { $0 += UInt64(seconds) * 1_000_000_000 } }
+private enum CacheMode { case followed, fetched }
+
+private struct ScriptedQuestion<Blocking>: CacheQuestion {
+  static var canBlock: Bool { Blocking.self != Never.self }
+  let name: String
+  let servers: ScriptedServers
+
+  static func == (a: Self, b: Self) -> Bool { a.name == b.name }
+  func hash(into hasher: inout Hasher) { hasher.combine(name) }
+
+  func fetch(
+    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping ScriptedServers.Completion
+  ) -> (any PendingQuery)? { servers.fetch(options.minIndex, loop, completion) }
+
+  var storedName: (method: String, arguments: [UInt8]) { (name, []) }
+  static func stored(_ reply: String) -> [UInt8]? { Array(reply.utf8) }
+  static func reply(stored bytes: [UInt8]) -> String? { String(decoding: bytes, as: UTF8.self) }
 }
 
 /// What a reader got.
 private final class Reading: Sendable {
-  let result = Mutex<Result<CachedAnswer<String>, ServerError>?>(nil)
+  let result = Mutex<Result<Answer<String>, ServerError>?>(nil)
   let pending = Mutex<(any PendingQuery)?>(nil)
 
-  var value: String? { try? result.withLock { $0 }?.get().answer.value }
+  var value: String? { try? result.withLock { $0 }?.get().value }
   /// Nil for an answer that had to be fetched.
-  var age: UInt64? { try? result.withLock { $0 }?.get().age }
+  var age: UInt64? { try? result.withLock { $0 }?.get().cacheAge }
   var isOut: Bool { result.withLock { $0 } == nil }
   var failed: Bool { result.withLock { if case .failure = $0 { true } else { false } } }
 }
@@ -240,11 +251,11 @@ private final class Reading: Sendable {
     bench.servers.answer("a", index: 5)
     bench.loop.run()
     bench.pass(3 * 24 * 3600)
-    #expect(bench.cache.count == 1)
+    #expect(bench.cache.entries.count == 1)
     bench.pass(30)
     bench.servers.answer("b", index: 6)
     bench.loop.run()
-    #expect(bench.cache.count == 0)
+    #expect(bench.cache.entries.count == 0)
     #expect(bench.servers.asked == nil)
   }
 
@@ -254,7 +265,7 @@ private final class Reading: Sendable {
     bench.servers.answer("a", index: 5)
     bench.pass(3 * 24 * 3600 + 30)
     for number in 0..<256 { bench.read(.fetched, "new \(number)") }
-    #expect(bench.cache.count == 256)
+    #expect(bench.cache.entries.count == 256)
   }
 
   @Test func onlyTheLatestIdleEntriesAreKept() {
@@ -264,9 +275,9 @@ private final class Reading: Sendable {
       bench.servers.answer("a", index: 5)
     }
     bench.pass(300)
-    #expect(bench.cache.count == 1100)
+    #expect(bench.cache.entries.count == 1100)
     bench.pass(30)
-    #expect(bench.cache.count == 1024)
+    #expect(bench.cache.entries.count == 1024)
     #expect(bench.read(.fetched, "76").value == "a")
     #expect(bench.read(.fetched, "75").isOut)
   }
@@ -278,7 +289,7 @@ private final class Reading: Sendable {
     bench.loop.run()
     bench.servers.fail(.tokenNotFound)
     bench.pass(330)
-    #expect(bench.cache.count == 0)
+    #expect(bench.cache.entries.count == 0)
   }
 
   @Test func aFullCacheKeepsTheEntryThatAReaderWaitsFor() {
@@ -287,7 +298,7 @@ private final class Reading: Sendable {
     for number in 0..<AgentCache.retention.countMax {
       bench.read(.fetched, "\(number)").pending.withLock { $0 }?.cancel()
     }
-    #expect(bench.cache.count < AgentCache.retention.countMax)
+    #expect(bench.cache.entries.count < AgentCache.retention.countMax)
     bench.servers.answer("a", index: 5)
     #expect(waiting.value == "a")
     #expect(bench.read(.followed).value == "a")

@@ -1,11 +1,13 @@
 """A client agent with ACLs and TLS while its servers are away, and when they return."""
+import shutil
 import time
+from pathlib import Path
 
 import dns.edns
 import dns.message
 import dns.query
 import pytest
-from harness import Cluster, wait_until
+from harness import Agent, Cluster, wait_until
 from harness.secured import ROOT_TOKEN, create_token, https_cluster
 
 from .names import resolve
@@ -70,8 +72,7 @@ def test_discovery_goes_on_through_a_restart_of_the_agent_and_is_fresh_afterward
     wait_until_confirmed(client, ROOT_TOKEN)
     client.call("POST", "/v1/query", {"Name": "nearest", "Service": {"Service": "web"}})
     paths = [WEB, "/v1/catalog/service/web?stale", "/v1/catalog/nodes?stale", "/v1/health/services?stale",
-             "/v1/health/service/web?cached", "/v1/query/nearest/execute?stale"]
-    # A server that is slow for a moment leads to a last good answer, too.
+             "/v1/health/service/web?cached", "/v1/query/nearest/execute?stale", "/v1/health/service/web", "/v1/catalog/nodes"]
     for path in paths:
         wait_until(f"the server answers {path}", lambda path=path: AGE not in client.request("GET", path).headers)
     assert resolve(client, "web.service.consul") == resolve(client, "nearest.query.consul") == ["192.0.2.1"]
@@ -187,3 +188,163 @@ def test_answers_go_on_while_their_file_cannot_be_written_and_it_is_written_once
         client.kill()
         client.start().wait_until_ready()
         assert identifiers(client.request("GET", WEB)) == ["web-1"]
+
+
+def reload(agent, **options):
+    agent.config["last_good_answers"] = options
+    agent.write_config()
+    agent.put("/v1/agent/reload")
+
+
+def wait_for_outage(client):
+    wait_until("the agent has noticed", lambda: AGE in client.request("GET", "/v1/catalog/datacenters").headers)
+
+
+@pytest.mark.duration(15)
+def test_default_reads_are_served_unless_the_caller_or_the_operator_objects(cluster):
+    [server], [client] = cluster.servers, cluster.clients
+    # The Kubernetes controller and `catalog doctor` read the last of these.
+    paths = ["/v1/catalog/nodes", "/v1/catalog/nodes?consistent", "/v1/catalog/nodes?leader", "/v1/internal/ui/nodes"]
+    assert [client.request("GET", path).status for path in paths] == [200] * 4
+    wait_until_confirmed(client, ROOT_TOKEN)
+    server.kill()
+    assert [client.request("GET", path).status for path in paths] == [200, 500, 500, 500]
+    assert client.cli("catalog", "doctor", "-clean", check=False).returncode == 1
+    assert client.get("/v1/catalog/datacenters") == ["dc1"]
+    assert client.get(f"/v1/catalog/node/{client.name}")["Node"]["Address"] == client.ip
+    assert resolve(client, f"{client.name}.node.consul") == [client.ip]
+    reload(client, default_reads=False)
+    assert [client.request("GET", f"/v1/catalog/nodes{mode}").status for mode in ("", "?stale")] == [500, 200]
+    reload(client, enabled=False)
+    assert client.request("GET", "/v1/catalog/nodes?stale").status == 500
+    wait_until("the file is gone", lambda: not (client.data_dir / "last-good-answers").exists())
+
+
+@pytest.mark.duration(25)
+def test_stale_and_listed_keys_are_kept_but_no_lock(cluster):
+    [server], [client] = cluster.servers, cluster.clients
+    token = create_token(client, 'key_prefix "" { policy = "read" } key "config/secret" { policy = "deny" }')
+    client.config["acl"]["tokens"] |= {"default": token}
+    session = client.put("/v1/session/create", {})["ID"]
+    for key in "config/db/host", "config/secret", "other", f"config/leader?acquire={session}", f"job?acquire={session}", "pool/.lock":
+        client.put(f"/v1/kv/{key}", "value")
+    reload(client, key_prefixes=["config/"])
+    wait_until("the agent has the prefix", lambda: "the listed services are kept" in client.log.read_text())
+
+    def statuses(*keys):
+        return {client.request("GET", f"/v1/kv/{key}", token="").status for key in keys}
+
+    locks = ["job?stale", "?recurse&stale", "pool/.lock?stale", "config/leader", "config/?recurse"]
+    assert statuses("other?stale", *locks) == {200}
+    wait_until_confirmed(client, token)
+    server.kill()
+    assert statuses("other?stale", "config/db/host", "config/db?recurse") == {200}
+    assert statuses("other", "config/db/host?consistent", "config/secret", *locks) == {500}
+    client.restart()
+    assert client.request("GET", "/v1/kv/config/db/host?raw", token="").text == "value"
+    assert client.call("GET", "/v1/kv/config/?keys&separator=/", token="") == ["config/db/", "config/leader"]
+    assert (statuses("config/absent"), statuses("other?stale", "config/leader")) == ({404}, {500})
+
+
+@pytest.mark.duration(30)
+def test_own_instances_are_current_for_the_tokens_that_may_see_them_and_each_change_has_a_higher_index(cluster):
+    [server], [client] = cluster.servers, cluster.clients
+    reader, blind = create_token(client, READS_WEB), create_token(client, 'node_prefix "" { policy = "read" }')
+    client.config["services"] = [{"name": "web", "id": "forbidden", "port": 666, "token": blind}]
+    reload(client)
+    assert client.call("GET", WEB, token=blind) == []
+    index = client.request("GET", WEB, token=reader).consul_index
+    for token in reader, blind:
+        wait_until_confirmed(client, token)
+
+    def next_ports():
+        nonlocal index
+        response = client.request("GET", f"{WEB}&index={index}&wait=20s", token=reader)
+        assert response.consul_index > index
+        index = response.consul_index
+        return sorted(it["Service"].get("Port", 0) for it in response.json())
+
+    server.kill()
+    wait_for_outage(client)
+    for port in 81, 82, 83:
+        client.register("web", "own", client.ip, port)
+        assert next_ports() == [0, port]
+    client.restart()
+    client.register("web", "own", client.ip, 84)
+    assert next_ports() == [0, 84]
+    assert client.call("GET", WEB, token=blind) == []
+    client.register("novel", "novel", client.ip, 90)
+    assert resolve(client, "novel.service.consul") == [client.ip]
+    assert client.request("GET", "/v1/health/service/novel?stale", token=reader).status == 500
+
+    server.start()
+    while not server.ask("/v1/catalog/service/novel"):
+        assert sorted(identifiers(client.request("GET", WEB, token=reader))) == ["own", "web-1"]
+    client.deregister("own")
+    wait_until("the watcher follows the server", lambda: next_ports() == [0])
+
+
+@pytest.mark.duration(25)
+def test_one_paused_server_is_no_outage(binary):
+    with Cluster(binary, "127.1", servers=3, clients=1) as cluster:
+        [client] = cluster.clients
+        # One of them is the client's.
+        for number, paused in enumerate(cluster.servers):
+            assert resolve(client, f"s{number}.service.consul") == []
+            register(cluster.wait_for_leader(), f"s{number}", 1)
+            wait_until("all servers have it", lambda number=number: all(it.ask(f"/v1/catalog/service/s{number}?stale") for it in cluster.servers))
+            paused.pause()
+            assert resolve(client, f"s{number}.service.consul") == ["192.0.2.1"]
+            paused.resume()
+            cluster.wait_until_whole()
+
+
+@pytest.mark.duration(25)
+@pytest.mark.parametrize("remedy", ["restore", "accept"])
+def test_wiped_servers_erase_no_answer(cluster, tmp_path, remedy):
+    [server], [client] = cluster.servers, cluster.clients
+    reader = create_token(client, READS_WEB)
+    client.cli("snapshot", "save", f"{tmp_path}/backup")
+    for token in reader, ROOT_TOKEN:
+        client.call("GET", f"{WEB}&cached", token=token)
+        wait_until_confirmed(client, token)
+    server.kill()
+    shutil.rmtree(server.data_dir)
+    server.start().wait_until_ready()
+    for starts in 1, 2:
+        wait_until("the agent says so", lambda starts=starts: client.log.read_text().count("another cluster") >= starts)
+        assert client.request("GET", "/v1/kv/key", token=reader).status == 403
+        assert identifiers(client.request("GET", WEB, token=reader)) == ["web-1"]
+        assert resolve(client, "web.service.consul") == ["192.0.2.1"]
+        assert "accept-cluster" in client.cli("operator", "diagnose", check=False).stdout
+        client.restart()
+    assert server.cli("operator", "accept-cluster", token="", check=False).returncode == 1
+    server.cli(*{"restore": ["snapshot", "restore", f"{tmp_path}/backup"], "accept": ["operator", "accept-cluster"]}[remedy])
+    wait_until("the agent uses the servers", lambda: AGE not in client.request("GET", WEB).headers)
+    assert client.request("GET", WEB, token=reader).status == {"restore": 200, "accept": 403}[remedy]
+
+
+@pytest.mark.duration(10)
+def test_a_listed_service_can_be_in_a_namespace(binary):
+    with Cluster(binary, "127.1", {"tenancy": {"enabled": True}}, servers=1, clients=1) as cluster:
+        [server], [client] = cluster.servers, cluster.clients
+        server.put("/v1/namespace", {"Name": "shop"})
+        server.put("/v1/catalog/register?ns=shop", {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": "kept"}})
+        reload(client, services=["shop/kept"])
+        wait_until("the agent has it", lambda: "the listed services are kept" in client.log.read_text())
+        server.kill()
+        assert resolve(client, "kept.service.shop.ns.consul") == ["192.0.2.1"]
+
+
+def test_the_file_of_an_earlier_release_opens(binary):
+    """A client agent of commit c4f54e31 wrote it, after these reads with the root token."""
+    config = {"acl": {"enabled": True, "default_policy": "deny"}, "last_good_answers": {"max_age": "876000h"}}
+    client = Agent(binary, "127.1.2.1", config, mode="client", name="client", token=ROOT_TOKEN)
+    client.data_dir.mkdir()
+    shutil.copy(Path(__file__).parent / "last-good-answers", client.data_dir)
+    with client:
+        for path in "health/service/WEB", "catalog/service/db", "catalog/nodes", "catalog/node/far-1", "query/nearest/execute":
+            assert "192.0.2." in client.request("GET", f"/v1/{path}?stale").text, path
+        assert set(client.get("/v1/catalog/services")) == {"consul", "db", "web"}
+        assert client.get("/v1/agent/connect/ca/roots")["Roots"]
+        assert client.get("/v1/peerings?stale") == []

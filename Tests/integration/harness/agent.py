@@ -242,12 +242,12 @@ class Agent:
         return self.call("PUT", path, body)
 
     def ask(self, path: str, timeout: float = 5) -> Any:
-        """Like `get`, but None for any failure: for conditions of `wait_until`."""
+        """Like `get`, but None for any failure or a last good answer: for conditions of `wait_until`."""
         try:
             response = self.request("GET", path, timeout=timeout)
         except NoAnswer:
             return None
-        return response.json() if response.status == 200 else None
+        return response.json() if response.status == 200 and "X-Consul-Last-Good-Age" not in response.headers else None
 
     def register(self, name: str, identifier: str, ip: str, port: int, **more: object) -> None:
         self.put("/v1/agent/service/register", {"Name": name, "ID": identifier, "Address": ip, "Port": port, **more})

@@ -31,6 +31,8 @@ NETWORK = f"""
     ip address add {HOST}/24 dev host0
     ip link set host0 up"""
 SERVERS = ["127.79.1.1", "127.79.2.1"]
+# Seconds. Nomad repeats some steps only every half minute or so.
+PATIENCE = 180
 
 # Nomad's client creates control groups, mounts, and files below /run and /var/lib. Here it finds no control groups, and the rest
 # disappears with its namespaces, as do its tasks.
@@ -122,6 +124,15 @@ class Nomad:
     def start_client(self) -> None:
         options = {"client": CLIENT_OPTIONS, "plugin": {"raw_exec": {"config": {"enabled": True}}}}
         self._client = self._start("client", HOST, self.client_data, options, ISOLATION)
+
+    def start_alone(self) -> None:
+        """Starts one server and the client, and waits until jobs can run."""
+        self.create_certificates()
+        self.start_server(SERVERS[0], expected=1)
+        wait_until("Nomad has a leader", lambda: self.ask("/v1/status/leader"), PATIENCE)
+        wait_until("its server has registered", lambda: self.agent.get("/v1/catalog/service/nomad?tag=rpc"))
+        self.start_client()
+        wait_until("its client is ready", lambda: any(it["Status"] == "ready" for it in self.ask("/v1/nodes") or []), PATIENCE)
 
     def _start(self, role: str, ip: str, data: Path, options: dict[str, Any], wrapper: list[str]) -> Process:
         common = {

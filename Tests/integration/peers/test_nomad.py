@@ -7,14 +7,12 @@ from harness import get, wait_until, wait_until_passes
 from harness.secured import https_cluster
 from operations.tools import blocks
 
-from .nomad import GUIDE, HOST, NETWORK, SERVERS, Nomad, write_guide_files
+from .nomad import GUIDE, HOST, NETWORK, PATIENCE, SERVERS, Nomad, write_guide_files
 
 JOB = Path(__file__).parent / "jobs/shop.nomad.hcl"
 SERVICES = ["nomad", "nomad-client", "api", "api-sidecar-proxy", "web", "web-sidecar-proxy", "worker", "billing", "edge", "egress"]
 # Source, destination, and the port on the host that leads from one to the other.
 CALLS = [("web", "api", 9001), ("web", "billing", 9002), ("web", "ledger", 9003), ("edge", "api", 8080)]
-# Seconds. Nomad repeats some steps only every half minute or so.
-PATIENCE = 180
 
 
 @pytest.fixture

@@ -8,8 +8,7 @@ from operations.tools import blocks
 from tenancy.partitions import agent_in, create_partition, wait_until_joined
 from tenancy.teams import ENABLED
 
-from .nomad import GUIDE, NETWORK, SERVERS, Nomad, write_guide_files
-from .test_nomad import PATIENCE
+from .nomad import GUIDE, NETWORK, PATIENCE, Nomad, write_guide_files
 
 JOB = """
 variable "python" { type = string }
@@ -60,12 +59,7 @@ def test_a_job_runs_in_the_partition_that_it_names(own_network, binary, tmp_path
             wait_until_joined(agent)
             create_tokens, set_up_logins, _ = blocks(GUIDE, "sh")
             nomad.shell(create_tokens)
-            nomad.create_certificates()
-            nomad.start_server(SERVERS[0], expected=1)
-            wait_until("Nomad has a leader", lambda: nomad.ask("/v1/status/leader"), PATIENCE)
-            wait_until("its server has registered", lambda: agent.get("/v1/catalog/service/nomad?tag=rpc"))
-            nomad.start_client()
-            wait_until("its client is ready", lambda: any(it["Status"] == "ready" for it in nomad.ask("/v1/nodes") or []), PATIENCE)
+            nomad.start_alone()
             nomad.shell(set_up_logins)
             agent.put("/v1/kv/zone", "of east")
             outside.put("/v1/kv/zone", "of default")

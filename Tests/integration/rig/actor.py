@@ -52,6 +52,8 @@ class Actor:
             time.sleep(BACKOFF)
             return operation
         operation.status = response.status
+        if age := response.headers.get("X-Consul-Last-Good-Age"):
+            operation.arguments["age"] = int(age)
         if response.status in statuses:
             self._record.answer(operation, result(response))
         else:

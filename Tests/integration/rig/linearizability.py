@@ -24,7 +24,8 @@ def earliest_read(operation: Operation, mode: str, history: History) -> float:
         return operation.invoked
     if mode == "default" and operation.invoked >= history.mixed_until:
         return operation.invoked - LEASE
-    return history.oldest_state(operation.invoked)
+    # A last good answer tells its age, in whole seconds.
+    return history.oldest_state(operation.invoked - operation.arguments.get("age", -1) - 1)
 
 
 def contradiction(steps: Sequence[Step], initial: Hashable) -> list[Operation]:

@@ -116,11 +116,8 @@ RECORDS = {
     "an instance that returns after a fault": (
         [*(change(stage, stage) for stage in (1, 2, 3, 4)), *fault(2.5, 4.2), view(4.5, PERMANENT | {INSTANCE: False}), view(5, PERMANENT),
          view(6, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
-    "a correction that outlasts its outage for a moment": ([*CORRECTED, view(4.2, PERMANENT), view(4.5, PERMANENT | {INSTANCE: True})], None),
-    "an instance that returns after news from the servers": (
-        [*CORRECTED, view(4.2, PERMANENT | {"10.52.200.1": True}), view(4.5, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
-    "an instance that returns long after its outage": (
-        [*CORRECTED, view(8.2, PERMANENT), view(8.4, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
+    "an instance that returns after its agent has shown its removal": (
+        [*CORRECTED, view(4.2, PERMANENT), view(4.5, PERMANENT | {INSTANCE: True})], "discovery never goes back"),
     "an instance that DNS lacks for long": ([change(1, 1), view(20, PERMANENT, "dns")], "discovery converges"),
     "an instance whose node has failed": ([change(1, 1), view(20, {catalog.ALWAYS: True}, "dns")], None),
     "a token that outlasts a partition": ([op("access", "revoke", 1, token="t"), *fault(2, 20), attempt(19, True)], None),

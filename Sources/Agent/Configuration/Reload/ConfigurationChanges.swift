@@ -61,6 +61,7 @@ extension RuntimeConfiguration {
       discoveryMaxStale = new.discoveryMaxStale
     case .checks: checkSettings.discardOutput = new.checkSettings.discardOutput
     case .cache: cache = new.cache
+    case .lastGoodAnswers: lastGoodAnswers = new.lastGoodAnswers
     case .calls:
       limits.rpcClientTimeout = new.limits.rpcClientTimeout
       limits.rpcMaxConnectionsPerClient = new.limits.rpcMaxConnectionsPerClient

@@ -18,6 +18,8 @@ package enum ReloadPart: String, Sendable, CaseIterable {
   case checks
   /// The agent's cache.
   case cache
+  /// What a client agent keeps for an outage of the servers.
+  case lastGoodAnswers
   /// RPCs between agents and servers.
   case calls
   /// The request limits of a server.

@@ -188,7 +188,9 @@ extension RuntimeConfiguration {
     /// In bytes.
     package var sizeMax: Int
     package var persists: Bool
+    package var servesDefaultReads: Bool
     package var services: [String]
+    package var keyPrefixes: [String]
 
     init(_ reader: inout SettingReader) {
       enabled = reader.bool("last_good_answers.enabled")
@@ -196,6 +198,12 @@ extension RuntimeConfiguration {
       sizeMax = reader.int("last_good_answers.max_bytes")
       persists = reader.bool("last_good_answers.persist")
       services = Set(reader.strings("last_good_answers.services").map(\.folded)).sorted()
+      servesDefaultReads = reader.bool("last_good_answers.default_reads")
+      keyPrefixes = reader.strings("last_good_answers.key_prefixes")
+      if keyPrefixes.count > 64 { reader.problem("last_good_answers.key_prefixes: list at most 64") }
+      if keyPrefixes.contains(where: { $0.isEmpty || $0.hasPrefix("/") }) {
+        reader.problem("last_good_answers.key_prefixes: a prefix is empty or begins with a slash")
+      }
       if ageMax < .seconds(1) { reader.problem("last_good_answers.max_age: choose 1s or more, or set enabled = false") }
       if !(64 << 10...1 << 30).contains(sizeMax) {
         reader.problem("last_good_answers.max_bytes: choose 65536 to 1073741824")

@@ -93,19 +93,27 @@ extension SettingTable {
       "cache.entry_fetch_max_burst", .int, default: 2, reload: .cache, debug: "Cache.EntryFetchMaxBurst",
       "Maximum burst of refreshes of one cache entry."),
     Setting(
-      "last_good_answers.enabled", .bool, default: true,
-      "While no server answers, a client agent answers discovery reads that may be stale from what it last knew."),
+      "last_good_answers.enabled", .bool, default: true, reload: .lastGoodAnswers,
+      "While no server answers, a client agent answers discovery reads from what it last knew."),
     Setting(
-      "last_good_answers.max_age", .duration, default: "72h",
+      "last_good_answers.default_reads", .bool, default: true, reload: .lastGoodAnswers,
+      "Reads in the default consistency mode get the last good answer, too. With false, they fail while no server answers."
+    ),
+    Setting(
+      "last_good_answers.key_prefixes", .strings, reload: .lastGoodAnswers,
+      "Prefixes of keys that are kept on disk, and also for reads in the default mode; up to 64."),
+    Setting(
+      "last_good_answers.max_age", .duration, default: "72h", reload: .lastGoodAnswers,
       "Answers that no server has confirmed for this long are dropped."),
     Setting(
-      "last_good_answers.max_bytes", .int, default: 33_554_432,
+      "last_good_answers.max_bytes", .int, default: 33_554_432, reload: .lastGoodAnswers,
       "Size of the kept answers, in memory and on disk; beyond it the oldest are dropped."),
     Setting(
-      "last_good_answers.persist", .bool, default: true, "Keeps the answers in the data directory, for a restart."),
+      "last_good_answers.persist", .bool, default: true, reload: .lastGoodAnswers,
+      "Keeps the answers in the data directory, for a restart."),
     Setting(
-      "last_good_answers.services", .strings,
-      "Services that are kept for the DNS token and the default token, whether anybody asks for them or not; up to 1024."
+      "last_good_answers.services", .strings, reload: .lastGoodAnswers,
+      "Services that are kept for the DNS token and the default token, whether anybody asks for them or not; up to 1024. With namespaces, `shop/web` is the service `web` of `shop`."
     ),
   ]
 

@@ -168,22 +168,9 @@ package final class BackendCatalog: DNSCatalog {
     _ completion: @escaping @Sendable (CatalogAnswer) -> Void,
     _ transform: @escaping @Sendable (Query.Reply) -> CatalogAnswer
   ) {
-    guard options.useCache, let cache else {
-      if let held = staleAnswer(to: query, datacenter, options, loop) { return completion(transform(held.value)) }
-      return ask(query, datacenter, options, loop, completion, transform)
-    }
-    cache.query(query, readOptions(datacenter, options, isStale: true), on: loop) { result in
-      completion(self.answer(result.map(\.answer), datacenter, transform))
-    }
-  }
-
-  private func staleAnswer<Query: CacheableQuery>(
-    to query: Query, _ datacenter: String, _ options: CatalogReadOptions, _ loop: any EventLoop
-  ) -> Answer<Query.Reply>? {
-    guard options.allowStale, options.maxStale > .zero, let cache, cache.views != nil else { return nil }
-    var read = readOptions(datacenter, options, isStale: true)
-    read.maxStale = GoDuration(options.maxStale)
-    return cache.staleAnswer(to: query, read, on: loop)
+    guard options.useCache, let cache else { return ask(query, datacenter, options, loop, completion, transform) }
+    let read = readOptions(datacenter, options, isStale: true)
+    cache.read(query, read, on: loop) { completion(self.answer($0, datacenter, transform)) }
   }
 
   private func ask<Query: ReadQuery>(
@@ -216,6 +203,7 @@ package final class BackendCatalog: DNSCatalog {
     }
     options.token = read.token ?? token()
     options.consistency = isStale ? .stale : .leaseBased
+    options.mayStream = read.useCache || read.maxStale >= AgentCache.leastMaxStale.duration
     return options
   }
 
@@ -236,7 +224,7 @@ package final class BackendCatalog: DNSCatalog {
   }
 
   private func isKnown(_ datacenter: String) -> Bool {
-    backend.datacenters.contains { $0.lowercased() == datacenter }
+    datacenter == backend.datacenter.lowercased() || backend.datacenters.contains { $0.lowercased() == datacenter }
   }
 }
 

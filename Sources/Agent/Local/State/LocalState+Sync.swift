@@ -1,4 +1,5 @@
 import Model
+import ProconsulBaseSubjects
 
 /// A write that syncs one change to the catalog.
 enum SyncAction: Sendable, Equatable {
@@ -33,8 +34,6 @@ struct CatalogView: Sendable, Equatable {
 extension LocalState {
   /// The service of the servers themselves. Its catalog entries are managed by the leader.
   static let serversService = "consul"
-  /// The tagged address with a service's virtual IP, which the servers assign.
-  static let virtualAddress = "consul-virtual"
 
   /// Compares all entries with the catalog: marks which are in sync, adopts the fields that the catalog decides, and marks
   /// entries for removal that this agent never registered.
@@ -172,7 +171,7 @@ extension LocalState {
           return false
         }
         return owner.sync.isSettled && owner.service.connect.value.native
-          && owner.service.taggedAddresses[Self.virtualAddress] == nil
+          && owner.service.taggedAddresses[NodeService.virtualAddressTag] == nil
       }
   }
 
@@ -268,31 +267,9 @@ extension LocalNode {
 }
 
 extension NodeService {
-  /// Whether the catalog's entry matches the service, ignoring fields that only the catalog or only the agent uses.
-  func agrees(with row: NodeService) -> Bool { comparable == row.comparable }
-
-  private var comparable: NodeService {
-    var copy = self
-    copy.forgetVirtualAddresses()
-    copy.weights = weights?.orDefault ?? Weights()
-    copy.locallyRegisteredAsSidecar = false
-    copy.peerName = ""
-    copy.createIndex = 0
-    copy.modifyIndex = 0
-    return copy
-  }
-
-  /// Removes the virtual IPs, which the servers assign. Terminating gateways have one for each service behind them.
-  mutating func forgetVirtualAddresses() {
-    taggedAddresses[LocalState.virtualAddress] = nil
-    if kind == ServiceKind.terminatingGateway {
-      taggedAddresses = taggedAddresses.filter { !$0.key.hasPrefix(LocalState.virtualAddress) }
-    }
-  }
-
   mutating func adoptVirtualAddress(from row: NodeService) {
-    if let address = row.taggedAddresses[LocalState.virtualAddress] {
-      taggedAddresses[LocalState.virtualAddress] = address
+    if let address = row.taggedAddresses[Self.virtualAddressTag] {
+      taggedAddresses[Self.virtualAddressTag] = address
     }
   }
 }

@@ -1,9 +1,12 @@
 import Basics
-import Model
+package import Model
 import NIOCore
+import ProconsulACL
 import ProconsulAgentConfiguration
+import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulGossip
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulLastGood
 import ProconsulLocalAgent
 import ProconsulRPC
@@ -11,91 +14,111 @@ import ProconsulServer
 import ProconsulTelemetry
 import Synchronization
 
-extension AnswerKeeper {
-  /// Nil on servers, and if the agent keeps no answers; it then removes those of an earlier process.
-  static func make(
-    _ configuration: RuntimeConfiguration, dataDirectory: String?, servers: any Backend, on loop: any EventLoop
-  ) -> AnswerKeeper? {
+extension LastGoodSettings {
+  init(_ configuration: RuntimeConfiguration, path: String?) {
     let options = configuration.lastGoodAnswers
     let acl = configuration.acl
-    let path = dataDirectory.map { $0 + "/last-good-answers" }
-    var settings = LastGoodSettings()
-    settings.ageMax = options.ageMax
-    settings.sizeMax = options.sizeMax
-    settings.services = options.services
-    settings.partition = configuration.scope
-    settings.downPolicy = acl.enabled ? DownPolicy(rawValue: acl.downPolicy) ?? .extendCache : nil
-    settings.scope = "\(configuration.datacenter) \(acl.enabled ? acl.defaultPolicy : "open") \(acl.downPolicy)"
-    let isEnabled = options.enabled && !configuration.isServer && settings.downPolicy != .deny
-    if isEnabled, options.persists { settings.path = path } else if let path { SmallFile.remove(path) }
-    guard isEnabled else { return nil }
-    return AnswerKeeper(settings, servers: servers, on: loop, logger: LogOutput.logger("agent.last_good"))
+    self.init()
+    self.path = path
+    ageMax = options.ageMax
+    sizeMax = options.sizeMax
+    persists = options.persists
+    servesDefaultReads = options.servesDefaultReads
+    keyPrefixes = options.keyPrefixes
+    partition = configuration.scope
+    services = options.services.map { text in
+      let parts = text.split(separator: "/", maxSplits: 1).map(String.init)
+      guard configuration.hasTenancy, parts.count == 2 else { return ServiceName(text, in: configuration.scope) }
+      return ServiceName(parts[1], in: Scope(namespace: parts[0], partition: configuration.scope.partition))
+    }
+    downPolicy = acl.enabled ? DownPolicy(rawValue: acl.downPolicy) ?? .extendCache : nil
+    scope = "\(configuration.datacenter) \(acl.enabled ? acl.defaultPolicy : "open") \(acl.downPolicy)"
+    isEnabled = options.enabled && downPolicy != .deny
   }
 }
 
-extension Agent {
-  func startKeepingAnswers() {
-    guard let lastGood else { return }
-    var environment = KeeperEnvironment()
-    environment.firstHand = { [local, members] in FirstHand(local, members) }
-    environment.nodeCount = { [members] in members.count }
-    environment.tokens = { [credentials] in [credentials.dns, credentials.user] }
-    environment.serverAddresses = { [members] in
-      members.servers.filter { $0.status != .left }.compactMap { members.member(named: $0.name) }
-        .map { HostAndPort.join($0.address, $0.port) }.sorted()
+extension AnswerKeeper {
+  /// Nil on a server, which removes the answers that it has kept as a client.
+  static func make(
+    _ configuration: RuntimeConfiguration, dataDirectory: String?, servers: ClusterBackend, on loop: any EventLoop
+  ) -> AnswerKeeper? {
+    let path = dataDirectory.map { $0 + "/last-good-answers" }
+    guard configuration.isServer else {
+      return AnswerKeeper(
+        .init(configuration, path: path), servers: servers, on: loop, logger: LogOutput.logger("agent.last_good"))
     }
-    environment.findServers = { [search = ServerSearch(members: members, pools: pools)] in search.join($0) }
-    environment.reportStreams = { [views = cluster.views] in views?.reportCurrentViews() }
-    environment.serversReturned = { [weak cache] in cache?.resume() }
-    cluster.views?.observe { [weak lastGood] query, options, answer in
-      lastGood?.record(.success(answer), of: query, options)
-    }
-    lastGood.start(environment)
+    if let path { SmallFile.remove(path) }
+    return nil
   }
+}
+
+extension Agent: KeeperEnvironment {
+  /// So many agents of the cluster try to join in each round. A join exchanges the whole list of members, and gossip tells the others.
+  private static let joinsPerRound = 8
 
   /// Whether this is a client agent whose servers are away.
-  var isCutOff: Bool { lastGood.map { $0.isOutage && $0.knowsServers } ?? false }
-}
+  var isCutOff: Bool { lastGood.map { $0.contact.isLost && $0.knowsServers } ?? false }
 
-extension FirstHand {
-  fileprivate init(_ local: LocalAgent, _ table: MemberTable) {
-    self.init()
-    nodeName = local.nodeName
-    partition = local.scope.partitionOrEmpty
+  package var nodeCount: Int { members.count }
+  package var localRevision: Int { local.revision }
+  package var isSynced: Bool { local.inAllNamespaces.allSatisfy(\.isSynced) }
+  package var listingTokens: Set<String> { [credentials.dns, credentials.user] }
+  package var registeringTokens: Set<String> { Set(local.inAllNamespaces.flatMap(\.registrations).map(\.token)) }
+
+  package var serverAddresses: [String] {
+    members.servers.filter { $0.status != .left }.compactMap { members.member(named: $0.name) }
+      .map { HostAndPort.join($0.address, $0.port) }.sorted()
+  }
+
+  package var memberStates: [String: Bool] {
+    Dictionary(members.members().map { ($0.name.folded, $0.status == .alive) }) { $0 || $1 }
+  }
+
+  package var registrations: FirstHand {
+    var facts = FirstHand()
+    facts.node = Row(local.catalogNode)
     for agent in local.inAllNamespaces {
-      serviceIDs[agent.scope] = Set(agent.services().map(\.id.folded))
-      checks += agent.checks()
+      for (token, registrations) in Dictionary(grouping: agent.registrations, by: \.token) {
+        let reader = knownReader(token: token, in: agent.scope)
+        for service in registrations.map(\.service) {
+          let names = [service.service, service.connectDestination ?? service.service]
+          facts.add(service, isPermitted: names.allSatisfy { reader?.allows(.serviceWrite($0)) == true })
+        }
+      }
+      for check in agent.checks() { facts.add(check) }
     }
-    for member in table.members() {
-      members[member.name.folded] = member.status == .alive || members[member.name.folded] == true
-    }
-  }
-}
-
-/// Joins the last known servers while gossip has none as alive. By itself, gossip tries a failed member only every 30 seconds,
-/// and forgets it in a restart.
-private final class ServerSearch: Sendable {
-  /// So many agents of the cluster try in each round. A join exchanges the whole list of members, and gossip tells the others.
-  private static let agentsPerRound = 8
-
-  private let members: MemberTable
-  private let pools: GossipPools
-  private let joining = Mutex<Set<String>>([])
-
-  init(members: MemberTable, pools: GossipPools) {
-    self.members = members
-    self.pools = pools
+    return facts
   }
 
-  func join(_ addresses: [String]) {
+  package func knownReader(token: String, in scope: Scope) -> Reader? {
+    guard let resolver = access as? RemoteTokenResolver, !state.withLock({ $0.configuration.acl.dryRun }) else {
+      return try? RequestAuthorization(token, in: scope, OpenResolver()).reader()
+    }
+    let isKnown = resolver.recalls(token) {
+      let (query, options) = TokenRead.describing(token, in: cache.datacenter)
+      let loop = group.any()
+      return try? cache.lastGood(of: cache.entry(for: query, options, on: loop), on: loop)?.result.get().value
+        as? TokenRead.Found
+    }
+    return isKnown ? try? RequestAuthorization(token, in: scope, resolver).reader() : nil
+  }
+
+  /// By itself, gossip tries a failed member only every 30 seconds, and forgets it in a restart.
+  package func findServers(at addresses: [String]) {
     guard let pool = pools.lan, !members.servers.contains(where: { $0.status == .alive }),
-      Int.random(in: 0..<max(members.count, 1)) < Self.agentsPerRound
+      Int.random(in: 0..<max(members.count, 1)) < Self.joinsPerRound
     else { return }
-    for address in addresses where joining.withLock({ $0.insert(address).inserted }) {
+    for address in addresses where serversBeingJoined.withLock({ $0.insert(address).inserted }) {
       Task {
         _ = await pool.join([address])
-        joining.withLock { _ = $0.remove(address) }
+        serversBeingJoined.withLock { _ = $0.remove(address) }
       }
     }
+  }
+
+  package func serversReturned() { if !isSynced { local.serversAvailable() } }
+
+  package func prepareForOutage() {
+    cache.read(DatacenterList(self), DatacenterList.options, isCached: false, on: group.any()) { _ in }
   }
 }

@@ -11,7 +11,7 @@ import ProconsulControlPlane
 import ProconsulDNS
 import ProconsulHTTPAPI
 import ProconsulHTTPServer
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulLastGood
 import ProconsulLocalAgent
 import ProconsulMeshRules
@@ -77,14 +77,17 @@ package final class Agent: Sendable {
   let audit: AuditLog?
   let cluster: ClusterConnections
   let server: ServerNode?
-  /// The servers, with the last good answers where the agent keeps them. The agent's own syncing uses `cluster.backend`.
+  /// The servers, through the cache. The agent's own syncing uses `cluster.backend`.
   let backend: any Backend
+  /// Nil on servers.
   let lastGood: AnswerKeeper?
+  /// The addresses of former servers that the agent is trying to join.
+  let serversBeingJoined = Mutex<Set<String>>([])
   /// The members of both gossip pools.
   let members: MemberTable
   let pools: GossipPools
   /// Cached answers of the servers, for the HTTP API and DNS.
-  let cache: AgentCache
+  package let cache: AgentCache
   /// The certificates of services.
   let leaves: LeafCertificates
   let local: LocalAgent
@@ -156,8 +159,10 @@ package final class Agent: Sendable {
     )
     server = cluster.backend.server
     lastGood = .make(configuration, dataDirectory: dataDirectory, servers: cluster.backend, on: loop)
-    backend = lastGood?.backend ?? cluster.backend
-    cache = AgentCache(backend: lastGood?.recordingBackend ?? backend, views: cluster.views, lastGood: lastGood)
+    cache = AgentCache(backend: cluster.backend, streams: cluster.streams, lastGood: lastGood) { [server] options in
+      server.map { options.consistency != .stale && !$0.isLeader } ?? true
+    }
+    backend = cache
     cache.setFetchRate(configuration.cache.entryFetchRate, burst: configuration.cache.entryFetchMaxBurst)
     leaves = LeafCertificates(
       backend: backend, on: loop, logger: LogOutput.logger("agent.leaf-certs"), lastGood: lastGood)
@@ -216,7 +221,7 @@ package final class Agent: Sendable {
     cluster.balance(on: group.next())
     server?.observeLeadership { [pools] in pools.announceLeader() }
     if let sender = coordinateSender(configuration) { state.withLock { $0.coordinates = sender } }
-    startKeepingAnswers()
+    lastGood?.start(self)
     try await startDNS()
     let resolver = requestAuthorizer(configuration)
     let api = API(
@@ -270,7 +275,7 @@ package final class Agent: Sendable {
     cluster.observeServers { [cache, credentials, loop = group.next()] in
       var options = QueryOptions(in: .default)
       options.token = credentials.agent
-      cache.query(ConnectCARoots(), options, on: loop) { _ in }
+      cache.read(ConnectCARoots(), options, on: loop) { _ in }
     }
   }
 

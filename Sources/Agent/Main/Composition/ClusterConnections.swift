@@ -22,7 +22,7 @@ struct ClusterConnections: Sendable {
   /// Nil on client agents.
   let listener: ServerListener?
   /// Service health streamed by the servers; nil if the agent does not use streaming.
-  let views: HealthViews?
+  let streams: HealthStreams?
   /// What peered clusters call; nil on client agents, and if peering is disabled.
   let peerStreams: PeerStreamService?
   /// Nil unless this server reaches other datacenters through mesh gateways.
@@ -90,11 +90,7 @@ struct ClusterConnections: Sendable {
           settings, backend: backend, security: security, on: group.next(),
           logger: LogOutput.logger("agent.auto_config"))
       }
-      views =
-        configuration.useStreamingBackend
-        ? HealthViews(
-          datacenter: configuration.datacenter, servers: servers, connections: backend.streams, group: group,
-          rows: backend.replies.rows) : nil
+      streams = configuration.useStreamingBackend ? HealthStreams(backend) : nil
       Self.observeConsul(in: members, for: servers)
       members.observeServers { [unowned members] in servers.update(Self.addresses(members)) }
       return
@@ -146,7 +142,7 @@ struct ClusterConnections: Sendable {
     if configuration.enableStreaming {
       SubscribeService(server, group: group, connections: backend.streams, servers: backend.servers).register(in: &grpc)
     }
-    views = nil
+    streams = nil
     var methods = RPCMethods.Settings()
     methods.audit = configuration.audit.rpcEnabled ? audit : nil
     methods.authorities = AutoEncryptSettings(security)

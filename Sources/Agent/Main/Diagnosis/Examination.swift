@@ -93,6 +93,14 @@ struct Examination {
     guard let outage = lastGood.outage else {
       return [Finding("last-good", .passing, "This agent keeps \(kept) for an outage of the servers.")]
     }
+    if lastGood.isReplaced {
+      return [
+        Finding(
+          "last-good", .critical,
+          "The servers belong to another cluster, which has started empty, so this agent serves its last good \(kept).",
+          remedy: "Restore a snapshot. If there is none, run \"consul operator accept-cluster\".")
+      ]
+    }
     return [
       Finding(
         "last-good", .warning,

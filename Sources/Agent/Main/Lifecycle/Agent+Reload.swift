@@ -6,6 +6,7 @@ import ProconsulControlPlane
 import ProconsulDNS
 import ProconsulHTTPAPI
 import ProconsulKernel
+import ProconsulLastGood
 import ProconsulLocalAgent
 import ProconsulRaft
 import ProconsulRoutes
@@ -93,6 +94,9 @@ extension Agent {
     case .checks: return { [local] in local.discardsCheckOutput = new.checkSettings.discardOutput }
     case .cache:
       return { [cache] in cache.setFetchRate(new.cache.entryFetchRate, burst: new.cache.entryFetchMaxBurst) }
+    case .lastGoodAnswers:
+      guard let lastGood else { return {} }
+      return { lastGood.settings = LastGoodSettings(new, path: lastGood.settings.path) }
     case .calls: return { [cluster] in cluster.setLimits(new.limits) }
     case .requestLimits: return { [server] in server?.setRequestLimits(RequestLimits(new.limits)) }
     case .proxies:

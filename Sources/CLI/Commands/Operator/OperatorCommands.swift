@@ -1,3 +1,5 @@
+import ConsulClient
+
 /// `consul operator …`: tools for operators of the servers.
 enum OperatorCommands {
   static let group = CommandGroup(
@@ -11,6 +13,7 @@ enum OperatorCommands {
       For the options of a subcommand, use -h.
       """,
     entries: [
+      .command("accept-cluster", "Lets client agents use servers that have started empty") { acceptCluster },
       .group("autopilot", "Manages autopilot", AutopilotCommands.group),
       .command("diagnose", "Finds what is wrong with the datacenter") { DiagnosisCommands.diagnose },
       .command("preflight", "Lists what would not work after a migration from Consul") { PreflightCommand.command },
@@ -27,4 +30,22 @@ enum OperatorCommands {
       "utilization":
         "There is no licence to report on. For the numbers of services, run \"consul operator usage instances\".",
     ])
+
+  private static var acceptCluster: Command {
+    Command(
+      usage: "Usage: consul operator accept-cluster [options]",
+      about: """
+        When all servers have lost their data, client agents go on serving their last good answers until a snapshot is
+        restored. If there is no snapshot, this command tells all client agents to use the new cluster as it is.
+        """,
+      clientFlags: ClientFlags.connection, flags: []
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      try await explaining("Error accepting the cluster") {
+        _ = try await invocation.client().perform(APIRequest("PUT", "/v1/operator/accept-cluster"))
+      }
+      invocation.console.out("The client agents will use this cluster instead of their last good answers.")
+      return 0
+    }
+  }
 }

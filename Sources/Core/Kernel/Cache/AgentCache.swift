@@ -1,280 +1,228 @@
-import Model
+import Basics
+package import Model
 package import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
-/// The agent's cache of server responses, for requests with `?cached`. Any number of clients costs the servers one blocking
-/// query, and cached responses are available even while no server is reachable.
+/// The agent's one cache, with an entry for each question and token. It is the backend of the HTTP API, of DNS and of the proxies.
 ///
-///     client ── AgentCache ── CacheEntry ──fetch, refresh──▶ Backend
-///                        └─── HealthViews, for the health of services on client agents
-///
-/// It uses servers through `Backend` only, so it works the same on client and server agents.
+///     CacheRead ──▶ CacheEntry ◀── a call, a blocking query or a stream ── servers
+///                       ▲▼
+///                LastGoodAnswers: the archive, and whether any server answers
 package final class AgentCache: Sendable {
-  /// An idle entry is there for outages of the servers, which may last a weekend. It also costs one of them a blocking query.
+  /// An idle entry may cost a server a blocking query.
   package static let retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 1024, lifetime: .hours(72))
+  /// An agent notices only after some seconds that the server of a stream is silent, so it cannot promise less staleness than this.
+  package static let leastMaxStale = GoDuration.minutes(1)
+  /// Only an agent with so many stale reads per second answers them from streams, each of which costs a server memory.
+  private static let busyRate = 100
+  private static let staleStreamsMax = 4096
 
-  private let backend: any Backend
-  /// Event streams; nil if streaming is disabled.
-  package let views: (any EventStreams)?
-  private let lastGood: (any LastGoodAnswers)?
-  package let settings: CacheSettings
-  private let entries = SweptTable<CacheKey>(AgentCache.retention) { count, evicted in
+  package let datacenter: String
+  let context: CacheContext
+  private let isRemote: @Sendable (QueryOptions) -> Bool
+  private let staleReads = Mutex((count: 0, secondEnd: NIODeadline.distantPast, wasBusy: false))
+  private let table = SweptTable<CacheKey, CacheEntry>(AgentCache.retention) { count, evicted in
     CacheMetrics.count.set(count)
     if evicted > 0 { CacheMetrics.expired.increment(by: evicted) }
   }
 
   /// - Parameters:
-  ///   - views: event streams for service health.
-  ///   - now: monotonic nanoseconds.
+  ///   - isRemote: whether another agent answers a read. The others use the cache only with `?cached`.
+  ///   - time: seconds since 1970.
   package init(
-    backend: any Backend, views: (any EventStreams)? = nil, lastGood: (any LastGoodAnswers)? = nil,
-    now: @escaping @Sendable () -> UInt64 = { NIODeadline.now().uptimeNanoseconds }
+    backend: any Backend, streams: (any EventStreams)? = nil, lastGood: (any LastGoodAnswers)? = nil,
+    isRemote: @escaping @Sendable (QueryOptions) -> Bool = { _ in false },
+    time: @escaping @Sendable () -> Int = { Int(WallClock.seconds) }
   ) {
-    self.backend = backend
-    self.views = views
-    self.lastGood = lastGood
-    settings = CacheSettings(now: now)
+    datacenter = backend.datacenter
+    context = CacheContext(servers: backend, streams: streams, lastGood: lastGood, time: time)
+    self.isRemote = isRemote
   }
+
+  package var hasStreams: Bool { context.streams != nil }
+  package var fetchRate: FetchRate { context.rate.withLock { $0 } }
 
   /// Limits the refreshes of each entry (`cache.entry_fetch_rate`, `cache.entry_fetch_max_burst`).
-  package func setFetchRate(_ perSecond: Double, burst: Int) { settings.rate = FetchRate(perSecond, burst: burst) }
-
-  /// Answers a query from the cache if possible, otherwise from the servers.
-  @discardableResult
-  package func query<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
-  ) -> PendingQuery? {
-    if let held = heldAnswer(to: query, options, on: loop) {
-      completion(.success(aged(held)))
-      return nil
-    }
-    guard let lastGood else { return readFromCache(query, options, on: loop, completion) }
-    var stale = options
-    if stale.consistency == .leaseBased { stale.consistency = .stale }
-    return lastGood.read(query, stale, on: loop, completion) { [self] in readFromCache(query, $0, on: loop, $1) }
+  package func setFetchRate(_ perSecond: Double, burst: Int) {
+    context.rate.withLock { $0 = FetchRate(perSecond, burst: burst) }
   }
 
-  /// An agent notices only after some seconds that the server of a stream is silent, so it cannot promise less staleness than this.
-  private static let leastMaxStale = GoDuration.minutes(1)
+  /// - Parameter isCached: whether the entry answers, as for `?cached`. Otherwise the answer is as fresh as that of a server.
+  @discardableResult
+  package func read<Question: CacheQuestion>(
+    _ question: Question, _ options: QueryOptions, isCached: Bool = true, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Question.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    var options = options
+    if isCached { options.consistency = .stale }
+    let fallback = fallback(for: question, options) ?? .never
+    return begin(question, options, isCached: isCached, fallback, on: loop, Self.typed(completion))
+  }
 
-  /// Answers a stale read without a server, if a stream is as current as a server would be.
-  package func staleAnswer<Query: CacheableQuery>(to query: Query, _ options: QueryOptions, on loop: any EventLoop)
-    -> Answer<Query.Reply>?
+  /// Nil if an entry would be of no use.
+  private func fallback(for question: any CacheQuestion, _ options: QueryOptions) -> ReadFallback? {
+    guard let category = question.category(for: options.token) else { return nil }
+    if let fallback = context.lastGood?.fallback(for: category, options) { return fallback }
+    return if case .discovery = category { .never } else { nil }
+  }
+
+  /// Not inlined: each generic type in a function costs a lookup at its start, also on paths that do not use it.
+  @inline(never)
+  private static func typed<Reply>(_ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void)
+    -> CacheRead.Completion
   {
-    guard options.consistency == .stale, options.minIndex == 0, let views = views(for: options),
-      options.maxStale <= .zero || options.maxStale >= Self.leastMaxStale,
-      options.datacenter.isEmpty || options.datacenter == backend.datacenter,
-      let answer = query.staleAnswer(in: views, options, on: loop), backend.leaderSilence == nil,
-      lastGood?.isOutage != true
-    else { return nil }
-    CacheMetrics.staleHit.increment()
-    return answer
+    { completion($0.map { $0.with($0.reply()) }) }
   }
 
-  /// A stream carries one namespace.
-  private func views(for options: QueryOptions) -> (any EventStreams)? {
-    options.mayStream && !options.scope.isAllNamespaces ? views : nil
+  private func begin(
+    _ question: any CacheQuestion, _ options: QueryOptions, isCached: Bool, _ fallback: ReadFallback,
+    on loop: any EventLoop, _ completion: @escaping CacheRead.Completion
+  ) -> (any PendingQuery)? {
+    let isBlocking = options.minIndex > 0 || options.heldAccessIndex != nil
+    // A stream comes from any server, and carries one namespace.
+    var mayStream =
+      (isBlocking || options.consistency == .stale) && options.consistency != .consistent && options.mayStream
+      && !options.scope.isAllNamespaces && question.streamedService != nil && context.streams?.isSupported == true
+    var policy: ReadState.Policy = isCached ? .cache : mayStream && isBlocking ? .stream : .ask
+    if policy == .ask, mayStream, isBusy(with: options, now: loop.now) { policy = .askUnlessStreamed }
+    let entry = entry(for: question, options, on: loop)
+    let wider = mayStream && policy != .ask ? question.wider(keyPrefixes: []) : nil
+    let source = wider.map { self.entry(for: $0, options, on: loop) } ?? entry
+    if policy == .askUnlessStreamed { mayStream = context.streams?.openCount ?? 0 < Self.staleStreamsMax }
+    let position = question.canBlock ? options.position : .start
+    let state = ReadState(
+      policy: policy, fallback: fallback, mayStream: mayStream, heldIndex: position.index, position: position,
+      maxStale: options.maxStale, freshness: options.cache)
+    let read = CacheRead(state, options, entry: entry, source: source, in: self, on: loop, completion)
+    if loop.inEventLoop { read.take(.changed) } else { loop.execute { read.take(.changed) } }
+    return read.isOver ? nil : read
   }
 
-  /// The common case, which needs nothing to wait with: a stream has the answer, and it may be served as it is.
-  private func heldAnswer<Query: CacheableQuery>(
-    to query: Query, _ options: QueryOptions, on loop: any EventLoop
-  ) -> CachedAnswer<Query.Reply>? {
-    guard let views = views(for: options), options.consistency != .consistent, options.maxStale <= .zero,
-      lastGood?.isOutage != true
-    else {
-      return nil
+  /// Counts a stale read that a stream could answer, and tells whether there were many in the second before.
+  private func isBusy(with options: QueryOptions, now: NIODeadline) -> Bool {
+    guard options.maxStale <= .zero || options.maxStale >= Self.leastMaxStale, context.isOwn(options.datacenter) else {
+      return false
     }
-    return query.heldAnswer(in: views, options, on: loop)
-  }
-
-  private func readFromCache<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop, _ completion: @escaping Completion<Query.Reply>
-  ) -> PendingQuery? {
-    withinMaxStale(query, options, on: loop, completion) { [self] completion in
-      let cached: @Sendable () -> (any PendingQuery)? = { [self] in readCached(query, options, on: loop, completion) }
-      return readStreamed(query, options, on: loop, fallback: cached, completion)
-    }
-  }
-
-  private typealias Completion<Reply: Sendable> = @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
-
-  private func readStreamed<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
-    fallback: @escaping @Sendable () -> (any PendingQuery)?, _ completion: @escaping Completion<Query.Reply>
-  ) -> PendingQuery? {
-    // A stream may come from any server.
-    guard let views = views(for: options), options.consistency != .consistent,
-      let read = query.read(views, options, on: loop, fallback: fallback, aging(completion))
-    else { return fallback() }
-    return read.pending
-  }
-
-  /// Adds the server's time without a leader to a cached response.
-  private func aged<Reply>(_ cached: CachedAnswer<Reply>) -> CachedAnswer<Reply> {
-    guard let silence = backend.leaderSilence else { return cached }
-    let milliseconds = UInt64(clamping: silence.nanoseconds / 1_000_000)
-    var cached = cached
-    cached.answer.knownLeader = false
-    cached.answer.lastContactMilliseconds = max(cached.answer.lastContactMilliseconds, milliseconds)
-    cached.age = cached.age.map { max($0, milliseconds / 1000) }
-    return cached
-  }
-
-  private func aging<Reply>(_ completion: @escaping Completion<Reply>) -> Completion<Reply> {
-    { [self] result in completion(result.map { aged($0) }) }
-  }
-
-  /// Repeats the read on the leader if its result is older than `max_stale`.
-  private func withinMaxStale<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop, _ completion: @escaping Completion<Query.Reply>,
-    read: (@escaping Completion<Query.Reply>) -> PendingQuery?
-  ) -> PendingQuery? {
-    guard options.maxStale > .zero else { return read(completion) }
-    let handle = ReplaceableQuery()
-    let first = read { [backend] result in
-      guard case .success(let found) = result, found.answer.isOlder(than: options.maxStale) else {
-        return completion(result)
+    return staleReads.withLock { reads in
+      if now >= reads.secondEnd {
+        let wasBusy = reads.count >= Self.busyRate && now < reads.secondEnd + .seconds(1)
+        reads = (count: 0, secondEnd: now + .seconds(1), wasBusy: wasBusy)
       }
-      var fresh = options
-      fresh.consistency = .leaseBased
-      // The wait is over.
-      fresh.minIndex = 0
-      handle.replace(
-        by: query.fetch(from: backend, fresh, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) })
-    }
-    handle.begin(with: first)
-    return handle
-  }
-
-  private func readCached<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
-  ) -> PendingQuery? {
-    read(query, mode: Query.cacheMode, options, on: loop) { [backend] position, loop, answer in
-      var fetch = QueryOptions(in: options.scope)
-      fetch.datacenter = options.datacenter
-      fetch.token = options.token
-      // Cached responses may be stale anyway, so any server will do.
-      fetch.consistency = .stale
-      fetch.follow(after: position)
-      return query.fetch(from: backend, fetch, on: loop, answer)
-    } completion: {
-      completion($0)
+      reads.count += 1
+      return reads.wasBusy
     }
   }
 
-  /// Answers a blocking query from an event stream if there is one, otherwise from the servers.
-  @discardableResult
-  package func follow<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<CachedAnswer<Query.Reply>, ServerError>) -> Void
-  ) -> PendingQuery? {
-    guard let lastGood else { return readFromServers(query, options, on: loop, completion) }
-    return lastGood.read(query, options, on: loop, completion) { [self] in readFromServers(query, $0, on: loop, $1) }
+  // MARK: Entries
+
+  package var entries: [CacheEntry] { table.entries }
+
+  package func entry(for question: any CacheQuestion, _ options: QueryOptions, on loop: any EventLoop) -> CacheEntry {
+    let key = CacheKey(query: question, options, ownDatacenter: datacenter)
+    return table.entry(key, on: loop) { CacheEntry(question, key, context, on: loop) }
   }
 
-  private func readFromServers<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, on loop: any EventLoop, _ completion: @escaping Completion<Query.Reply>
-  ) -> PendingQuery? {
-    withinMaxStale(query, options, on: loop, completion) { [self] completion in
-      let ask: @Sendable () -> (any PendingQuery)? = { [backend] in
-        query.fetch(from: backend, options, on: loop) { completion($0.map { CachedAnswer(answer: $0, age: nil) }) }
-      }
-      return readStreamed(query, options, on: loop, fallback: ask, completion)
+  /// What the token last got for this question or a wider one. Without either, the agent's own registrations may make an answer.
+  package func lastGood(of entry: CacheEntry, on loop: any EventLoop) -> KeptResult? {
+    guard let archive = context.lastGood else { return nil }
+    let question = entry.question
+    var best = entry.last { archive.savedResult(of: entry) }
+    if let wider = question.wider(keyPrefixes: archive.keyPrefixes).map({ self.entry(for: $0, entry.options, on: loop) }
+    ),
+      let kept = wider.last(orElse: { archive.savedResult(of: wider) }), kept.supersedes(best), let all = kept.answer,
+      let part = question.narrowed(
+        answer: all, isPermitted: { archive.firstHand(for: entry.options).reader()?.allows($0) == true })
+    {
+      best = KeptResult(.success(part), confirmedAt: kept.confirmedAt)
+    }
+    if best == nil, archive.contact.isLost, entry.options.datacenter.isEmpty, let blank = question.blankAnswer,
+      let time = archive.lastContactTime,
+      question.corrected(answer: blank, by: archive.firstHand(for: entry.options)) != nil
+    {
+      // The entry keeps it, so that watchers also learn when the last instance goes.
+      best = entry.last { KeptResult(.success(blank), confirmedAt: time) }
+    }
+    guard let best, archive.mayServe(best, to: entry.options.token) else { return nil }
+    return best.answer.map { question.isSafeWhenStale($0) } == false ? nil : best
+  }
+
+  /// Frees the decoded answers that only an outage would need.
+  package func removeKeptEntries() {
+    for entry in entries where entry.isOnlyKept {
+      table.remove(entry, for: CacheKey(query: entry.question, entry.options))
+      entry.end()
     }
   }
 
-  /// The same for responses that take more than one query.
-  ///
-  /// - Parameters:
-  ///   - question: the cache key; equal questions have equal answers.
-  ///   - keeps: whether an answer should be cached.
-  ///   - fetch: requests the answer from the servers.
-  @discardableResult
-  package func read<Reply: Sendable>(
-    _ question: any Hashable & Sendable, mode: CacheMode = .fetched, _ options: QueryOptions,
-    on loop: any EventLoop, keeps: @escaping @Sendable (Reply) -> Bool = { _ in true },
-    fetch:
-      @escaping @Sendable (
-        _ position: ReadPosition, _ loop: any EventLoop,
-        _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
-      ) -> (any PendingQuery)?,
-    completion: @escaping @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
-  ) -> PendingQuery? {
-    let key = CacheKey(query: question, options)
-    let entry = entries.entry(key, on: loop) {
-      CacheEntry(mode, on: loop, settings: settings, keeps: keeps, fetch: fetch)
-    }
-    let completion = aging(completion)
-    let freshness = options.cache ?? CacheFreshness()
-    let minIndex = mode == .followed ? options.minIndex : 0
-    if let found = entry.found(minIndex: minIndex, freshness) {
-      CacheMetrics.hit.increment()
-      completion(.success(found))
-      return nil
-    }
-    CacheMetrics.miss.increment()
-    let waiter = CacheWaiter(entry, minIndex: minIndex, freshness, on: loop, fetch: fetch, completion: completion)
-    waiter.start(atMost: BlockingTime.timeout(options.maxTime))
-    return waiter
-  }
-
-  // MARK: entries
-
-  package var count: Int { entries.count }
-
-  /// Ends the back-off of all entries and streams, because the servers answer again.
-  package func resume() {
-    for entry in entries.entries { (entry as? any Resumable)?.resume() }
-    views?.resume()
-  }
-
-  /// Removes all entries and stops their refreshes.
+  /// Removes all entries and stops their feeds.
   package func shutdown() {
-    entries.endAll()
-    views?.shutdown()
+    table.endAll()
+    context.streams?.shutdown()
   }
 }
 
-/// The refresh rate limit of an entry.
-package struct FetchRate: Sendable {
-  /// Infinite by default.
-  var perSecond: Double
-  package var burst: Int
+extension AgentCache: Backend {
+  package var datacenters: [String] { context.servers.datacenters }
+  package var leaderAddress: String { context.servers.leaderAddress }
+  package var peerAddresses: [String] { context.servers.peerAddresses }
+  package var leaderSilence: GoDuration? { context.servers.leaderSilence }
 
-  init(_ perSecond: Double = .infinity, burst: Int = 2) {
-    self.perSecond = perSecond
-    self.burst = burst
+  @discardableResult
+  package func query<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? {
+    guard isRemote(options), let question = query.cacheQuestion, let fallback = fallback(for: question, options) else {
+      return context.servers.query(
+        query, options, on: loop, observing(completion, options.token, in: options.datacenter, on: loop))
+    }
+    return begin(question, options, isCached: false, fallback, on: loop, Self.typed(completion))
   }
-}
 
-/// Shared by all entries.
-package final class CacheSettings: Sendable {
-  package let now: @Sendable () -> UInt64
-  private let current = Mutex(FetchRate())
-
-  init(now: @escaping @Sendable () -> UInt64) { self.now = now }
-
-  package var rate: FetchRate {
-    get { current.withLock { $0 } }
-    set { current.withLock { $0 = newValue } }
+  package func write<Request: WriteRequest>(
+    _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
+  ) {
+    context.servers.write(
+      request, in: scope, datacenter: datacenter, token: token, on: loop,
+      observing(completion, token, in: datacenter, on: loop))
   }
-}
 
-enum CacheMetrics {
-  static let count = MetricLevel("cache.entries_count")
-  static let hit = MetricsRegistry.shared.counter("cache.hit", isHot: true)
-  static let staleHit = MetricsRegistry.shared.counter("cache.stale_hit", isHot: true)
-  static let miss = MetricsRegistry.shared.counter("cache.miss")
-  static let expired = MetricsRegistry.shared.counter("cache.evict_expired")
-  static let failed = MetricsRegistry.shared.counter("cache.fetch_error")
-  private static let news = MetricsRegistry.shared.counter(
-    "cache.fetch_success", [MetricLabel("result_not_modified", "false")])
-  private static let nothingNew = MetricsRegistry.shared.counter(
-    "cache.fetch_success", [MetricLabel("result_not_modified", "true")])
+  /// An outage ends before its first success is passed on, so that whoever has seen one gets no older answer afterwards. Any call
+  /// can find that a token was deleted.
+  @inline(__always)
+  private func observing<Value: Sendable>(
+    _ completion: @escaping @Sendable (Result<Value, ServerError>) -> Void, _ token: String, in datacenter: String,
+    on loop: any EventLoop
+  ) -> @Sendable (Result<Value, ServerError>) -> Void {
+    guard context.lastGood != nil else { return completion }
+    return { [context] result in
+      let isTokenUnknown: Bool
+      switch result {
+      case .success where context.contact.isLost: isTokenUnknown = false
+      case .failure(.tokenNotFound): isTokenUnknown = true
+      default: return completion(result)
+      }
+      let proceed: @Sendable () -> Void = {
+        if isTokenUnknown { context.tokenNotFound(token, in: datacenter) }
+        loop.execute { completion(result) }
+      }
+      if context.needsSurvey(after: nil) { context.lastGood?.afterSurvey(proceed) } else { proceed() }
+    }
+  }
 
-  static func fetched(changed: Bool) -> MetricCounter { changed ? news : nothingNew }
+  package func saveSnapshot(
+    _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<any SnapshotArchiveStream>, ServerError>) -> Void
+  ) {
+    context.servers.saveSnapshot(options, on: loop, completion)
+  }
+
+  package func restoreSnapshot(
+    _ archive: SpoolFile, datacenter: String, token: String, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void
+  ) {
+    context.servers.restoreSnapshot(archive, datacenter: datacenter, token: token, on: loop, completion)
+  }
 }

@@ -1,259 +1,298 @@
-import Model
+package import Model
 import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
-/// Fetches a response with a blocking query; the position is `start` for an immediate response.
-typealias CacheFetch<Reply: Sendable> =
-  @Sendable (
-    _ position: ReadPosition, _ loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
-  ) -> (any PendingQuery)?
-
-protocol Resumable {
-  func resume()
-}
-
-/// One cached response: fetches it, keeps it current and notifies waiting requests.
-final class CacheEntry<Reply: Sendable>: SweptEntry, Resumable {
+/// The answer to one question for one token. It runs the feed that `CacheEntryState` asks for, and wakes the reads that wait.
+package final class CacheEntry: SweptEntry {
   private struct State {
-    var core = CacheEntryState<Reply>()
-    var allowance: FetchAllowance
-    var waiters: [ObjectIdentifier: CacheWaiter<Reply>] = [:]
-    /// The current fetch, or the delay before the next one.
+    var core: CacheEntryState
+    var reads: [ObjectIdentifier: CacheRead] = [:]
+    var allowance: FetchAllowance?
+    var stream: (any EventStream)?
     var pending: (any PendingQuery)?
-    var pause: Scheduled<Void>?
-    var isOver = false
+    /// The events that wait for a survey of the servers, and those behind them.
+    var delayed: [(event: FeedEvent, attempt: Int)] = []
+    /// Whether `core.last` may differ from what the archive has, if only in its time.
+    var isUnsaved = false
+    var savedVersion: UInt64?
   }
 
-  private let mode: CacheMode
-  /// The loop for background refreshes: that of the first request.
+  package let question: any CacheQuestion
+  /// The token, the namespace and the datacenter, which is "" for the agent's own.
+  package let options: QueryOptions
+  let held = HeldReply()
+  private let context: CacheContext
+  /// Runs the feed. It is the loop of the first read.
   private let loop: any EventLoop
-  private let fetch: CacheFetch<Reply>
-  private let keeps: @Sendable (Reply) -> Bool
-  private let settings: CacheSettings
   private let state: Mutex<State>
 
-  /// - Parameter keeps: whether an answer should be cached.
-  init(
-    _ mode: CacheMode, on loop: any EventLoop, settings: CacheSettings, keeps: @escaping @Sendable (Reply) -> Bool,
-    fetch: @escaping CacheFetch<Reply>
-  ) {
-    self.mode = mode
+  init(_ question: any CacheQuestion, _ key: CacheKey, _ context: CacheContext, on loop: any EventLoop) {
+    var options = QueryOptions(in: key.scope)
+    options.datacenter = key.datacenter
+    options.token = key.token
+    options.consistency = .stale
+    self.question = question
+    self.options = options
+    self.context = context
     self.loop = loop
-    self.settings = settings
-    self.keeps = keeps
-    self.fetch = fetch
-    state = Mutex(State(allowance: FetchAllowance(burst: settings.rate.burst, now: settings.now())))
+    state = Mutex(State(core: CacheEntryState(canBlock: question.canBlock)))
+    if let index = context.lastGood?.savedRaisedIndex(of: self) { state.withLock { $0.core.raisedIndex.value = index } }
   }
 
-  var standing: EntryStanding {
+  /// A read may have started the feed just after the entry has left the table.
+  deinit { state.withLock { $0.pending }?.cancel() }
+
+  /// A stream costs a server memory, and the archive has what is needed of an entry without a feed.
+  package var standing: EntryStanding {
     state.withLock { state in
-      guard state.waiters.isEmpty else { return .inDemand }
-      return state.core.answer == nil ? .empty : .ordinary
+      if !state.reads.isEmpty || state.core.isListed { return .inDemand }
+      if state.core.feed == .none { return state.core.last == nil ? .empty : .expiring(after: .minutes(1)) }
+      return state.core.feed == .stream ? .expiring(after: .minutes(20)) : .ordinary
     }
   }
 
-  // MARK: readers
+  package var isListed: Bool { state.withLock { $0.core.isListed } }
+  package var last: KeptResult? { state.withLock { $0.core.last } }
+  var fed: UntypedAnswer? { state.withLock { $0.core.fed } }
+  var isOnlyKept: Bool { state.withLock { $0.reads.isEmpty && $0.core.feed == .none } }
+  var hasRaisedIndex: Bool { state.withLock { $0.core.raisedIndex.value > 0 } }
 
-  /// The cached response, if it satisfies the request.
-  func found(minIndex: UInt64, _ freshness: CacheFreshness) -> CachedAnswer<Reply>? {
-    let now = settings.now()
-    return state.withLock { $0.core.found(mode, minIndex: minIndex, freshness, now: now) }
-  }
+  // MARK: Reads
 
-  /// Registers a waiting request and starts a fetch unless one is scheduled.
-  func wait(_ waiter: CacheWaiter<Reply>) {
-    let startsFetch = state.withLock { state in
-      state.waiters[ObjectIdentifier(waiter)] = waiter
-      // A request without any response does not wait for the backoff to end.
-      let isNeeded = !state.core.isFetching && (mode == .fetched || state.core.answer == nil)
-      if isNeeded { state.core.isFetching = true }
-      return isNeeded
+  /// A read that has to wait is registered in the same step, so that it misses no change.
+  func advance(
+    _ read: CacheRead, _ progress: inout ReadState, lastGood: UntypedResult?, _ situation: CacheEntryState.Situation
+  ) -> (step: ReadState.Step, startsFeed: Bool) {
+    state.withLock { state in
+      defer { state.reads[ObjectIdentifier(read)] = progress.phase == .over ? nil : read }
+      return state.core.advance(&progress, lastGood: lastGood, situation)
     }
-    // Uses the token of this request, not of the first one.
-    if startsFetch { fetchNow(on: waiter.loop, waiter.fetch) }
   }
 
-  func forget(_ waiter: CacheWaiter<Reply>) {
-    state.withLock { _ = $0.waiters.removeValue(forKey: ObjectIdentifier(waiter)) }
+  func register(_ read: CacheRead, isWaiting: Bool) {
+    state.withLock { $0.reads[ObjectIdentifier(read)] = isWaiting ? read : nil }
   }
 
-  /// The cached response, for a request whose wait has timed out.
-  func current() -> Answer<Reply>? { state.withLock { $0.core.answer } }
+  package func wakeReads() { tellReads(.changed) }
 
-  // MARK: fetching
-
-  private func fetchNow(on loop: any EventLoop, _ fetch: CacheFetch<Reply>) {
-    let position: ReadPosition? = state.withLock { state in
-      state.pause?.cancel()
-      state.pause = nil
-      if state.isOver { return nil }
-      return mode == .followed ? state.core.answer?.position ?? .start : .start
-    }
-    guard let position else { return }
-    let pending = fetch(position, loop) { [weak self] result in self?.fetched(result, after: position.index) }
-    let isOver = state.withLock { state in
-      if let pending, state.core.isFetching, state.pending == nil { state.pending = pending }
-      return state.isOver
-    }
-    if isOver { pending?.cancel() }
-  }
-
-  private func fetched(_ result: Result<Answer<Reply>, ServerError>, after minIndex: UInt64) {
-    let now = settings.now()
-    switch result {
-    case .success(let answer):
-      CacheMetrics.fetched(changed: answer.index != minIndex).increment()
-      let waiters = state.withLock { state in
-        state.core.isFetching = false
-        state.pending = nil
-        if keeps(answer.value), answer.lastGoodAge == nil { state.core.succeeded(answer, now: now) }
-        // After a restore the index may be lower. Then all requests are answered.
-        let hasGoneBack = answer.index < minIndex
-        return remove(&state) { mode == .fetched || hasGoneBack || $0.accepts(answer.index) }
+  /// Thousands of reads may wait, so they take turns with the other work of their loops.
+  private func tellReads(_ event: ReadState.Event) {
+    let reads = state.withLock { Array($0.reads.values) }
+    for group in Dictionary(grouping: reads, by: { ObjectIdentifier($0.loop) }).values {
+      let loop = group[0].loop
+      let tell: @Sendable () -> Void = { [turns = context.turns] in
+        let queue = turns.queue(of: loop)
+        for read in group { queue.run { read.take(event) } }
       }
-      for waiter in waiters { waiter.finish(.success(CachedAnswer(answer: answer, age: nil))) }
-      if mode == .followed { scheduleRefresh(after: state.withLock { delay(&$0, now: now) }) }
-    case .failure(let error):
-      CacheMetrics.failed.increment()
-      let (waiters, pause) = state.withLock { state in
-        state.core.isFetching = false
-        state.pending = nil
-        if error.isRefusal { state.core.refused() }
-        let pause = state.core.failed(now: now)
-        // Blocking requests with an existing response keep waiting.
-        let endsWaiting = mode == .fetched || state.core.answer == nil
-        return (remove(&state) { _ in endsWaiting }, pause)
+      if loop.inEventLoop { tell() } else { loop.execute(tell) }
+    }
+  }
+
+  /// The answer as callers get it: corrected by what the agent knows first hand, and with an index that tells of each change.
+  func shown(_ answer: UntypedAnswer, _ contact: ServerContact) -> UntypedAnswer {
+    guard contact != .steady || hasRaisedIndex, options.datacenter.isEmpty, let lastGood = context.lastGood else {
+      return answer
+    }
+    let facts = contact == .steady ? nil : lastGood.firstHand(for: options)
+    let corrected = facts.flatMap { question.corrected(answer: answer, by: $0) }
+    var shown = corrected ?? answer
+    guard question.canBlock else { return shown }
+    let origin = RaisedIndex.Origin(
+      position: answer.position, isFiltered: answer.isFiltered, facts: corrected == nil ? nil : facts?.version)
+    let hasRisen = state.withLock { state in
+      let before = state.core.raisedIndex.value
+      let highest = max(state.core.last?.answer?.index ?? 0, state.core.fed?.index ?? 0)
+      shown.index = state.core.raisedIndex.index(of: origin, highest: highest) { question.stored(shown).hashValue }
+      return state.core.raisedIndex.value > before
+    }
+    if hasRisen { lastGood.save(raisedIndex: shown.index, of: self) }
+    return shown
+  }
+
+  // MARK: The archive
+
+  /// Takes note of what a server has said to a read.
+  func record(_ result: UntypedResult) {
+    if case .failure(.tokenNotFound) = result { context.tokenNotFound(options.token, in: options.datacenter) }
+    let time = context.time()
+    changing { $0.core.record(result, at: time) }
+  }
+
+  /// Saves a result with a new index at once. Other changes are rare, and wait for `save`.
+  private func changing(_ change: (inout State) -> Void) {
+    let news = state.withLock { state -> (KeptResult, KeptResult.Change)? in
+      let wasWhole = state.core.last?.answer?.isFiltered == false
+      change(&state)
+      guard let last = state.core.last else { return nil }
+      // An answer without an index gets a new version every ten seconds.
+      let period = state.core.canBlock ? 0 : UInt64(truncatingIfNeeded: last.confirmedAt / 10)
+      let version = last.answer.map { ($0.isFiltered ? ~$0.index : $0.index) &+ period } ?? 0
+      state.isUnsaved = exchange(&state.savedVersion, with: version) == version
+      return state.isUnsaved ? nil : (last, wasWhole && last.answer?.isFiltered != false ? .lostPermission : .index)
+    }
+    if let (kept, change) = news { context.lastGood?.save(kept, of: self, change: change) }
+  }
+
+  /// Brings the archive up to date, also with the time up to which the feed has confirmed the answer.
+  package func save() {
+    let time = context.confirmationTime
+    let unsaved = state.withLock { state in
+      state.core.confirm(at: time)
+      return exchange(&state.isUnsaved, with: false) || state.core.isFeeding ? state.core.last : nil
+    }
+    if let unsaved { context.lastGood?.save(unsaved, of: self, change: .time) }
+  }
+
+  /// The last result, or else the one that `load` finds.
+  func last(orElse load: () -> KeptResult?) -> KeptResult? {
+    if let last { return last }
+    let loaded = load()
+    return state.withLock { state in
+      state.core.last = state.core.last ?? loaded
+      return state.core.last
+    }
+  }
+
+  package func forgetLast() { state.withLock { $0.core.last = nil } }
+
+  // MARK: The feed
+
+  /// A listed entry is kept current whether anybody reads it or not.
+  package func setListed(_ isListed: Bool) {
+    let mayStream = question.streamedService != nil && context.streams?.isSupported == true
+    changing { state in
+      state.core.isListed = isListed
+      state.savedVersion = nil
+      if isListed { state.core.chooseFeed(for: .cache, mayStream: mayStream, now: loop.now) }
+    }
+    resumeFeed()
+  }
+
+  package func resumeFeed() {
+    if state.withLock({ $0.core.isFollowed }), !context.contact.isLost { startFeed() }
+  }
+
+  func startFeed() {
+    guard loop.inEventLoop else { return loop.execute { self.startFeed() } }
+    let begun = state.withLock { state -> (attempt: Int, position: ReadPosition, stream: (any EventStream)?)? in
+      guard let position = state.core.beginAttempt() else { return nil }
+      if position == .start {
+        let service = state.core.feed == .stream ? question.streamedService : nil
+        let index = state.core.last?.answer?.index ?? 0
+        state.stream = service.flatMap { context.streams?.stream(of: $0, options, notBefore: index) }
       }
-      for waiter in waiters { fail(waiter, error, now: now) }
-      if mode == .followed, current() != nil { scheduleRefresh(after: pause) }
+      return (state.core.attempt, position, state.stream)
     }
+    guard let (attempt, position, stream) = begun else { return }
+    let report: @Sendable (FeedEvent) -> Void = { [weak self] in self?.received($0, attempt: attempt) }
+    let pending = if let stream { stream.open(report) } else { fetch(after: position, report) }
+    let isCurrent = state.withLock { state in
+      if state.core.attempt == attempt { state.pending = pending }
+      return state.core.attempt == attempt
+    }
+    if !isCurrent { pending?.cancel() }
   }
 
-  private func fail(_ waiter: CacheWaiter<Reply>, _ error: ServerError, now: UInt64) {
-    let fallback = state.withLock { $0.core.fallback(mode, waiter.freshness, now: now) }
-    waiter.finish(fallback.map { .success($0) } ?? .failure(error))
-  }
-
-  private func remove(_ state: inout State, _ condition: (CacheWaiter<Reply>) -> Bool) -> [CacheWaiter<Reply>] {
-    let chosen = state.waiters.values.filter(condition)
-    for waiter in chosen { state.waiters[ObjectIdentifier(waiter)] = nil }
-    return chosen
-  }
-
-  private func delay(_ state: inout State, now: UInt64) -> UInt64 {
-    let rate = settings.rate
-    return state.allowance.take(rate: rate.perSecond, burst: rate.burst, now: now)
-  }
-
-  /// Schedules the next refresh in a new event loop tick: immediate responses would otherwise recurse.
-  private func scheduleRefresh(after nanoseconds: UInt64) {
-    let task = loop.scheduleTask(in: .nanoseconds(Int64(clamping: nanoseconds))) { [weak self] in
-      guard let self else { return }
-      let isFree = state.withLock { state in
-        defer { state.core.isFetching = true }
-        return !state.core.isFetching
+  private func fetch(after position: ReadPosition, _ report: @escaping @Sendable (FeedEvent) -> Void) -> (
+    any PendingQuery
+  )? {
+    var options = options
+    options.follow(after: position)
+    options.held = held
+    return question.ask(context.servers, options, on: loop) { result in
+      switch result {
+      case .success(let answer):
+        CacheMetrics.fetched(changed: answer.index != position.index).increment()
+        report(.answer(answer))
+      case .failure(let error):
+        CacheMetrics.failed.increment()
+        report(.failed(error))
       }
-      if isFree { fetchNow(on: loop, fetch) }
     }
-    let isOver = state.withLock { state in
-      state.pause?.cancel()
-      state.pause = task
-      return state.isOver
-    }
-    if isOver { task.cancel() }
   }
 
-  func resume() {
-    let isBackingOff = state.withLock { $0.core.failures > 0 && $0.core.answer != nil }
-    if mode == .followed, isBackingOff { scheduleRefresh(after: 0) }
-  }
-
-  func end() {
-    let (pending, pause) = state.withLock { state in
-      state.isOver = true
-      defer {
-        state.pending = nil
-        state.pause = nil
+  private func received(_ event: FeedEvent, attempt: Int) {
+    let needsSurvey =
+      switch event {
+      case .answer: context.needsSurvey(after: nil)
+      // A stream that has lost its server moves to the next one without delay.
+      case .failed(let error, let pause): (pause == nil || error.isRefusal) && context.needsSurvey(after: error)
+      case .unsupported: false
       }
-      return (state.pending, state.pause)
+    let place = state.withLock { state in
+      if needsSurvey || !state.delayed.isEmpty { state.delayed.append((event, attempt)) }
+      return state.delayed.count
     }
-    pending?.cancel()
-    pause?.cancel()
+    if place == 0 { take(event, attempt: attempt) }
+    guard place == 1 else { return }
+    context.lastGood?.afterSurvey { [self] in
+      var next = state.withLock { $0.delayed.first }
+      while let (event, attempt) = next {
+        take(event, attempt: attempt)
+        next = state.withLock { state in
+          state.delayed.removeFirst()
+          return state.delayed.first
+        }
+      }
+    }
   }
+
+  private func take(_ event: FeedEvent, attempt: Int) {
+    if context.contact.isLost { return stopFeed() }
+    var isReusable = true
+    if case .answer(let answer, _) = event, !question.canBlock { isReusable = question.stored(answer) != nil }
+    if case .failed(.tokenNotFound, _) = event { context.tokenNotFound(options.token, in: options.datacenter) }
+    if case .failed(let error, _) = event, !error.isRefusal { save() }
+    let rate = context.rate.withLock { $0 }
+    let time = context.time()
+    let now = loop.now
+    var effects: (news: ReadState.Event, pause: TimeAmount?)?
+    changing { state in
+      guard state.core.attempt == attempt, state.core.isFeeding else { return }
+      effects = state.core.take(event, isReusable: isReusable, at: time, now: now)
+      guard case .answer = event, effects?.pause != nil else { return }
+      var allowance = state.allowance ?? FetchAllowance(burst: rate.burst, now: now.uptimeNanoseconds)
+      let delay = allowance.take(rate: rate.perSecond, burst: rate.burst, now: now.uptimeNanoseconds)
+      effects?.pause = .nanoseconds(Int64(clamping: delay))
+      state.allowance = allowance
+    }
+    guard let effects else { return }
+    // Always in a later turn of the loop: answers from memory would recurse.
+    if let pause = effects.pause {
+      let latest = state.withLock { $0.core.attempt }
+      loop.scheduleTask(in: pause) { [weak self] in
+        if let self, state.withLock({ $0.core.attempt }) == latest { startFeed() }
+      }
+    }
+    tellReads(effects.news)
+  }
+
+  /// Nothing retries during an outage. `resumeFeed` continues afterwards.
+  package func stopFeed(forGood: Bool = false) {
+    save()
+    state.withLock { state in
+      state.core.stopFeed(forGood: forGood)
+      state.stream = nil
+      return state.pending.take()
+    }?.cancel()
+    tellReads(forGood ? .streamFailed : .changed)
+  }
+
+  package func end() { stopFeed(forGood: true) }
 }
 
-/// A request that waits for a response.
-final class CacheWaiter<Reply: Sendable>: PendingQuery {
-  package typealias Completion = @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
+/// The last reply that a server has sent for an entry. A server that would send the same again only confirms its digest (wire/rpc.md,
+/// section 7.5).
+package final class HeldReply: Sendable, Equatable {
+  package typealias Content = (digest: Bytes, reply: any Sendable)
 
-  private struct State {
-    var completion: Completion?
-    var deadline: Scheduled<Void>?
-    /// The wait has timed out: any response will do.
-    var isOverdue = false
+  private let state = Mutex<Content?>(nil)
+
+  package var content: Content? {
+    get { state.withLock { $0 } }
+    set { state.withLock { $0 = newValue } }
   }
 
-  let loop: any EventLoop
-  private let minIndex: UInt64
-  let freshness: CacheFreshness
-  let fetch: CacheFetch<Reply>
-  private let entry: CacheEntry<Reply>
-  private let state: Mutex<State>
-
-  init(
-    _ entry: CacheEntry<Reply>, minIndex: UInt64, _ freshness: CacheFreshness, on loop: any EventLoop,
-    fetch: @escaping CacheFetch<Reply>, completion: @escaping Completion
-  ) {
-    self.entry = entry
-    self.minIndex = minIndex
-    self.freshness = freshness
-    self.loop = loop
-    self.fetch = fetch
-    state = Mutex(State(completion: completion))
-  }
-
-  /// Starts to wait. A blocking request returns the current response after `limit`.
-  func start(atMost limit: TimeAmount) {
-    entry.wait(self)
-    guard minIndex > 0 else { return }
-    let deadline = loop.scheduleTask(in: limit) { self.deadlineReached() }
-    let isLate = state.withLock { state in
-      if state.completion != nil { state.deadline = deadline }
-      return state.completion == nil
-    }
-    if isLate { deadline.cancel() }
-  }
-
-  private func deadlineReached() {
-    state.withLock { $0.isOverdue = true }
-    // Without a response, the current fetch completes the request.
-    guard let answer = entry.current() else { return }
-    entry.forget(self)
-    finish(.success(CachedAnswer(answer: answer, age: nil)))
-  }
-
-  /// Whether a response with this index completes the request.
-  func accepts(_ index: UInt64) -> Bool { index > minIndex || state.withLock { $0.isOverdue } }
-
-  func finish(_ result: Result<CachedAnswer<Reply>, ServerError>) {
-    let completion = take()
-    guard let completion else { return }
-    if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
-  }
-
-  private func take() -> Completion? {
-    let (completion, deadline) = state.withLock { state in
-      defer { state = State() }
-      return (state.completion, state.deadline)
-    }
-    deadline?.cancel()
-    return completion
-  }
-
-  func cancel() {
-    _ = take()
-    entry.forget(self)
-  }
+  package static func == (a: HeldReply, b: HeldReply) -> Bool { a === b }
 }

@@ -1,74 +1,4 @@
 import Model
-package import NIOCore
-
-/// How a cached response is kept current.
-package enum CacheMode: Sendable {
-  /// By a background blocking query. The response is always current while the servers are reachable, so `Cache-Control` has no
-  /// effect.
-  case followed
-  /// By a fetch on request, if the cached response is too old.
-  case fetched
-}
-
-/// A query whose response can be cached. Equal queries have equal responses.
-package protocol CacheableQuery: KeptQuery, Hashable {
-  static var cacheMode: CacheMode { get }
-  /// Asks the servers, which for some queries takes more than one call.
-  func fetch(
-    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
-  ) -> (any PendingQuery)?
-  /// The answer, if an event stream has it already.
-  func heldAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<Reply>?
-  /// The answer to a stale read, if the agent is busy enough to follow it with a stream, and that stream is current.
-  func staleAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> Answer<Reply>?
-  /// Answers the query from an event stream; nil if streaming does not support it.
-  ///
-  /// - Parameter fallback: sends the query to the servers if they turn out not to support streaming.
-  func read(
-    _ views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop,
-    fallback: @escaping @Sendable () -> (any PendingQuery)?,
-    _ completion: @escaping @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
-  ) -> StreamedRead?
-}
-
-extension CacheableQuery {
-  package static var cacheMode: CacheMode { .followed }
-
-  package func fetch(
-    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
-  ) -> (any PendingQuery)? { backend.query(self, options, on: loop, completion) }
-
-  package func heldAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> CachedAnswer<
-    Reply
-  >? { nil }
-
-  package func staleAnswer(in views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop) -> Answer<
-    Reply
-  >? { nil }
-
-  package func read(
-    _ views: any EventStreams, _ options: QueryOptions, on loop: any EventLoop,
-    fallback: @escaping @Sendable () -> (any PendingQuery)?,
-    _ completion: @escaping @Sendable (Result<CachedAnswer<Reply>, ServerError>) -> Void
-  ) -> StreamedRead? { nil }
-}
-
-/// Views that the servers keep current by streaming events, on client agents.
-package protocol EventStreams: Sendable {
-  /// Opens the streams that wait to be opened again.
-  func resume()
-  func shutdown()
-}
-
-/// A read answered by an event stream, immediately or later.
-package struct StreamedRead {
-  /// Nil if it is already answered.
-  package let pending: (any PendingQuery)?
-
-  package init(pending: (any PendingQuery)?) { self.pending = pending }
-}
 
 /// Identifies a cached response. Includes the token, since servers filter results by ACLs.
 package struct CacheKey: Hashable, Sendable {
@@ -79,9 +9,9 @@ package struct CacheKey: Hashable, Sendable {
   /// Computed once: a lookup compares a key with several others, and queries are slow to compare.
   private let digest: Int
 
-  package init(query: any Hashable & Sendable, _ options: QueryOptions) {
+  package init(query: any Hashable & Sendable, _ options: QueryOptions, ownDatacenter: String = "") {
     self.query = query
-    datacenter = options.datacenter
+    datacenter = options.datacenter == ownDatacenter ? "" : options.datacenter
     token = options.token
     scope = options.scope
     var hasher = Hasher()
@@ -121,16 +51,6 @@ package struct CacheFreshness: Sendable, Equatable {
     if mustRevalidate || maxAge == 0 { return false }
     return age <= maxAge ?? .max
   }
-}
 
-/// A response from the cache.
-package struct CachedAnswer<Reply: Sendable>: Sendable {
-  package var answer: Answer<Reply>
-  /// Seconds for which the response may be stale; nil if it was just fetched.
-  package var age: UInt64?
-
-  package init(answer: Answer<Reply>, age: UInt64?) {
-    self.answer = answer
-    self.age = age
-  }
+  func acceptsAfterError(age: UInt64) -> Bool { staleIfError > 0 && age <= staleIfError }
 }

@@ -22,10 +22,12 @@ package struct Retention: Sendable {
 }
 
 /// What the owner of an `ExpiringTable` knows about an entry, besides its last use.
-package enum EntryStanding: Sendable {
+package enum EntryStanding: Sendable, Equatable {
   /// Something depends on it now, such as a waiting request. That counts as a use, and it is never evicted.
   case inDemand
   case ordinary
+  /// Ordinary, with a shorter lifetime of its own.
+  case expiring(after: TimeAmount)
   /// It has nothing to answer with. It is evicted before all others, and as soon as it is idle.
   case empty
 }
@@ -104,6 +106,10 @@ package struct ExpiringTable<Key: Hashable, Value> {
       if slots.values[index].use > lastSweep.uses { slots.values[index].usedAt = now }
       let (key, slot) = slots[index]
       let unused = now - slot.usedAt
+      if case .expiring(let lifetime) = found, unused >= lifetime {
+        expired.append(key)
+        continue
+      }
       guard found != .inDemand, unused >= retention.idleTime else { continue }
       if found == .empty || retention.lifetime.map({ unused >= $0 }) == true {
         expired.append(key)

@@ -10,9 +10,9 @@ package protocol SweptEntry: AnyObject, Sendable {
 }
 
 /// An `ExpiringTable` for all threads, with a timer that sweeps it for as long as it has entries.
-package final class SweptTable<Key: Hashable & Sendable>: Sendable {
+package final class SweptTable<Key: Hashable & Sendable, Entry: SweptEntry>: Sendable {
   private struct State {
-    var table: ExpiringTable<Key, any SweptEntry>
+    var table: ExpiringTable<Key, Entry>
     var timer: Scheduled<Void>?
   }
 
@@ -30,17 +30,14 @@ package final class SweptTable<Key: Hashable & Sendable>: Sendable {
   }
 
   package var count: Int { state.withLock { $0.table.count } }
-  package var entries: [any SweptEntry] { state.withLock { $0.table.values } }
-
-  /// Uses the entry for a key, if there is one.
-  package func existing(_ key: Key) -> (any SweptEntry)? { state.withLock { $0.table.use(key) } }
+  package var entries: [Entry] { state.withLock { $0.table.values } }
 
   /// Uses the entry for a key, or makes one.
   ///
   /// - Parameter loop: runs the timer, unless another loop does already.
-  package func entry<Entry: SweptEntry>(_ key: Key, on loop: any EventLoop, _ make: () -> Entry) -> Entry {
-    let (entry, evicted) = state.withLock { state -> (Entry, [any SweptEntry]) in
-      if let found = state.table.use(key) as? Entry { return (found, []) }
+  package func entry(_ key: Key, on loop: any EventLoop, _ make: () -> Entry) -> Entry {
+    let (entry, evicted) = state.withLock { state -> (Entry, [Entry]) in
+      if let found = state.table.use(key) { return (found, []) }
       let new = make()
       let evicted = state.table.insert(new, for: key, standing: \.standing)
       changed(state.table.count, evicted.count)
@@ -52,7 +49,7 @@ package final class SweptTable<Key: Hashable & Sendable>: Sendable {
   }
 
   /// Removes an entry without ending it, unless another has taken its place.
-  package func remove(_ entry: any SweptEntry, for key: Key) {
+  package func remove(_ entry: Entry, for key: Key) {
     state.withLock { state in
       if state.table[key] === entry { state.table.remove(key) }
     }

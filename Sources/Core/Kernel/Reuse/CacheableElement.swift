@@ -44,10 +44,6 @@ extension Optional: CacheableElement where Wrapped: CacheableElement {
 
 /// What is repeated often and consists of rows is sent only when it has changed.
 extension CacheableQuery where Reply: CacheableElement {
-  package var heldReplyKey: RecentResults.Key? {
-    RecentResults.Key(variant: hashValue, rows: [ObjectIdentifier(Self.self)])
-  }
-
   package static func key(of reply: Reply) -> RecentResults.Key? {
     RecentResults.Key(variant: Int(bitPattern: ObjectIdentifier(Self.self)), of: reply)
   }

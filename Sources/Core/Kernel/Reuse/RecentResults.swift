@@ -1,10 +1,9 @@
 import ProconsulSystem
-package import Model
 package import NIOCore
 import ProconsulStore
 import Synchronization
 
-/// Results that are expensive to make, kept while they are used: encoded responses, and decoded ones.
+/// Results that are expensive to make, kept while they are used, such as encoded responses.
 ///
 /// Nothing is ever invalidated. A result retains the rows in its key, so their identities cannot be reused, and a changed
 /// row yields another key.
@@ -29,11 +28,6 @@ package final class RecentResults: Sendable {
       self.rows = rows
       // Callers cannot choose addresses, so a multiplication by an odd number mixes them well enough.
       digest = rows.reduce(variant) { ($0 ^ $0 >> 32 ^ Int(bitPattern: $1)) &* 0x2545_F491_4F6C_DD1D }
-    }
-
-    /// The key of the same thing in a namespace.
-    package func `in`(_ scope: Scope) -> Key {
-      scope.isDefault ? self : Key(variant: variant ^ scope.hashValue, rows: rows)
     }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(digest) }

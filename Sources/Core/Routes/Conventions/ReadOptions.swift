@@ -14,6 +14,7 @@ extension QueryOptions {
     self.init(in: .default)
     maxTime = min(settings.defaultQueryTime, settings.maxQueryTime)
     let discoveryMaxStale = allowsDiscoveryStale ? settings.discoveryMaxStale : .zero
+    acceptsLastGood = allowsDiscoveryStale && !query.has("leader")
     if query.isEmpty, cacheControl == nil, discoveryMaxStale <= .zero { return }
     // The short name is the older one.
     datacenter = ["datacenter", "dc"].lazy.compactMap { query[$0] }.first { !$0.isEmpty } ?? ""
@@ -69,8 +70,11 @@ extension QueryOptions {
 
 extension Request {
   /// The query options, including the token.
-  package func readOptions(_ exchange: Exchange) -> QueryOptions {
+  ///
+  /// - Parameter acceptingLastGood: for a route other than discovery whose reads in the default mode go on in an outage.
+  package func readOptions(_ exchange: Exchange, acceptingLastGood: Bool = false) -> QueryOptions {
     var options = options
+    if acceptingLastGood { options.acceptsLastGood = !query.has("leader") }
     options.token = exchange.token
     return options
   }

@@ -32,15 +32,11 @@ extension Exchange {
   package func readCached<Query: CacheableQuery>(
     _ query: Query, _ options: QueryOptions, _ answer: @escaping @Sendable (Answer<Query.Reply>) -> Void
   ) {
-    guard options.cache != nil else {
-      guard let held = api.cache.staleAnswer(to: query, options, on: loop) else { return read(query, options, answer) }
-      delegatesToServers()
-      return answer(shown(held, in: options.datacenter))
-    }
+    guard options.cache != nil else { return read(query, options, answer) }
     delegatesToServers()
     identified { [self] in
       follow(
-        api.cache.query(query, options, on: loop) { [self] in
+        api.cache.read(query, options, on: loop) { [self] in
           takeCached($0) { answer(shown($0, in: options.datacenter)) }
         })
     }
@@ -62,31 +58,14 @@ extension Exchange {
     api.resolver.find(token) { [loop] in loop.execute { decide() } }
   }
 
-  /// Like `readCached`, but on a client agent, blocking queries are served from a streaming subscription.
-  package func readFollowed<Query: CacheableQuery>(
-    _ query: Query, _ options: QueryOptions, _ answer: @escaping @Sendable (Answer<Query.Reply>) -> Void
-  ) {
-    guard api.cache.views != nil, options.cache == nil, options.minIndex > 0 else {
-      return readCached(query, options, answer)
-    }
-    delegatesToServers()
-    follow(
-      api.cache.follow(query, options, on: loop) { [self] result in
-        switch result {
-        case .success(let found): answer(shown(found.answer, in: options.datacenter))
-        case .failure(let error): failRead(error)
-        }
-      })
-  }
-
   /// Passes on a result from the cache, and records whether it was a hit.
   package func takeCached<Reply>(
-    _ result: Result<CachedAnswer<Reply>, ServerError>, _ answer: (Answer<Reply>) -> Void
+    _ result: Result<Answer<Reply>, ServerError>, _ answer: (Answer<Reply>) -> Void
   ) {
     switch result {
     case .success(let cached):
       note(cached)
-      answer(cached.answer)
+      answer(cached)
     case .failure(let error): failRead(error)
     }
   }

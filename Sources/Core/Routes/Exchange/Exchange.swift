@@ -122,7 +122,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   /// Whether the request still waits for its response, or for more of it.
   package var isOpen: Bool { response != nil }
 
-  package func note<Reply>(_ answer: CachedAnswer<Reply>) { cacheNote = answer.age.map { .hit(age: $0) } ?? .miss }
+  package func note<Reply>(_ answer: Answer<Reply>) { cacheNote = answer.cacheAge.map { .hit(age: $0) } ?? .miss }
 
   // MARK: waiting
 

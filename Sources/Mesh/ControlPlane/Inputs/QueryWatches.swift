@@ -49,12 +49,12 @@ final class QueryWatches: Sendable {
   private func makeWatch<Query: CacheableQuery, Value>(
     _ query: Query, _ options: QueryOptions, _ reduce: @escaping @Sendable (Query.Reply) -> Value
   ) -> QueryWatch<Value> {
-    QueryWatch(Query.method, on: loop, waits: Query.cacheMode == .followed) { [cache] position, loop, completion in
+    QueryWatch(Query.method, on: loop, waits: Query.canBlock) { [cache] position, loop, completion in
       var options = options
       options.consistency = .stale
       options.follow(after: position)
-      return cache.follow(query, options, on: loop) { result in
-        completion(result.map { Answer(value: reduce($0.answer.value), at: $0.answer.position) })
+      return query.fetch(from: cache, options, on: loop) { result in
+        completion(result.map { Answer(value: reduce($0.value), at: $0.position) })
       }
     }
   }

@@ -40,6 +40,8 @@ package final class RPCClient: Sendable {
     package var yamux = YamuxSettings()
     /// `tenancy.enabled`
     package var hasTenancy = false
+    /// Counts the connections for calls and for streams.
+    let opened = ConnectionCounter()
 
     package init() {}
   }

@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
 import ProconsulServer
+import Synchronization
 
 /// Opens connections to the server port of other servers, and selects their protocol.
 struct ServerDialer: Sendable {
@@ -13,6 +14,7 @@ struct ServerDialer: Sendable {
   var upgrade: @Sendable (_ address: String) -> RPCClient.Upgrade? = { _ in nil }
   /// Nil unless datacenters are federated through mesh gateways.
   var gateways: GatewayDialer?
+  var opened: ConnectionCounter?
 
   /// A gRPC server starts sending at once, so such a channel reads nothing until the receiver sets `autoRead`.
   ///
@@ -32,7 +34,8 @@ struct ServerDialer: Sendable {
       }
     }
     return opened.flatMap { [first] channel in
-      channel.setOption(.autoRead, value: named != .grpc)
+      self.opened?.value.add(1, ordering: .sequentiallyConsistent)
+      return channel.setOption(.autoRead, value: named != .grpc)
         .flatMap { channel.setOption(.allowRemoteHalfClosure, value: named == .snapshot) }
         .flatMap { first.readableBytes == 0 ? loop.makeSucceededVoidFuture() : channel.writeAndFlush(first) }
         .map { channel }
@@ -63,6 +66,10 @@ struct DialFailure: Error, CustomStringConvertible {
 
 extension RPCClient.Settings {
   var dialer: ServerDialer {
-    ServerDialer(timeout: dialTimeout, localAddress: localAddress, upgrade: upgrade, gateways: gateways)
+    ServerDialer(timeout: dialTimeout, localAddress: localAddress, upgrade: upgrade, gateways: gateways, opened: opened)
   }
+}
+
+final class ConnectionCounter: Sendable {
+  let value = Atomic(0)
 }

@@ -27,7 +27,7 @@ package final class ClusterBackend: Sendable {
   /// How long requests are held without a leader (`performance.rpc_hold_timeout`).
   let holdTimeout: TimeAmount
   let monitor: ServerMonitor
-  package let replies = HeldReplies()
+  let replies = ReplyDecoder()
   let clientView = Mutex(ClusterView())
   /// This agent's gossip, once it runs.
   package let gossip = GossipHandle()
@@ -250,7 +250,7 @@ extension ClusterBackend: Backend {
     if Query.usesGRPC, let query = query as? any GRPCQuery {
       return routed(overGRPC: query, requirements.continuing(options), on: loop) { completion($0.flatMap(Self.typed)) }
     }
-    let offer = knowsOwnFields(options.datacenter) ? replies.offer(for: query, in: options.scope) : nil
+    let offer = options.held.flatMap { knowsOwnFields(options.datacenter) ? ReplyDecoder.Offer($0) : nil }
     return route(
       requirements, on: loop,
       { [replies] (result: Result<ReadOutcome, RouteError>) in
@@ -288,7 +288,7 @@ extension ClusterBackend: Backend {
   }
 
   private func argument<Query: ReadQuery>(
-    of query: Query, _ options: QueryOptions, _ offer: HeldReplies.Offer?
+    of query: Query, _ options: QueryOptions, _ offer: ReplyDecoder.Offer?
   ) -> RPCArgument {
     var request = query.request
     var sent = RPCQueryOptions(options)
@@ -312,7 +312,8 @@ extension ClusterBackend: Backend {
   }
 
   private static func complete<Query: ReadQuery>(
-    _ query: Query.Type, _ result: Result<ReadOutcome, RouteError>, _ replies: HeldReplies, _ offer: HeldReplies.Offer?,
+    _ query: Query.Type, _ result: Result<ReadOutcome, RouteError>, _ replies: ReplyDecoder,
+    _ offer: ReplyDecoder.Offer?,
     on loop: any EventLoop, _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) {
     switch result {

@@ -7,6 +7,7 @@ import ProconsulKernel
 import ProconsulOperator
 import ProconsulRaft
 import ProconsulServer
+import ProconsulStore
 import ProconsulSubjectAPI
 import ProconsulSubjects
 
@@ -82,6 +83,11 @@ extension ServerNode {
       status.state == .leader ? "0" : status.lastContact.map { GoDuration($0).description } ?? "never"
     // Client agents then move to another server.
     if comparedState.isSuspended { stats.lastContact = "never" }
+    let identity = store.current.clusterIdentity
+    // A server that is still replaying its log cannot tell.
+    stats.clusterID = answersStaleReads ? identity.id : ClusterIdentity.unread
+    // A development server has no data directory, and is meant to start empty.
+    stats.isClusterAccepted = identity.isAccepted || settings.attachment == nil
     return stats
   }
 

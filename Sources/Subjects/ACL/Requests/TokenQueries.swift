@@ -6,9 +6,10 @@ package import ProconsulStore
 
 /// One token, by its accessor or by its secret.
 package struct TokenRead: KeptQuery, NamespacedQuery {
+  package typealias Reply = Found?
   package static let method = "ACL.TokenRead"
 
-  package enum Name: Sendable {
+  package enum Name: Sendable, Hashable {
     case accessor(String)
     case secret(Secret)
   }
@@ -58,6 +59,20 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
   package init(_ name: Name, datacenter: String) {
     self.name = name
     self.datacenter = datacenter
+  }
+
+  /// The stale read with which an agent learns about a token.
+  package static func describing(_ token: String, in datacenter: String) -> (query: TokenRead, options: QueryOptions) {
+    var options = QueryOptions(in: .default)
+    options.token = token
+    options.consistency = .stale
+    return (
+      TokenRead(.secret(token.isEmpty ? ACLToken.anonymousSecret : Secret(token)), datacenter: datacenter), options
+    )
+  }
+
+  package func category(for token: String) -> AnswerCategory? {
+    name == .secret(token.isEmpty ? ACLToken.anonymousSecret : Secret(token)) ? .ownToken : nil
   }
 
   package func with(_ server: ServerContext) -> TokenRead {

@@ -120,6 +120,16 @@ package final class RemoteTokenResolver: AuthorizerResolver {
   /// Whether a result for this token is cached, even an expired one.
   func isCached(_ token: String) -> Bool { cache.withLock { $0.known[Self.secret(token)] != nil } }
 
+  /// Whether the token's permissions are known without a server.
+  ///
+  /// - Parameter kept: its last good description, which is used if nothing is cached.
+  package func recalls(_ token: String, kept: () -> TokenRead.Found?) -> Bool {
+    if isCached(token) { return true }
+    guard let found = kept(), found.isValid(in: datacenter), found.isExpanded else { return false }
+    store(TokenExpansion.withSyntheticPolicies(found), Self.secret(token))
+    return true
+  }
+
   package func knows(_ token: String) -> Bool {
     let secret = Self.secret(token)
     let (known, recovery) = cache.withLock { ($0.known.use(secret), $0.recovery) }

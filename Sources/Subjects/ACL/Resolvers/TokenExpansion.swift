@@ -77,7 +77,7 @@ struct TokenExpansion: Sendable {
   }
 
   /// Adds the synthetic policies of identities and templates.
-  private static func withSyntheticPolicies(_ found: TokenRead.Found) -> TokenRead.Found {
+  static func withSyntheticPolicies(_ found: TokenRead.Found) -> TokenRead.Found {
     var found = found
     var known = Set(found.policies.map(\.id))
     for policy in TokenPolicies.implied(by: found.token, found.roles) where known.insert(policy.id).inserted {
@@ -90,5 +90,13 @@ struct TokenExpansion: Sendable {
   private static func ids(of links: [ACLLink], without known: [String]) -> [String] {
     var known = Set(known)
     return links.map(\.id).filter { known.insert($0).inserted }
+  }
+}
+
+extension TokenRead.Found {
+  /// Whether the servers have sent all roles and policies of the token with it.
+  var isExpanded: Bool {
+    let links = token.policies + token.roles + roles.flatMap(\.policies)
+    return Set(policies.map(\.id) + roles.map(\.id)).isSuperset(of: links.map(\.id))
   }
 }

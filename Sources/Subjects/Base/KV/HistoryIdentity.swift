@@ -47,6 +47,9 @@ extension StateSnapshot {
   /// "" until the leader has logged one.
   package var historyID: String { tables.historyID }
 
+  /// The index at which the leader logged `historyID`.
+  var historyBeginning: UInt64 { tables.sharedIndex(of: IndexName.historyBeginning) }
+
   /// Whether the keys are known to have come from those at an index by changes alone. A leader that runs Consul does not tell of
   /// its restores.
   package func hasNoRestore(since index: UInt64) -> Bool {

@@ -50,7 +50,7 @@ package enum KV {
 
   static func get(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try request.checkKeyName(api.settings)
-    let options = request.readOptions(exchange)
+    let options = request.readOptions(exchange, acceptingLastGood: true)
     if request.scope.isAllNamespaces, request.query.has("keys") || !request.query.has("recurse") {
       throw .badRequest("Only ?recurse reads the keys of all namespaces; add it, or name one namespace")
     }

@@ -4,7 +4,8 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// One key.
-package struct KVGet: DescribedQuery, NamespacedQuery {
+package struct KVGet: KeptQuery, DescribedQuery, NamespacedQuery {
+  package typealias Reply = Row<KVEntry>?
   package static let method = "KVS.Get"
   package var key = ""
 
@@ -22,7 +23,8 @@ package struct KVGet: DescribedQuery, NamespacedQuery {
 }
 
 /// All keys under a prefix, with their values.
-package struct KVList: DescribedQuery, NamespacedQuery {
+package struct KVList: KeptQuery, DescribedQuery, NamespacedQuery {
+  package typealias Reply = Listing<Row<KVEntry>>
   package static let method = "KVS.List"
   package var prefix = ""
 
@@ -54,7 +56,8 @@ package struct KVList: DescribedQuery, NamespacedQuery {
 }
 
 /// The key names under a prefix, truncated after the first separator that follows it.
-package struct KVKeys: DescribedQuery, NamespacedQuery {
+package struct KVKeys: KeptQuery, DescribedQuery, NamespacedQuery {
+  package typealias Reply = Listing<String>
   package static let method = "KVS.ListKeys"
   package var prefix = ""
   /// "" for no truncation.

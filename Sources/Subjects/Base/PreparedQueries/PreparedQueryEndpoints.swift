@@ -195,39 +195,13 @@ enum PreparedQueries {
       }
     }
     exchange.identified {
-      let authorizer = (try? api.resolver.authorizer(for: exchange.token))?.identity
-      // Failures are not cached.
-      api.cache.read(ExecutionKey(wanted, authorizer), read, on: exchange.loop, keeps: { (try? $0.get()) != nil }) {
-        _, loop, answer in
-        api.backend.execute(wanted, read, on: loop, answer)
-        return nil
-      } completion: {
-        exchange.takeCached($0, send)
-      }
+      var cached = wanted
+      cached.callerRules = (try? api.resolver.authorizer(for: exchange.token))?.identity
+      api.cache.read(cached, read, on: exchange.loop) { exchange.takeCached($0, send) }
     }
   }
 
   private typealias PreparedQueryOutcome = Result<PreparedQueryResult, PreparedQueryError>
-
-  /// The cache key of an execution.
-  private struct ExecutionKey: Hashable, Sendable {
-    let idOrName: String
-    let limit: Int
-    let connect: Bool
-    let source: QuerySource
-    let datacenter: String
-    /// The caller's authorizer. It is part of the key because these entries are not refreshed when ACLs change.
-    let authorizer: RulesIdentity?
-
-    init(_ query: PreparedQueryExecute, _ authorizer: RulesIdentity?) {
-      self.authorizer = authorizer
-      idOrName = query.idOrName
-      limit = query.limit
-      connect = query.connect
-      source = query.source
-      datacenter = query.datacenter
-    }
-  }
 
   private static func agent(_ exchange: Exchange) -> QuerySource {
     QuerySource(datacenter: exchange.api.backend.datacenter, node: exchange.api.nodeName)

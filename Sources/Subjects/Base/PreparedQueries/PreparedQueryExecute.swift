@@ -24,9 +24,10 @@ package struct PreparedQueryResult: Sendable {
 
 /// Executes a prepared query in one datacenter.
 package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
+  package typealias Reply = Result<PreparedQueryResult, PreparedQueryError>
   package static let method = "PreparedQuery.Execute"
   package static let duration = RequestMetrics.duration("prepared-query.execute")
-  package static var cacheMode: CacheMode { .fetched }
+  package static var canBlock: Bool { false }
 
   package var idOrName = ""
   /// The maximum number of instances; 0 for no limit.
@@ -39,6 +40,8 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
   package var source = QuerySource()
   /// The datacenter that executes the query.
   package var datacenter = ""
+  /// The caller's rules. They tell entries of the cache apart, which are not refreshed when ACLs change.
+  var callerRules: RulesIdentity?
 
   package init() {}
 

@@ -55,6 +55,33 @@ extension PreparedQueryExecute {
     backend.execute(query, options, on: loop, completion)
     return nil
   }
+
+  package var storedName: (method: String, arguments: [UInt8]) {
+    var query = self
+    query.source = QuerySource()
+    return (Self.method, query.request.messagePack)
+  }
+
+  /// The agent does not know the query's definition. So it adds only instances that are like one that it had in the result, and
+  /// ignores the checks that were critical in the result already.
+  package func corrected(_ reply: Result<PreparedQueryResult, PreparedQueryError>, by facts: FirstHand) -> Result<
+    PreparedQueryResult, PreparedQueryError
+  >? {
+    guard case .success(var result) = reply, result.failovers == 0 else { return nil }
+    let own = result.instances.filter { facts.isOwn($0.node.value) }.map(\.service.value)
+    let ignored = Set(result.instances.flatMap(\.checks).map(\.value).filter { $0.health == .critical }.map(\.checkID))
+    let corrected = facts.correct(result.instances) { instance in
+      let new = instance.service.value
+      return own.contains {
+        $0.service == new.service && ($0.id == new.id || ($0.tags == new.tags && $0.meta == new.meta))
+      }
+    }
+    guard let healthy = corrected?.filter({ $0.checks.areHealthy(onlyPassing: false, ignoring: Array(ignored)) }) else {
+      return nil
+    }
+    result.instances = limit > 0 ? Array(healthy.prefix(limit)) : healthy
+    return .success(result)
+  }
 }
 
 /// The failover targets of a query.

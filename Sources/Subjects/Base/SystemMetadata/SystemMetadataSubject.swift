@@ -1,6 +1,7 @@
 package import Model
 import ProconsulAuthorization
 package import ProconsulKernel
+package import ProconsulRoutes
 package import ProconsulStore
 import ProconsulSubjectAPI
 package import ProconsulTelemetry
@@ -8,6 +9,8 @@ package import ProconsulTelemetry
 /// Keys and values in which servers record facts about the cluster itself.
 package enum SystemMetadataSubject: Subject {
   package static let commands: [any LogCommand.Type] = [SystemMetadataRequest.self, ObservationUpdate.self]
+  package static let writes: [any WriteRequest.Type] = [ClusterAcceptance.self]
+  package static var endpoints: [Endpoint] { [ClusterAcceptance.endpoint] }
 
   package static let snapshotSections = [
     SnapshotSection(

@@ -4,7 +4,8 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The virtual IP of a mesh service; nil if it has none.
-package struct VirtualIPForService: NamespacedQuery {
+package struct VirtualIPForService: KeptQuery, NamespacedQuery {
+  package typealias Reply = String?
   package static let method = "Catalog.VirtualIPForService"
   package var service: String
   /// The peer that the service is imported from; "" for a local service.

@@ -58,7 +58,7 @@ package final class LeafCertificates: Sendable {
   private let settings: Settings
   private let loop: any EventLoop
   private let logger: Logger
-  private let table: SweptTable<Key>
+  private let table: SweptTable<Key, LeafEntry>
   private let state = Mutex(State())
 
   package init(
@@ -113,7 +113,7 @@ package final class LeafCertificates: Sendable {
 
   package var count: Int { table.count }
 
-  private var entries: [LeafEntry] { table.entries.compactMap { $0 as? LeafEntry } }
+  private var entries: [LeafEntry] { table.entries }
 
   package struct Condition: Sendable, Equatable {
     /// Seconds since 1970.

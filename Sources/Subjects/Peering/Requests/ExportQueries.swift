@@ -6,6 +6,7 @@ package import ProconsulStore
 
 /// The imported mesh services, which transparent proxies reach by their virtual IPs.
 package struct PeeredUpstreams: PartitionedQuery, PlainQuery, IndexedQuery, CacheableQuery {
+  package typealias Reply = [PeeredServiceName]
   package typealias Value = [PeeredServiceName]
   package typealias Response = IndexedReply<Self>
   package static let method = "Internal.PeeredUpstreams"
@@ -34,6 +35,7 @@ package struct PeeredUpstreams: PartitionedQuery, PlainQuery, IndexedQuery, Cach
 
 /// The mesh services that are exported to each peer, for mesh gateways.
 package struct PeeredExports: PartitionedQuery, PlainQuery, IndexedQuery, CacheableQuery {
+  package typealias Reply = [String: [ServiceName]]
   package typealias Value = [String: [ServiceName]]
   package typealias Response = IndexedReply<Self>
   package static let method = "Internal.ExportedPeeredServices"

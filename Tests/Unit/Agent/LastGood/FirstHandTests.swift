@@ -1,41 +1,70 @@
 import Model
 import ProconsulBaseSubjects
+import ProconsulKernel
 import Testing
 
-@testable import ProconsulLastGood
-
 @Suite struct FirstHandTests {
-  private static let kept = [instance("own", on: "here"), instance("a", on: "A"), instance("b", on: "b")]
+  private let own = instance("own", on: "here")
+  private let web = HealthServiceNodes(service: "web")
+  private var kept: [ServiceInstance] { [own, instance("a", on: "A"), instance("b", on: "b")] }
 
-  private func facts(_ checks: [HealthCheck]? = [check("c", on: "here", of: "own")], members: [String: Bool] = [:])
-    -> FirstHand
-  {
-    var facts = FirstHand()
-    facts.nodeName = "here"
-    facts.serviceIDs = checks == nil ? [:] : [.default: ["own"]]
-    facts.checks = checks ?? []
-    facts.members = members
-    return facts
+  private func healthy(_ own: [ServiceInstance], _ change: (inout FirstHand) -> Void = { _ in }) -> [String]? {
+    var facts = FirstHand(own)
+    change(&facts)
+    return web.corrected(kept, by: facts)?.healthy
   }
 
-  private func healthy(_ facts: FirstHand) -> [String]? { facts.correct(Self.kept, hasChecks: true)?.healthy }
-
-  @Test func nothingIsCorrectedWhileAllAgrees() { #expect(healthy(facts(members: ["a": true])) == nil) }
+  @Test func nothingIsCorrectedWhileAllAgrees() { #expect(healthy([own]) { $0.members = ["a": true] } == nil) }
 
   @Test func theAgentsOwnChecksAndDeregistrationsCount() {
-    #expect(healthy(facts([check("c", on: "here", .critical, of: "own")])) == ["a", "b"])
-    #expect(healthy(facts([check(CheckID.nodeMaintenance, on: "here", .critical)])) == ["a", "b"])
-    #expect(healthy(facts(nil)) == ["a", "b"])
+    #expect(healthy([instance("own", on: "here", .critical)]) == ["a", "b"])
+    #expect(healthy([own]) { $0.add(check(CheckID.nodeMaintenance, on: "here", .critical)) } == ["a", "b"])
+    #expect(healthy([]) == ["a", "b"])
   }
 
   @Test func gossipTakesOutADeadNodeButNeverTheLastInstance() {
-    #expect(healthy(facts(members: ["a": false])) == ["own", "b"])
-    #expect(healthy(facts(nil, members: ["a": false, "b": false])) == ["a", "b"])
+    #expect(healthy([own]) { $0.members = ["a": false] } == ["own", "b"])
+    #expect(healthy([]) { $0.members = ["a": false, "b": false] } == ["a", "b"])
   }
 
-  @Test func centralMaintenanceStays() {
-    var kept = Self.kept
+  @Test func centralMaintenanceStaysAndCoversANewInstanceOfTheNode() {
+    var kept = kept
     kept[0].checks.append(Row(check(CheckID.centralMaintenance(of: ""), on: "here", .critical)))
-    #expect(facts().correct(kept, hasChecks: true) == nil)
+    #expect(web.corrected(kept, by: FirstHand([own])) == nil)
+    #expect(web.corrected(kept, by: FirstHand([instance("new", on: "here")]))?.healthy == ["a", "b"])
+  }
+
+  @Test(arguments: ["own", "new"]) func anInstanceThatIsDeployedAgainHasItsNewPort(id: String) {
+    let corrected = web.corrected([own], by: FirstHand([instance(id, on: "here", port: 81)]))
+    #expect(corrected?.map(\.service.value.port) == [81] && corrected?.healthy == [id])
+  }
+
+  @Test func aNewInstanceNeedsBothTokensToBeKnownToPermitIt() {
+    let both = [own, instance("new", on: "here")]
+    #expect(healthy(both) == ["own", "a", "b", "new"])
+    #expect(healthy(both) { $0.reader = { nil } } == nil)
+    #expect(web.corrected(kept, by: FirstHand(both, isPermitted: false)) == nil)
+  }
+
+  @Test func anInstanceAppearsOnlyWhereTheQuerySelectsIt() {
+    let green = FirstHand([instance("own", on: "here", tags: ["green"])])
+    let blue = HealthServiceNodes(service: "web", tags: ["blue"])
+    #expect(blue.corrected([instance("own", on: "here", tags: ["blue"])], by: green) == [])
+    var imported = web
+    imported.peer = "west"
+    let others = [blue, imported, HealthServiceNodes(service: "db"), HealthServiceNodes(service: "web", connect: true)]
+    #expect(others.allSatisfy { $0.corrected([], by: green) == nil })
+    var elsewhere = green
+    elsewhere.scope = Scope(namespace: "shop", partition: "")
+    #expect(web.corrected([], by: elsewhere) == nil)
+  }
+
+  @Test func aCheckMovesToTheListOfItsNewStatus() {
+    let facts = FirstHand([instance("own", on: "here", .critical)])
+    #expect(
+      HealthChecksInState(status: "passing").corrected(own.checks, by: facts)?.map(\.value.checkID) == [
+        CheckID.serfHealth
+      ])
+    #expect(HealthChecksInState(status: "critical").corrected([], by: facts)?.map(\.value.checkID) == ["c"])
   }
 }

@@ -1,8 +1,6 @@
 import Basics
-import Logging
 import Model
 import NIOCore
-import NIOEmbedded
 import ProconsulBackendTestSupport
 import ProconsulBaseSubjects
 import ProconsulKernel
@@ -12,121 +10,139 @@ import Testing
 
 @testable import ProconsulLastGood
 
-/// The results of one read; there must never be two.
-private final class Results: Sendable {
-  let all = Mutex<[Result<Answer<[ServiceInstance]>, ServerError>]>([])
+/// Follows a service as the watchers of Go's libraries do: an answer with the index that it holds is no news.
+private struct GoWatcher {
+  let tags: [String]
+  let configure: (inout QueryOptions) -> Void
+  var index: UInt64 = 0
+  var belief: [String] = []
+  var pending: ClientAgent.Results?
 
-  var count: Int { all.withLock { $0.count } }
-  var answer: Answer<[ServiceInstance]>? { try? all.withLock { $0.first }?.get() }
+  mutating func proceed(_ agent: ClientAgent) throws {
+    for _ in 0..<5 {
+      let read = pending ?? agent.read(tags: tags, after: index, configure)
+      pending = read.count == 0 ? read : nil
+      if pending != nil { return }
+      let answer = try #require(read.answer)
+      try #require(read.count == 1 && answer.index >= index)
+      try #require(answer.index > index || answer.value.summary == belief, "a changed answer has a changed index")
+      index = answer.index
+      belief = answer.value.summary
+    }
+    Issue.record("the watcher does not block")
+  }
 }
 
-private final class ClientAgent {
-  let loop = EmbeddedEventLoop()
-  /// They have one service, whose index is also the id of its instance.
-  let servers = ScriptedBackend((), index: 2, answersAtOnce: false) { _, call in
-    .success([instance(String(call.index), on: "far")])
-  }
-  let keeper: AnswerKeeper
-
-  /// It has read `web` once.
-  convenience init() {
-    self.init(listing: [])
-    _ = read()
-  }
-
-  init(listing services: [String]) {
-    var settings = LastGoodSettings()
-    settings.services = services
-    keeper = AnswerKeeper(settings, servers: servers, on: loop, logger: Logger(label: "test")) { [loop] in
-      Int(loop.now.uptimeNanoseconds / 1_000_000_000)
-    }
-    keeper.start(KeeperEnvironment())
-  }
-
-  deinit { keeper.stop() }
-
-  func read(after index: UInt64 = 0, _ configure: (inout QueryOptions) -> Void = { _ in }) -> Results {
-    var options = QueryOptions(in: .default)
-    options.consistency = .stale
-    options.minIndex = index
-    configure(&options)
-    let results = Results()
-    keeper.backend.query(HealthServiceNodes(service: "web"), options, on: loop) { result in
-      results.all.withLock { $0.append(result) }
-    }
-    loop.run()
-    return results
+extension [ServiceInstance] {
+  fileprivate var summary: [String] {
+    map { "\($0.service.value.id):\($0.service.value.port) \($0.checks.areHealthy(onlyPassing: true))" }.sorted()
   }
 }
 
 @Suite struct OutageTests {
-  @Test func onlyReadsThatAllowItsAgeGetTheLastGoodAnswer() {
+  @Test func onlyReadsThatAllowItGetTheLastGoodAnswer() {
     let agent = ClientAgent()
     agent.servers.become(.gone)
-    agent.loop.advanceTime(by: .seconds(30))
+    agent.pass(.seconds(30))
     #expect(agent.read().answer?.lastGoodAge == 30)
+    #expect(agent.read { $0.consistency = .leaseBased }.answer?.lastGoodAge == 30)
     #expect(agent.read { $0.maxStale = .seconds(30) }.answer != nil)
-    let refused = [
-      agent.read { $0.consistency = .consistent }, agent.read { $0.consistency = .leaseBased },
+    var refused = [
+      agent.read { $0.consistency = .consistent }, agent.read { $0 = QueryOptions(in: .default) },
       agent.read { $0.maxStale = .seconds(29) }, agent.read { $0.datacenter = "dc2" },
     ]
+    agent.keeper.settings.servesDefaultReads = false
+    refused.append(agent.read { $0.consistency = .leaseBased })
     #expect(refused.allSatisfy { $0.count == 1 && $0.answer == nil })
+  }
+
+  @Test func aDefaultReadWaitsOutAShortInterruption() {
+    let agent = ClientAgent()
+    agent.servers.become(.gone)
+    let read = agent.read { $0.consistency = .leaseBased }
+    agent.pass(.milliseconds(500))
+    agent.servers.become(.well)
+    agent.pass(.milliseconds(500))
+    #expect(read.answer != nil && read.answer?.lastGoodAge == nil)
   }
 
   @Test func aBlockingReadWaitsThroughAnOutageAndEndsWithItsWait() {
     let agent = ClientAgent()
     let blocked = agent.read(after: 2) { $0.maxTime = .seconds(60) }
     agent.servers.become(.frozen)
-    agent.loop.advanceTime(by: .seconds(59))
+    agent.pass(.seconds(59))
     #expect(blocked.count == 0)
-    agent.loop.advanceTime(by: .seconds(5))
+    agent.pass(.seconds(5))
     #expect(blocked.answer?.index == 2 && blocked.answer?.lastGoodAge != nil)
   }
 
-  @Test(arguments: Seeds.range(defaultCount: 200))
-  func readersNeverFailNorGoBackAndAreFreshTwoSecondsAfterAnOutage(seed: UInt64) throws {
+  /// The model: a reader sees the agent's own instances as they are, and the others as the servers last had them.
+  @Test(arguments: Seeds.range(defaultCount: 100))
+  func everyKindOfWatcherFollowsTheModelThroughOutages(seed: UInt64) throws {
     var random = SeededRandom(seed: seed)
-    let agent = ClientAgent()
-    var watched: UInt64 = 2
-    var watch = agent.read(after: watched)
-    var seen: UInt64 = 2
-    var condition = ServerCondition.well
-    var calmSince = agent.loop.now
-    for _ in 0..<100 {
-      if Int.random(in: 0..<4, using: &random) == 0 {
-        condition = ServerCondition.allCases.randomElement(using: &random) ?? .well
-        agent.servers.become(condition, changing: true)
-        calmSince = agent.loop.now
+    let agent = ClientAgent(streams: .random(using: &random))
+    let modes: [(inout QueryOptions) -> Void] = [
+      { _ in }, { $0.consistency = .leaseBased }, { $0.cache = CacheFreshness() }, { $0.maxTime = .seconds(3) },
+    ]
+    var watchers = modes.flatMap { [GoWatcher(tags: [], configure: $0), GoWatcher(tags: ["blue"], configure: $0)] }
+    func pass(steps: Int) throws {
+      for _ in 0..<steps {
+        for place in watchers.indices { try watchers[place].proceed(agent) }
+        agent.pass(.milliseconds(100))
       }
-      agent.loop.advanceTime(by: .milliseconds(.random(in: 0...1500, using: &random)))
-      let isFresh = condition == .well && agent.loop.now - calmSince >= .seconds(2)
-      if watch.count > 0 {
-        let index = try #require(watch.answer?.index)
-        #expect(index >= watched && watch.count == 1)
-        watched = index
-        watch = agent.read(after: watched)
-      } else if isFresh {
-        #expect(watched == agent.servers.index)
+    }
+    try pass(steps: 1)
+    var mayLackFar = false
+    for round in 0..<60 {
+      switch Int.random(in: 0..<6, using: &random) {
+      case 0: agent.servers.become(ServerCondition.allCases.randomElement(using: &random) ?? .well)
+      case 1 where agent.servers.condition == .well:
+        agent.servers.backend.change { $0[0] = instance("far", on: "far", tags: ["blue"], port: round) }
+        mayLackFar = true
+      case 2:
+        agent.own = ["x", "y"].filter { _ in .random(using: &random) }.map {
+          instance($0, on: "here", .random(using: &random) ? .passing : .critical, tags: ["blue"], port: round % 3)
+        }
+      case 3: agent.sync()
+      default:
+        try pass(steps: 25)
+        // Only after an outage does anti-entropy take its time.
+        if agent.keeper.contact == .steady { agent.sync() }
+        try pass(steps: 3)
+        let isWell = agent.servers.condition == .well
+        if isWell { mayLackFar = false }
+        let answer = try #require(agent.read().answer)
+        let expected = Array((mayLackFar ? answer.value : agent.catalog).prefix(1) + agent.own).summary
+        try #require(answer.value.summary == expected && (answer.lastGoodAge == nil) == isWell)
+        try #require(watchers.allSatisfy { $0.belief == expected })
       }
-      let read = agent.read()
-      if read.count == 0 { agent.loop.advanceTime(by: LastGood.patience) }
-      let answer = try #require(read.answer)
-      #expect(answer.index >= seen && read.count == 1)
-      #expect(answer.lastGoodAge != nil || answer.index == agent.servers.index)
-      #expect(!isFresh || answer.lastGoodAge == nil)
-      seen = answer.index
+      try pass(steps: .random(in: 0...8, using: &random))
     }
   }
 
+  @Test(arguments: [0, 5] as [Int64], [false, true])
+  func anEmptyClusterErasesNothingUntilItIsAccepted(gap: Int64, streams: Bool) {
+    let agent = ClientAgent(streams: streams)
+    let blocked = agent.read(after: 2)
+    agent.servers.become(.gone)
+    if gap > 0 { agent.pass(.seconds(gap)) }
+    agent.servers.state.withLock { $0.identity.id = "second" }
+    agent.servers.backend.change { $0 = [] }
+    agent.servers.become(.well)
+    #expect(agent.read().answer?.value.count == 1)
+    agent.pass(.seconds(90))
+    #expect(agent.read().answer?.value.count == 1 && blocked.count == 0 && agent.keeper.status?.isReplaced == true)
+    agent.servers.state.withLock { $0.identity.isAccepted = true }
+    agent.pass(.seconds(1))
+    #expect(agent.read().answer?.value == [] && blocked.answer?.value == [])
+  }
+
   @Test(arguments: 20..<30 as Range<Int64>) func aListedServiceIsKeptAsSoonAsTheFirstServerAnswers(delay: Int64) {
-    let agent = ClientAgent(listing: ["web"])
-    func pass(seconds: Int64, _ condition: ServerCondition) {
+    let agent = ClientAgent { $0.services = [ServiceName("web")] }
+    for (seconds, condition) in [(delay, ServerCondition.gone), (1, .well), (1, .gone)] {
       agent.servers.become(condition)
-      for _ in 0..<seconds * 20 { agent.loop.advanceTime(by: .milliseconds(50)) }
+      agent.pass(.seconds(seconds))
     }
-    pass(seconds: delay, .gone)
-    pass(seconds: 1, .well)
-    pass(seconds: 1, .gone)
     #expect(agent.read().answer?.value.count == 1)
   }
 
@@ -136,13 +152,14 @@ private final class ClientAgent {
     for _ in 0..<5000 {
       var agent = Reachability()
       var now = NIODeadline.uptimeNanoseconds(0)
-      agent.suspect()
+      agent.isSuspected = true
       while true {
         let isBack = now >= .uptimeNanoseconds(0) + .seconds(outage)
-        if agent.beginProbe(now: now) != nil,
-          agent.probeEnded(wasAnswered: isBack, nodes: 5000, now: now, using: &random) == .regained
-        {
-          break
+        if agent.beginSurvey(isUrgent: false, now: now) {
+          agent.surveyEnded(
+            isBack ? ClusterIdentity(id: "", isAccepted: false) : nil, hasAnswers: true, nodes: 5000, now: now,
+            using: &random)
+          if agent.lostAt == nil { break }
         }
         now = now + .seconds(1)
       }

@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulBaseSubjects
 import Testing
 
 @testable import ProconsulChecks

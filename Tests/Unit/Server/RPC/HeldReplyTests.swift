@@ -80,7 +80,8 @@ import Testing
     try await withServer(includesConsul ? "127.87.21.3" : "127.87.21.4") { server, client in
       let servers = ServerList([server.address])
       servers.includesConsul = includesConsul
-      let agent = ClusterBackend(datacenter: "dc1", servers: servers, client: client)
+      let agent = AgentCache(
+        backend: ClusterBackend(datacenter: "dc1", servers: servers, client: client), isRemote: { _ in true })
       for port in 81...83 {
         try await register("web", port: port, at: server)
         let here = try await server.query(query)
@@ -89,7 +90,7 @@ import Testing
           #expect(there.index == here.index && there.value.map(\.service) == here.value.map(\.service))
         }
       }
-      #expect((agent.replies.offer(for: query, in: .default)?.held == nil) == includesConsul)
+      #expect(agent.entries.map { $0.held.content == nil } == [includesConsul])
     }
   }
 
@@ -106,7 +107,7 @@ import Testing
   @Test func `A confirmation of a result that is not held is an error`() {
     var meta = RPCQueryMeta()
     meta.notModified = true
-    let answer = HeldReplies().answer(
+    let answer = ReplyDecoder().answer(
       to: HealthServiceNodes.self, .messagePack(meta), nil, on: MultiThreadedEventLoopGroup.singleton.next())
     #expect(throws: ServerError.self) { try answer.get() }
   }

@@ -124,7 +124,9 @@ class Access(Workload):
 
 
 def may_be_from_disk(attempt: Operation, denied: Operation, history: History) -> bool:
-    """An agent that was killed and finds no server has the last good answers of a moment before its end."""
+    """An agent writes a lost permission to its file at once, but a fault may come first."""
+    if not any_overlaps(history.disturbances, denied.returned, denied.returned + PROMPTLY):
+        return False
     has_restarted = any(it.agent == attempt.agent and denied.invoked < it.invoked < attempt.returned for it in history.of(RIG, "start"))
     return has_restarted and "cached" in attempt["path"] and any_overlaps(history.disturbances, attempt.invoked, attempt.returned)
 

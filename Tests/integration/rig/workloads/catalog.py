@@ -185,7 +185,7 @@ class Model:
         exceptions = self.may_go_back(views[0])
         # For each instance, the earliest stage that explains the views so far, and the view that has raised it last.
         reached: dict[str, tuple[int, Operation]] = {}
-        for view, may_be_kept in zip(views, self.may_be_last_good(views), strict=True):
+        for view in views:
             for address in view.result.keys() - self.asked.keys() - {ALWAYS} - {permanent_beside(it) for it in view.result}:
                 yield Finding("discovery invents nothing", f"nobody has registered {address}", [view])
             if view["shows"] != "one" and ALWAYS not in view.result and view.invoked >= self.history.mixed_until:
@@ -196,12 +196,11 @@ class Model:
                 reached = {}
             elif view["way"] == "dns":
                 reached = self.known_to_all_servers(view)
-            yield from self.check_view(view, reached, is_excepted=is_excepted, may_be_kept=may_be_kept)
+            yield from self.check_view(view, reached, is_excepted=is_excepted)
             if is_excepted:
                 reached = {}
 
-    def check_view(self, view: Operation, reached: dict[str, tuple[int, Operation]], *, is_excepted: bool,
-                   may_be_kept: bool) -> Iterator[Finding]:
+    def check_view(self, view: Operation, reached: dict[str, tuple[int, Operation]], *, is_excepted: bool) -> Iterator[Finding]:
         for address in self.asked:
             stages = self.stages_that_fit(view, address)
             lowest, earlier = reached.get(address, (0, view))
@@ -214,25 +213,8 @@ class Model:
                 yield Finding("discovery never goes back", f"{address} is as it was before", [*self.changes[address], earlier, view])
             elif stages[-1] < due:
                 yield Finding("discovery converges", f"{address} is out of date", [*self.changes[address], view])
-            elif (stage := min(it for it in stages if it >= lowest)) > lowest and not (may_be_kept and self.is_own(view, address)):
+            elif (stage := min(it for it in stages if it >= lowest)) > lowest:
                 reached[address] = (stage, view)
-
-    def is_own(self, view: Operation, address: str) -> bool:
-        return address in self.changes and view.agent == self.changes[address][0].agent
-
-    def may_be_last_good(self, views: list[Operation]) -> Iterator[bool]:
-        """While no server answers, an agent corrects its answers by its own instances, of which the servers learn later.
-
-        An observer can still have such an answer shortly after the datacenter has settled, until it shows news from elsewhere.
-        """
-        in_outage = None
-        for view in views:
-            foreign = {address: shown for address, shown in view.result.items() if not self.is_own(view, address)}
-            if any_overlaps(self.history.disturbances, view.returned, view.returned):
-                in_outage = foreign
-            elif foreign != in_outage or not any_overlaps(self.history.disturbances, view.returned - PROMPTLY, view.returned):
-                in_outage = None
-            yield in_outage is not None and view["way"] != "consistent"
 
     def stages_that_fit(self, view: Operation, address: str) -> list[int]:
         possible = range(bisect.bisect(self.asked[address], view.returned) + 1)

@@ -99,7 +99,7 @@ final class ServerMonitor: Sendable {
     }
   }
 
-  private func perform(_ actions: [ServerChoice.Action], in datacenter: String, on loop: any EventLoop) {
+  func perform(_ actions: [ServerChoice.Action], in datacenter: String, on loop: any EventLoop) {
     for action in actions {
       switch action {
       case .probe(let address):
@@ -137,7 +137,7 @@ final class ServerMonitor: Sendable {
     }
   }
 
-  private func ask(
+  func ask(
     _ method: String, at address: String, timeout: TimeAmount? = nil,
     on loop: any EventLoop, _ done: @escaping @Sendable (Result<ByteBuffer, RPCError>) -> Void
   ) {

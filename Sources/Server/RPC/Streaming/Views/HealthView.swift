@@ -20,6 +20,11 @@ struct HealthView: Sendable {
   /// The received part of an incomplete snapshot; nil while single events arrive.
   private var incoming: [ServiceInstance]? = []
 
+  /// The index that the first server has to have reached.
+  private let notBefore: UInt64
+
+  init(notBefore: UInt64 = 0) { self.notBefore = notBefore }
+
   /// Whether a first snapshot has arrived.
   var isComplete: Bool { index > 0 }
 
@@ -39,7 +44,7 @@ struct HealthView: Sendable {
     incoming = resumeIndex == 0 ? [] : nil
     var metadata = SubscribeService.metadata
     metadata.add(name: SubscribeService.accessIndexName, value: String(accessIndex))
-    metadata.add(name: SubscribeService.viewIndexName, value: String(index))
+    metadata.add(name: SubscribeService.viewIndexName, value: String(isComplete ? index : notBefore))
     return metadata
   }
 

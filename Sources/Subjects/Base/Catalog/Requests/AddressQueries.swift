@@ -3,7 +3,8 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// Finds the node or the services with an IP address.
-package struct CatalogByAddress: PartitionedQuery {
+package struct CatalogByAddress: KeptQuery, PartitionedQuery {
+  package typealias Reply = AddressOwners
   package static let method = "Internal.CatalogByAddress"
   package var address: String
 

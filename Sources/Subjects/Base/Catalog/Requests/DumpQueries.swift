@@ -4,7 +4,8 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// All nodes with their services and checks: the local ones, then those of each peer.
-package struct NodeDetailsList: PlainQuery, NamespacedQuery {
+package struct NodeDetailsList: KeptQuery, PlainQuery, NamespacedQuery {
+  package typealias Reply = [NodeDetails]
   package static let method = "Internal.NodeDump"
   /// Whether to list the nodes on which the namespace has no instance.
   private var includesUnusedNodes = true
@@ -62,7 +63,8 @@ package struct NodeDetailsList: PlainQuery, NamespacedQuery {
 }
 
 /// One node with its services and checks.
-package struct NodeDetailsQuery: NodeQuery, NamespacedQuery {
+package struct NodeDetailsQuery: KeptQuery, NodeQuery, NamespacedQuery {
+  package typealias Reply = NodeDetails?
   package static let method = "Internal.NodeInfo"
   package var node: String
   /// The peer that the node is imported from; "" for a local node.

@@ -3,7 +3,8 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The instances of many services with their nodes and checks, ordered by service.
-package struct HealthOfServices: DescribedQuery, Hashable, NamespacedQuery {
+package struct HealthOfServices: KeptQuery, DescribedQuery, NamespacedQuery {
+  package typealias Reply = [ServiceInstance]
   package static let method = "Health.ManyServices"
   /// Each name is watched by itself.
   package static let namesMax = 1000

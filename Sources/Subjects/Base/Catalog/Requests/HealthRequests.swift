@@ -6,6 +6,7 @@ package import ProconsulStore
 
 /// The instances of a service with the checks of each and of its node.
 package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
+  package typealias Reply = [ServiceInstance]
   package static let method = "Health.ServiceNodes"
   package var service: String
   /// Instances must have all of these.
@@ -145,7 +146,8 @@ package enum HealthFilter: Int, Sendable {
 }
 
 /// The checks of all instances of a service.
-package struct HealthServiceChecks: NamespacedQuery {
+package struct HealthServiceChecks: KeptQuery, NamespacedQuery {
+  package typealias Reply = [Row<HealthCheck>]
   package static let method = "Health.ServiceChecks"
   package var service: String
   package var selection: NodeSelection
@@ -177,7 +179,8 @@ package struct HealthServiceChecks: NamespacedQuery {
 }
 
 /// The checks of a node and of all its services.
-package struct HealthNodeChecks: NodeQuery, NamespacedQuery {
+package struct HealthNodeChecks: KeptQuery, NodeQuery, NamespacedQuery {
+  package typealias Reply = [Row<HealthCheck>]
   package static let method = "Health.NodeChecks"
   package var node: String
   package var peer = ""
@@ -200,7 +203,8 @@ package struct HealthNodeChecks: NodeQuery, NamespacedQuery {
 }
 
 /// All checks in one status, or in `any`.
-package struct HealthChecksInState: NamespacedQuery {
+package struct HealthChecksInState: KeptQuery, NamespacedQuery {
+  package typealias Reply = [Row<HealthCheck>]
   package static let method = "Health.ChecksInState"
   package var status: String
   private var includesNodeChecks = true

@@ -3,7 +3,8 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// All nodes.
-package struct CatalogNodes: PartitionedQuery {
+package struct CatalogNodes: KeptQuery, PartitionedQuery {
+  package typealias Reply = [Row<Node>]
   package static let method = "Catalog.ListNodes"
   package var selection: NodeSelection
   package var peer: String
@@ -134,7 +135,7 @@ package struct NodeServicesByID: Record {
 }
 
 /// A node and the list of its services, as anti-entropy requests them.
-package struct CatalogNodeServiceList: NodeServicesQuery {
+package struct CatalogNodeServiceList: KeptQuery, NodeServicesQuery {
   package static let method = "Catalog.NodeServiceList"
   package var node: String
   package var mergesConfiguration = false

@@ -5,6 +5,7 @@ package import ProconsulStore
 
 /// All service names with their tags.
 package struct CatalogServices: CacheableQuery, NamespacedQuery {
+  package typealias Reply = [ServiceSummary]
   package static let method = "Catalog.ListServices"
   /// Only services with an instance on a node with this metadata.
   package var nodeMeta: StringMap
@@ -105,6 +106,7 @@ package enum ServicesContent: IndexedContent {
 
 /// The instances of a service, without their health.
 package struct CatalogServiceNodes: CacheableQuery, NamespacedQuery {
+  package typealias Reply = [ServiceInstance]
   package static let method = "Catalog.ServiceNodes"
   package var service: String
   /// Instances must have all of these.
@@ -206,6 +208,7 @@ package enum ServiceNodesContent: FilteredContent {
 
 /// The names of all services.
 package struct CatalogServiceList: CacheableQuery, PlainQuery, IndexedQuery, NamespacedQuery {
+  package typealias Reply = [ServiceName]
   package typealias Value = [ServiceName]
   package typealias Response = IndexedReply<Self>
   package static let method = "Catalog.ServiceList"

@@ -125,19 +125,20 @@ enum Catalog {
   // MARK: lists
 
   static func datacenters(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let options = request.readOptions(exchange)
-    let send: @Sendable ([String]) -> Void = { names in
-      exchange.json(exchange.head()) { $0.array(names) { $0.string($1) } }
-    }
-    let directory = api.datacenterDirectory
-    guard options.cache != nil else { return exchange.respond(directory.datacenters(on: exchange.loop), send) }
-    api.cache.read("Catalog.ListDatacenters", options, on: exchange.loop) { _, loop, answer in
-      directory.datacenters(on: loop).whenComplete { result in
-        answer(result.map { Answer(value: $0, index: 1) }.mapError { $0 as? ServerError ?? .rejected("\($0)") })
+    var options = DatacenterList.options
+    options.consistency = request.options.consistency
+    options.cache = request.options.cache
+    options.acceptsLastGood = true
+    let isCached = options.cache != nil
+    api.cache.read(DatacenterList(api.datacenterDirectory), options, isCached: isCached, on: exchange.loop) { result in
+      switch result {
+      case .success(let answer):
+        if isCached { exchange.note(answer) }
+        var head = exchange.head()
+        if let age = answer.lastGoodAge { head.headers.append(("X-Consul-Last-Good-Age", String(age))) }
+        exchange.json(head) { $0.array(answer.value) { $0.string($1) } }
+      case .failure(let error): exchange.fail(HTTPError(error))
       }
-      return nil
-    } completion: {
-      exchange.takeCached($0) { send($0.value) }
     }
   }
 

@@ -149,9 +149,9 @@ package enum Health {
     }
     // A server reads its own state instead of streaming, and only reports streaming in the header.
     let isLikeStreamed =
-      exchange.api.settings.usesStreaming && exchange.api.cache.views == nil && query.canBeStreamed
+      exchange.api.settings.usesStreaming && !exchange.api.cache.hasStreams && query.canBeStreamed
       && (options.minIndex > 0 || options.cache != nil)
-    exchange.readFollowed(query, options) { answer in
+    exchange.readCached(query, options) { answer in
       filter.select(from: answer.value, as: { HealthEntry($0) }, for: exchange) { found in
         var found = found
         var head = exchange.head(answer, options, isStreamed: answer.isStreamed || isLikeStreamed)

@@ -322,8 +322,8 @@ enum Intentions {
       if intention.auditsDenial { journal.note(call, token: options.token) }
       return
     }
-    exchange.api.cache.query(ConfigEntryGet(.mesh, "mesh"), options, on: exchange.loop) { [call] result in
-      if (try? result.get())?.answer.value?.as(MeshDefaults.self)?.auditsDefaultDeny == true {
+    exchange.api.cache.read(ConfigEntryGet(.mesh, "mesh"), options, on: exchange.loop) { [call] result in
+      if (try? result.get())?.value?.as(MeshDefaults.self)?.auditsDefaultDeny == true {
         journal.note(call, token: options.token)
       }
     }

@@ -132,6 +132,7 @@ package struct IntentionGet: NamespacedQuery {
 
 /// The matching intentions for each service, in order of precedence.
 package struct IntentionMatch: CacheableQuery, NamespacedQuery {
+  package typealias Reply = [[Intention]]
   package static let method = "Intention.Match"
   package static var needsMesh: Bool { true }
   package var side: IntentionSide

@@ -6,6 +6,7 @@ package import ProconsulStore
 
 /// One config entry.
 package struct ConfigEntryGet: CacheableQuery, NamespacedQuery {
+  package typealias Reply = ConfigEntry?
   package static let method = "ConfigEntry.Get"
   package var kind: ConfigEntryKind
   package var name: String
@@ -28,6 +29,7 @@ package struct ConfigEntryGet: CacheableQuery, NamespacedQuery {
 
 /// All config entries of a kind.
 package struct ConfigEntryList: CacheableQuery, NamespacedQuery {
+  package typealias Reply = IndexedConfigEntries
   package static let method = "ConfigEntry.List"
   package var kind: ConfigEntryKind
 

@@ -7,6 +7,7 @@ package import ProconsulStore
 
 /// The compiled discovery chain of a service.
 package struct DiscoveryChainGet: CacheableQuery, DescribedQuery, NamespacedQuery {
+  package typealias Reply = Result<CompiledDiscoveryChain, ServerError>
   package static let method = "DiscoveryChain.Get"
   package static var needsMesh: Bool { true }
   package var service = ""

@@ -5,6 +5,7 @@ package import ProconsulStore
 
 /// The instances of a service at the first member of a sameness group that has a healthy one.
 package struct GroupServiceNodes: CacheableQuery, NamespacedQuery {
+  package typealias Reply = [ServiceInstance]?
   package static let method = "Health.GroupServiceNodes"
 
   private var group: String

@@ -6,6 +6,7 @@ package import ProconsulStore
 
 /// The other partitions that may call a service, sorted.
 package struct ImportingPartitions: CacheableQuery, DescribedQuery, IndexedQuery, NamespacedQuery {
+  package typealias Reply = [String]
   package static let method = "Internal.ImportingPartitions"
 
   private var service = ""
@@ -33,6 +34,7 @@ package struct ImportingPartitions: CacheableQuery, DescribedQuery, IndexedQuery
 
 /// The other partitions that export anything to this one, for its mesh gateways.
 package struct ExportingPartitions: CacheableQuery, PlainQuery, IndexedQuery, PartitionedQuery {
+  package typealias Reply = [String]
   package static let method = "Internal.ExportingPartitions"
 
   package init() {}

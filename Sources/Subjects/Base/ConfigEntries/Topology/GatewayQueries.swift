@@ -5,6 +5,7 @@ package import ProconsulStore
 
 /// The services behind an ingress or a terminating gateway.
 package struct CatalogGatewayServices: CacheableQuery, IndexedQuery, NamespacedQuery {
+  package typealias Reply = [GatewayService]
   package typealias Value = [GatewayService]
   package typealias Response = IndexedReply<Self>
   package static let method = "Catalog.GatewayServices"

@@ -2,6 +2,7 @@ import ConsulClient
 import Foundation
 import Model
 import ProconsulAgentConfiguration
+import ProconsulLastGood
 import Synchronization
 import Testing
 
@@ -148,7 +149,8 @@ extension RunningAgent {
     case .dns: "\(agent.dns?.settings as Any)"
     case .http: "\(agent.httpAPI?.settings as Any)"
     case .checks: "\(agent.local.discardsCheckOutput)"
-    case .cache: "\(agent.cache.settings.rate)"
+    case .cache: "\(agent.cache.fetchRate)"
+    case .lastGoodAnswers: "\(agent.lastGood?.settings as Any)"
     case .calls: calls
     case .requestLimits: "\(agent.server?.limiter.limits as Any)"
     case .proxies: "\(agent.state.withLock { $0.proxies }?.plane.updatesPerSecond ?? 0)"

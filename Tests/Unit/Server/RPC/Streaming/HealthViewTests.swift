@@ -72,7 +72,7 @@ import Testing
     var event = Self.event(8, CatalogOp.register, "a")
     event.isFiltered = true
     #expect(receive(event) && view.isFiltered)
-    #expect(ViewResult(view).isFiltered)
+    #expect(view.isFiltered)
   }
 
   @Test func theAccessIndexOfAStreamCountsOnceItsSnapshotIsWhole() {

@@ -1,50 +1,56 @@
 import Model
-import ProconsulBaseSubjects
 import ProconsulKernel
 import Testing
 
 @testable import ProconsulLastGood
 
-@Suite struct AnswerStoreTests {
+@Suite struct AnswerArchiveTests {
   private var settings = LastGoodSettings()
-  private let store: AnswerStore
-  private let instances = [instance("web-one", on: "n", tags: ["blue"]), instance("web-two", on: "n")]
+  private let store: AnswerArchive
+  private let instances = ["web-one", "web-two"]
 
   init() {
     settings.downPolicy = .extendCache
     settings.sizeMax = 64 << 10
     settings.ageMax = .hours(1)
-    store = AnswerStore(settings, nil)
+    store = AnswerArchive(settings, nil)
     store.confirm("the-secret", expiration: Timestamp(unixSeconds: 3000))
     keep("web", instances)
   }
 
-  private func keep(_ name: String, _ instances: [ServiceInstance], token: String = "the-secret", at time: Int = 1000) {
-    store.keep(
-      .answer(Answer(value: instances, index: 7)), of: HealthServiceNodes(service: name), in: "", token: token,
-      confirmedAt: time)
-    store.sealChanges()
+  private func keep(
+    _ name: String, _ instances: [String], token: String = "the-secret", at time: Int = 1000,
+    rank: SealedAnswer.Rank = .ordinary
+  ) {
+    _ = store.admit(token)
+    store.put(
+      StoredAnswer(reply: Bytes(instances.packed), index: 7), to: Array(name.utf8), token: token,
+      label: SealedAnswer(confirmedAt: time, rank: rank.rawValue))
   }
 
-  private func ids(
-    _ store: AnswerStore, _ query: HealthServiceNodes = HealthServiceNodes(service: "web"),
-    token: String = "the-secret",
-    now: Int = 1000
-  ) -> [String]? {
-    guard case .answer(let answer)? = store.find(query, in: "", token: token, now: now)?.outcome else { return nil }
-    return answer.value.map(\.service.value.id)
+  private func ids(_ store: AnswerArchive, _ name: String = "web", token: String = "the-secret", now: Int = 1000)
+    -> [String]?
+  {
+    guard let found = store.find(Array(name.utf8), token: token),
+      store.mayServe(confirmedAt: found.confirmedAt, to: token, now: now)
+    else { return nil }
+    return try? [String](packed: found.content.reply.bytes)
   }
 
-  private func restarted() throws -> AnswerStore { AnswerStore(settings, try AnswerFile(bytes: store.file.bytes)) }
+  private func restarted() throws -> AnswerArchive { AnswerArchive(settings, try AnswerFile(bytes: store.file.bytes)) }
 
   @Test func aTokenFindsItsOwnAnswersOnlyAlsoAfterARestart() throws {
     store.confirm("another", expiration: nil)
     for store in [store, try restarted()] {
       #expect(ids(store) == ["web-one", "web-two"])
-      #expect(ids(store, HealthServiceNodes(service: "WEB", tags: ["blue"])) == ["web-one"])
       #expect(["another", "unknown", ""].allSatisfy { ids(store, token: $0) == nil })
-      #expect(store.find(HealthServiceNodes(service: "web"), in: "dc2", token: "the-secret", now: 1000) == nil)
     }
+  }
+
+  @Test func anUnlistedKeyStaysOutOfTheFile() throws {
+    keep("key", instances, rank: .inMemory)
+    #expect(ids(store, "key") == instances)
+    #expect(ids(try restarted(), "key") == nil)
   }
 
   @Test func theFileShowsNeitherSecretsNorNames() {
@@ -82,9 +88,9 @@ import Testing
 
   @Test func aTokenThatIsNotConfirmedForTenMinutesReadsNothingUntilItIs() throws {
     let later = try restarted()
-    for _ in 0..<10 { later.ageTokens() }
+    for _ in 0..<10 { later.withTable { $0.ageTokens() } }
     #expect(ids(later) != nil && later.unconfirmedTokens == ["the-secret"])
-    later.ageTokens()
+    later.withTable { $0.ageTokens() }
     #expect(ids(later) == nil)
     later.confirm("the-secret", expiration: nil)
     #expect(ids(later) != nil)
@@ -104,14 +110,16 @@ import Testing
     #expect(ids(try restarted()) == ["web-two"])
   }
 
-  @Test func namesThatDoNotExistDisplaceNothingElse() {
-    for number in 0..<1000 { keep("missing-\(number)", [], at: 2000) }
+  @Test(arguments: [SealedAnswer.Rank.empty, .inMemory]) func missingNamesAndUnlistedKeysDisplaceNothingElse(
+    rank: SealedAnswer.Rank
+  ) {
+    for number in 0..<1000 { keep("missing-\(number)", [], at: 2000, rank: rank) }
     store.sweep(now: 2000)
     #expect(store.usage.size <= settings.sizeMax && ids(store) != nil)
   }
 
   @Test func anAnswerThatIsTooLargeTakesItsPredecessorAlong() {
-    keep("web", Array(repeating: instances[0], count: 500))
+    keep("web", Array(repeating: instances[0], count: 5000))
     store.sweep(now: 1000)
     #expect(ids(store) == nil)
   }

@@ -11,41 +11,37 @@ import Testing
 @testable import ProconsulStore
 
 /// An agent without a server, with a server's streams.
-@Suite struct HealthViewsTests {
+@Suite struct HealthStreamsTests {
   /// An agent that asks the servers.
   final class Client: Sendable {
     let client: RPCClient
     let servers: ServerList
-    let views: HealthViews
+    let streams: HealthStreams
     let connections: StreamConnections
     let cache: AgentCache
     let loop: any EventLoop
 
-    init(_ servers: [TestServer], _ change: (inout HealthViews.Settings) -> Void = { _ in }) {
+    init(_ servers: [TestServer], standbyDelay: TimeAmount = .seconds(60)) {
       let group = servers[0].group
       loop = group.any()
       client = RPCClient(group: group)
       self.servers = ServerList(servers.map(\.address))
-      var settings = HealthViews.Settings()
-      change(&settings)
-      connections = StreamConnections(group: group)
-      views = HealthViews(
-        datacenter: "dc1", servers: self.servers, connections: connections, group: group,
-        settings: settings)
       let backend = ClusterBackend(datacenter: "dc1", servers: self.servers, client: client)
-      cache = AgentCache(backend: backend, views: views)
+      connections = backend.streams
+      streams = HealthStreams(backend, standbyDelay: standbyDelay...standbyDelay)
+      cache = AgentCache(backend: backend, streams: streams)
     }
 
     /// As a client asks that waits for an index above `index`, or with `?cached`.
     func health(
       _ service: String, after index: UInt64 = 0, _ change: (inout HealthServiceNodes) -> Void = { _ in }
-    ) async throws -> CachedAnswer<[ServiceInstance]> {
+    ) async throws -> Answer<[ServiceInstance]> {
       var query = HealthServiceNodes(service: service)
       change(&query)
       var options = QueryOptions(in: .default)
       options.minIndex = index
       return try await withCheckedThrowingContinuation { [query, options] continuation in
-        cache.query(query, options, on: loop) { continuation.resume(with: $0.mapError { $0 as any Error }) }
+        cache.read(query, options, on: loop) { continuation.resume(with: $0.mapError { $0 as any Error }) }
       }
     }
 
@@ -55,8 +51,8 @@ import Testing
     }
   }
 
-  private func nodes(_ answer: CachedAnswer<[ServiceInstance]>) -> [String] {
-    answer.answer.value.map(\.node.value.node)
+  private func nodes(_ answer: Answer<[ServiceInstance]>) -> [String] {
+    answer.value.map(\.node.value.node)
   }
 
   @Test func readersOfAServiceShareOneStreamAndAllWakeWithAChange() async throws {
@@ -65,18 +61,18 @@ import Testing
     let client = Client([server])
     let first = try await client.health("web")
     #expect(nodes(first) == ["a"])
-    #expect(first.age == nil)
-    #expect(first.answer.isStreamed)
-    #expect(try await server.query(HealthServiceNodes(service: "web")).index == first.answer.index)
-    #expect(try await client.health("web").age == 0)
-    let woken = try await withThrowingTaskGroup(of: CachedAnswer<[ServiceInstance]>.self) { group in
-      for _ in 0..<100 { group.addTask { try await client.health("web", after: first.answer.index) } }
+    #expect(first.cacheAge == nil)
+    #expect(first.isStreamed)
+    #expect(try await server.query(HealthServiceNodes(service: "web")).index == first.index)
+    #expect(try await client.health("web").cacheAge == 0)
+    let woken = try await withThrowingTaskGroup(of: Answer<[ServiceInstance]>.self) { group in
+      for _ in 0..<100 { group.addTask { try await client.health("web", after: first.index) } }
       try await server.register(.instance("web", node: "b"))
       return try await group.reduce(into: []) { $0.append($1) }
     }
     #expect(woken.count == 100)
-    #expect(woken.allSatisfy { nodes($0) == ["a", "b"] && $0.answer.isStreamed })
-    #expect(client.views.count == 1)
+    #expect(woken.allSatisfy { nodes($0) == ["a", "b"] && $0.isStreamed })
+    #expect(client.streams.openCount == 1)
     client.stop()
     await server.stop()
   }
@@ -92,9 +88,9 @@ import Testing
     #expect(nodes(try await client.health("web") { $0.tags = ["v1"] }) == ["a"])
     #expect(nodes(try await client.health("web") { $0.health = .passing }) == ["a"])
     #expect(nodes(try await client.health("web") { $0.selection.nodeMeta = ["rack": "r1"] }) == ["b"])
-    #expect(client.views.count == 1)
+    #expect(client.streams.openCount == 1)
     // What only servers know is asked of them.
-    #expect(try await client.health("web") { $0.selection.near = "a" }.answer.isStreamed == false)
+    #expect(try await client.health("web") { $0.selection.near = "a" }.isStreamed == false)
     client.stop()
     await server.stop()
   }
@@ -105,8 +101,8 @@ import Testing
     let client = Client([server])
     let answer = try await client.health("web")
     #expect(nodes(answer) == ["a"])
-    #expect(!answer.answer.isStreamed)
-    #expect(client.views.count == 0)
+    #expect(!answer.isStreamed)
+    #expect(client.streams.openCount == 0)
     client.stop()
     await server.stop()
   }
@@ -118,9 +114,9 @@ import Testing
     let client = Client([server])
     let answer = try await client.health("web")
     #expect(nodes(answer) == ["a"])
-    #expect(!answer.answer.isStreamed)
+    #expect(!answer.isStreamed)
     try await server.register(.instance("web", node: "b"))
-    #expect(nodes(try await client.health("web", after: answer.answer.index)) == ["a", "b"])
+    #expect(nodes(try await client.health("web", after: answer.index)) == ["a", "b"])
     client.stop()
     await server.stop()
   }
@@ -137,18 +133,18 @@ import Testing
     let second = try await TestServer(1, of: [hosts[1]])
     // Two clusters of one server each that hold the same.
     for server in [first, second] { try await server.register(.instance("web", node: "a")) }
-    let client = Client([first, second]) { ($0.firstPause, $0.longestPause) = (.milliseconds(1), .milliseconds(5)) }
+    let client = Client([first, second])
     let answer = try await client.health("web")
     let (used, left) = client.servers.first == first.address ? (first, second) : (second, first)
     await used.stop()
     // What has an index that is not above the known one is no news.
     for number in 0..<30 { try await left.put("key", "\(number)") }
     try await left.register(.instance("web", node: "b"))
-    var index = answer.answer.index
+    var index = answer.index
     var found = nodes(answer)
     while found != ["a", "b"] {
       let next = try await client.health("web", after: index)
-      (index, found) = (next.answer.index, nodes(next))
+      (index, found) = (next.index, nodes(next))
     }
     #expect(client.servers.first == left.address)
     client.stop()
@@ -158,11 +154,11 @@ import Testing
   @Test(.timeLimit(.minutes(1))) func anAgentWithAStreamOpensASpareConnectionAndMovesThere() async throws {
     var servers: [TestServer] = []
     for number in 1...4 { servers.append(try await TestServer(1, of: ["127.89.9.\(number)"])) }
-    let client = Client(servers) { $0.standbyDelay = .milliseconds(200)...(.milliseconds(200)) }
+    let client = Client(servers, standbyDelay: .milliseconds(200))
     client.servers.includesConsul = false
     _ = try await client.health("web")
     let used = try #require(client.servers.first)
-    while client.views.standby(besides: used) == nil { try await Task.sleep(for: .milliseconds(5)) }
+    while client.streams.standby(besides: used) == nil { try await Task.sleep(for: .milliseconds(5)) }
     let connected = client.servers.addresses.filter(client.connections.isOpen)
 
     for server in servers where server.address == used { await server.stop() }
@@ -190,7 +186,7 @@ import Testing
     let client = Client([first])
     async let answer = client.health("web")
     // The subscription is refused before the election can begin.
-    while client.views.count == 0 { await Task.yield() }
+    while client.cache.entries.isEmpty { await Task.yield() }
     try await Task.sleep(for: .milliseconds(200))
     let second = try await TestServer(2, of: hosts)
     #expect(nodes(try await answer) == [])
@@ -201,13 +197,13 @@ import Testing
 
   @Test func aServiceThatNobodyAsksForIsNotFollowedAnyMore() async throws {
     let server = try await TestServer(1, of: ["127.89.6.1"])
-    let client = Client([server]) { settings in
-      settings.retention = Retention(countMax: 16, idleTime: .milliseconds(20), idleMax: 0)
-      settings.retention.sweepInterval = .milliseconds(10)
-    }
-    #expect(try await client.health("web").answer.isStreamed)
-    while client.views.count > 0 { await Task.yield() }
-    #expect(try await client.health("web").age == nil)
+    let client = Client([server])
+    #expect(try await client.health("web").isStreamed)
+    let entry = try #require(client.cache.entries.first)
+    #expect(entry.standing == .expiring(after: .minutes(20)))
+    entry.end()
+    #expect(client.streams.openCount == 0)
+    #expect(try await client.health("web").cacheAge == nil)
     client.stop()
     await server.stop()
   }

@@ -1,0 +1,133 @@
+import Logging
+import Model
+import NIOCore
+import ProconsulACL
+import ProconsulBaseSubjects
+package import ProconsulKernel
+import Synchronization
+
+/// Which answers are archived, and for which tokens.
+extension AnswerKeeper: LastGoodAnswers {
+  /// The most tokens that the servers are asked about in one minute.
+  private static let confirmationsMax = 1024
+  private static let raisedIndexSuffix = Array("raised index".utf8)
+
+  private var archive: AnswerArchive { writer.archive }
+  package var keyPrefixes: [String] { currentSettings.withLock { $0.keyPrefixes } }
+
+  package func fallback(for category: AnswerCategory, _ options: QueryOptions) -> ReadFallback? {
+    currentSettings.withLock { $0.fallback(for: category, options) }
+  }
+
+  package func mayServe(_ kept: KeptResult, to token: String) -> Bool {
+    archive.mayServe(confirmedAt: kept.confirmedAt, to: token, now: time())
+  }
+
+  package func save(_ kept: KeptResult, of entry: CacheEntry, change: KeptResult.Change) {
+    let settings = settings
+    guard settings.isEnabled else { return }
+    // Anybody can ask for names that do not exist, which must not displace the others.
+    var rank: SealedAnswer.Rank = entry.isListed ? .listed : kept.isEmpty ? .empty : .ordinary
+    switch entry.question.category(for: entry.options.token) {
+    case .keys(let key) where !settings.lists(key: key): rank = .inMemory
+    case .ownToken where kept.isEmpty: return entry.options.datacenter.isEmpty ? forget(token: entry.options.token) : ()
+    default: break
+    }
+    admit(entry.options.token)
+    writer.add(kept.result, of: entry, label: SealedAnswer(confirmedAt: kept.confirmedAt, rank: rank.rawValue))
+    if change != .time, rank != .inMemory { writer.setNeedsWriting(isUrgent: change == .lostPermission) }
+  }
+
+  package func savedResult(of entry: CacheEntry) -> KeptResult? {
+    guard let (content, confirmedAt) = archive.find(entry.storedName, token: entry.options.token) else { return nil }
+    return entry.result(of: content).map { KeptResult($0, confirmedAt: confirmedAt) }
+  }
+
+  package func save(raisedIndex: UInt64, of entry: CacheEntry) {
+    put(StoredAnswer(index: raisedIndex), named: entry.storedName + Self.raisedIndexSuffix, token: entry.options.token)
+  }
+
+  package func savedRaisedIndex(of entry: CacheEntry) -> UInt64? {
+    guard entry.question.category(for: entry.options.token) == .discovery else { return nil }
+    return archive.find(entry.storedName + Self.raisedIndexSuffix, token: entry.options.token)?.content.index
+  }
+
+  package func keep(_ bytes: [UInt8]?, named name: String, token: String) {
+    put(bytes.map { StoredAnswer(reply: Bytes($0)) }, named: Array(name.utf8), token: token)
+  }
+
+  package func kept(named name: String, token: String) -> [UInt8]? {
+    guard let (content, confirmedAt) = archive.find(Array(name.utf8), token: token) else { return nil }
+    return archive.mayServe(confirmedAt: confirmedAt, to: token, now: time()) ? content.reply.bytes : nil
+  }
+
+  /// Seals a small record at once. During an outage it counts as old as the answers are.
+  private func put(_ content: StoredAnswer?, named name: [UInt8], token: String) {
+    guard settings.isEnabled else { return }
+    admit(token)
+    let confirmedAt = contact.isLost ? archive.withTable { $0.latestConfirmation } ?? time() : time()
+    archive.put(content, to: name, token: token, label: SealedAnswer(confirmedAt: confirmedAt))
+    writer.setNeedsWriting()
+  }
+
+  // MARK: Tokens
+
+  func admit(_ token: String) { if archive.admit(token) { confirm(token) } }
+
+  package func forget(token: String) {
+    guard archive.forget(token) else { return }
+    for entry in entries where entry.options.token == token { entry.forgetLast() }
+    writer.setNeedsWriting(isUrgent: true)
+  }
+
+  func confirmTokens() {
+    for token in archive.unconfirmedTokens.shuffled().prefix(Self.confirmationsMax) { confirm(token) }
+  }
+
+  /// Asks the servers whether a token exists, and when it expires. Its permissions are archived on the way.
+  private func confirm(_ token: String) {
+    guard let cache = environment?.cache, !contact.isLost else { return }
+    let (query, options) = TokenRead.describing(token, in: cache.datacenter)
+    cache.query(query, options, on: loop) { [self] result in
+      guard case .success(let answer) = result, answer.lastGoodAge == nil, !contact.isLost else { return }
+      guard let found = answer.value else { return needsSurvey ? () : forget(token: token) }
+      if archive.confirm(token, expiration: found.token.expirationTime) { writer.setNeedsWriting() }
+    }
+  }
+
+  // MARK: Listed services and keys
+
+  func followListing(_ settings: LastGoodSettings, _ environment: any KeeperEnvironment) {
+    let tokens = environment.listingTokens
+    let old = state.withLock { $0.listing }
+    guard tokens != old.tokens else {
+      guard !old.isComplete, !contact.isLost, old.entries.allSatisfy({ $0.last != nil }) else { return }
+      state.withLock { $0.listing.isComplete = true }
+      return logger.info(
+        "the listed services are kept",
+        metadata: ["services": "\(settings.services.count)", "key_prefixes": "\(settings.keyPrefixes.count)"])
+    }
+    let questions: [(any CacheQuestion, Scope)] =
+      settings.services.map { (HealthServiceNodes(service: $0.name), $0.scope) }
+      + settings.keyPrefixes.map { (KVList(prefix: $0), settings.partition) }
+    for entry in old.entries { entry.setListed(false) }
+    let listed = (settings.isEnabled ? tokens : []).flatMap { token in
+      questions.map { question, scope in
+        var options = QueryOptions(in: scope)
+        options.token = token
+        let entry = environment.cache.entry(for: question, options, on: loop)
+        entry.setListed(true)
+        return entry
+      }
+    }
+    state.withLock { $0.listing = (tokens, listed, listed.isEmpty) }
+  }
+}
+
+extension KeptResult {
+  fileprivate var isEmpty: Bool {
+    guard case .success(let answer) = result else { return true }
+    if case Optional<Any>.none = answer.value as Any { return true }
+    return (answer.value as? any Collection)?.isEmpty == true
+  }
+}

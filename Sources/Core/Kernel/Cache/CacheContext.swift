@@ -1,0 +1,78 @@
+import Model
+import ProconsulTelemetry
+import Synchronization
+
+/// What all entries of a cache share.
+final class CacheContext: Sendable {
+  let servers: any Backend
+  let streams: (any EventStreams)?
+  let lastGood: (any LastGoodAnswers)?
+  /// Seconds since 1970.
+  let time: @Sendable () -> Int
+  let rate = Mutex(FetchRate())
+  let turns = LoopTurns.forWatches()
+
+  init(
+    servers: any Backend, streams: (any EventStreams)?, lastGood: (any LastGoodAnswers)?,
+    time: @escaping @Sendable () -> Int
+  ) {
+    self.servers = servers
+    self.streams = streams
+    self.lastGood = lastGood
+    self.time = time
+  }
+
+  var contact: ServerContact { lastGood?.contact ?? .steady }
+
+  /// When the agent's server was last known to be up to date.
+  var confirmationTime: Int { time() - Int(servers.leaderSilence?.inSeconds ?? 0) }
+
+  func isOwn(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == servers.datacenter }
+
+  /// Whether a result has to wait until the servers have been surveyed. A failure may mean that none answers.
+  func needsSurvey(after error: ServerError?) -> Bool {
+    guard let lastGood else { return false }
+    switch error {
+    case .noServers, .noLeader, .shuttingDown, .rejected: return !lastGood.contact.isLost
+    default: return lastGood.needsSurvey
+    }
+  }
+
+  /// Another datacenter does not know the local tokens of this one.
+  func tokenNotFound(_ token: String, in datacenter: String) {
+    if isOwn(datacenter), !contact.isLost { lastGood?.forget(token: token) }
+  }
+}
+
+extension Result {
+  var error: Failure? { if case .failure(let error) = self { error } else { nil } }
+}
+
+/// The refresh rate limit of an entry.
+package struct FetchRate: Sendable {
+  /// Infinite by default.
+  var perSecond: Double
+  package var burst: Int
+
+  init(_ perSecond: Double = .infinity, burst: Int = 2) {
+    self.perSecond = perSecond
+    self.burst = burst
+  }
+}
+
+enum CacheMetrics {
+  static let count = MetricLevel("cache.entries_count")
+  static let hit = MetricsRegistry.shared.counter("cache.hit", isHot: true)
+  static let staleHit = MetricsRegistry.shared.counter("cache.stale_hit", isHot: true)
+  static let miss = MetricsRegistry.shared.counter("cache.miss")
+  static let expired = MetricsRegistry.shared.counter("cache.evict_expired")
+  static let failed = MetricsRegistry.shared.counter("cache.fetch_error")
+  static let servedLastGood = MetricsRegistry.shared.counter("last_good.served")
+  static let missedLastGood = MetricsRegistry.shared.counter("last_good.missed")
+  private static let news = MetricsRegistry.shared.counter(
+    "cache.fetch_success", [MetricLabel("result_not_modified", "false")])
+  private static let nothingNew = MetricsRegistry.shared.counter(
+    "cache.fetch_success", [MetricLabel("result_not_modified", "true")])
+
+  static func fetched(changed: Bool) -> MetricCounter { changed ? news : nothingNew }
+}

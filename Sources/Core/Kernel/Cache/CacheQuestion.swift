@@ -1,0 +1,137 @@
+package import Model
+package import NIOCore
+package import ProconsulAuthorization
+
+/// Something whose answer the agent's cache can hold. Equal questions have equal answers.
+package protocol CacheQuestion: Hashable, Sendable {
+  associatedtype Reply: Sendable
+  /// Whether a blocking query can follow the answer. If not, it is fetched again when it is too old for a reader.
+  static var canBlock: Bool { get }
+  /// Asks the servers, which for some questions takes more than one call.
+  func fetch(
+    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)?
+  /// The event stream that carries the answer, or the answer to the wider question if there is one.
+  var streamedService: StreamedService? { get }
+  /// A question whose answer contains this one's, such as all instances of a service or all keys under a listed prefix.
+  func wider(keyPrefixes: [String]) -> (any CacheQuestion)?
+  /// Selects from the reply to the wider question; nil if that reply does not settle this question.
+  func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Reply?
+
+  // MARK: Outages
+
+  func category(for token: String) -> AnswerCategory?
+  /// Identifies the question across restarts and releases, without what only orders the result.
+  var storedName: (method: String, arguments: [UInt8]) { get }
+  /// Nil for a result that servers send as an error, such as an unknown prepared query.
+  static func stored(_ reply: Reply) -> [UInt8]?
+  static func reply(stored bytes: [UInt8]) -> Reply?
+  /// False if the reply could do harm once it is out of date.
+  static func isSafeWhenStale(_ reply: Reply) -> Bool
+  /// The reply with what the agent knows first hand; nil if nothing has to change.
+  func corrected(_ reply: Reply, by facts: FirstHand) -> Reply?
+  /// An empty reply, if the agent's own registrations alone make a useful answer.
+  var blankReply: Reply? { get }
+}
+
+/// Selects the settings that decide whether an answer is kept for an outage.
+package enum AnswerCategory: Sendable, Equatable {
+  case discovery
+  /// A key, or the keys under a prefix.
+  case keys(String)
+  /// The description of the token that asks.
+  case ownToken
+}
+
+extension CacheQuestion {
+  package static var canBlock: Bool { true }
+  package var streamedService: StreamedService? { nil }
+  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? { nil }
+  package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Reply? { nil }
+  package func category(for token: String) -> AnswerCategory? { .discovery }
+  package static func isSafeWhenStale(_ reply: Reply) -> Bool { true }
+  package func corrected(_ reply: Reply, by facts: FirstHand) -> Reply? { nil }
+  package var blankReply: Reply? { nil }
+}
+
+/// The cache is not generic, since each use of a generic type costs a lookup at run time.
+package typealias UntypedAnswer = Answer<any Sendable>
+package typealias UntypedResult = Result<UntypedAnswer, ServerError>
+
+extension UntypedAnswer {
+  func reply<Value>() -> Value {
+    guard let reply = value as? Value else { preconditionFailure("an answer to another question") }
+    return reply
+  }
+}
+
+extension CacheQuestion {
+  var canBlock: Bool { Self.canBlock }
+  package func stored(_ answer: UntypedAnswer) -> [UInt8]? { Self.stored(answer.reply()) }
+  package func answer(stored bytes: [UInt8], index: UInt64) -> UntypedAnswer? {
+    Self.reply(stored: bytes).map { Answer(value: $0, index: index) }
+  }
+  func isSafeWhenStale(_ answer: UntypedAnswer) -> Bool { Self.isSafeWhenStale(answer.reply()) }
+  var blankAnswer: UntypedAnswer? { blankReply.map { Answer(value: $0, index: 1) } }
+
+  func corrected(answer: UntypedAnswer, by facts: FirstHand) -> UntypedAnswer? {
+    corrected(answer.reply(), by: facts).map { answer.with($0) }
+  }
+
+  func narrowed(answer: UntypedAnswer, isPermitted: (Permission) -> Bool) -> UntypedAnswer? {
+    narrowed(answer.value, isPermitted: isPermitted).map { answer.with($0) }
+  }
+
+  func ask(
+    _ servers: any Backend, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (UntypedResult) -> Void
+  ) -> (any PendingQuery)? {
+    fetch(from: servers, options, on: loop) { completion($0.map { $0.with($0.value) }) }
+  }
+}
+
+/// A query whose answers pass through the cache of a client agent, which keeps them for an outage. It has to name its
+/// `Reply`, which the compiler does not infer reliably for two protocols.
+package protocol KeptQuery: ReadQuery, CacheQuestion {}
+
+/// A query that `?cached` and proxies may follow, too.
+package protocol CacheableQuery: KeptQuery {}
+
+extension KeptQuery {
+  package var cacheQuestion: (any CacheQuestion)? { self }
+
+  package func fetch(
+    from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
+  ) -> (any PendingQuery)? { backend.query(self, options, on: loop, completion) }
+
+  package var storedName: (method: String, arguments: [UInt8]) { (Self.method, request.messagePack) }
+  package static func stored(_ reply: Reply) -> [UInt8]? { (try? response(reply))?.packed }
+  package static func reply(stored bytes: [UInt8]) -> Reply? {
+    (try? Response(packed: bytes)).map { (response: Response) -> Reply in reply(response) }
+  }
+}
+
+extension KeptQuery where Self: GRPCQuery {
+  package var storedName: (method: String, arguments: [UInt8]) { (Self.method, protobuf()) }
+  package static func stored(_ reply: Reply) -> [UInt8]? { reply.protobuf() }
+  package static func reply(stored bytes: [UInt8]) -> Reply? { try? Reply(protobuf: bytes) }
+}
+
+/// MessagePack of values that need not be records.
+extension FieldValue {
+  package var packed: [UInt8] {
+    var writer = MessagePackWriter()
+    encode(&writer)
+    return writer.bytes
+  }
+
+  package init(packed bytes: [UInt8]) throws {
+    self = try bytes.withUnsafeBytes { bytes in
+      var reader = MessagePackReader(bytes)
+      reader.acceptsOptInFields = true
+      return try Self(from: &reader)
+    }
+  }
+}

@@ -1,0 +1,166 @@
+import Model
+import NIOCore
+import ProconsulTelemetry
+import Synchronization
+
+/// One read on its way through the cache. It carries out the steps that `CacheEntryState` decides on.
+final class CacheRead: PendingQuery {
+  typealias Completion = @Sendable (UntypedResult) -> Void
+
+  private struct State {
+    var core: ReadState
+    var completion: Completion?
+    var call: (any PendingQuery)?
+    var timer: WaitTimer?
+  }
+
+  /// How long a read waits for the first answer of a feed before it asks a server itself.
+  private static let firstAnswerTimeout = TimeAmount.seconds(10)
+
+  let loop: any EventLoop
+  private let cache: AgentCache
+  private let entry: CacheEntry
+  /// The entry whose feed answers the read. All selections from a service share its stream.
+  private let source: CacheEntry
+  private let options: QueryOptions
+  private let start: NIODeadline
+  private let state: Mutex<State>
+  private var context: CacheContext { cache.context }
+
+  init(
+    _ core: ReadState, _ options: QueryOptions, entry: CacheEntry, source: CacheEntry, in cache: AgentCache,
+    on loop: any EventLoop, _ completion: @escaping Completion
+  ) {
+    self.cache = cache
+    self.entry = entry
+    self.source = source
+    self.options = options
+    self.loop = loop
+    start = loop.now
+    state = Mutex(State(core: core, completion: completion))
+  }
+
+  var isOver: Bool { state.withLock { $0.completion == nil } }
+
+  /// Call it on `loop`.
+  func take(_ event: ReadState.Event) {
+    guard var read = state.withLock({ $0.completion == nil ? nil : $0.core }) else { return }
+    let isNew = read.phase == .deciding
+    let contact = context.contact
+    read.take(event)
+    let wantsLastGood = read.wantsLastGood(contact, isOwnDatacenter: entry.options.datacenter.isEmpty)
+    let lastGood = wantsLastGood ? lastGood(for: read, contact) : nil
+    if read.position.index > 0, read.fallback != .never, !contact.isLost { align(&read, contact) }
+    let situation = CacheEntryState.Situation(
+      contact: contact, leaderSilence: read.policy == .ask ? nil : context.servers.leaderSilence,
+      now: isNew || read.policy == .ask ? start : loop.now)
+    let (step, startsFeed) = source.advance(self, &read, lastGood: lastGood, situation)
+    state.withLock { exchange(&$0.core, with: read).phase == read.phase ? nil : $0.timer.take() }?.cancel()
+    if source !== entry { entry.register(self, isWaiting: read.phase != .over) }
+    if isNew, read.policy == .cache { (read.phase == .over ? CacheMetrics.hit : CacheMetrics.miss).increment() }
+    perform(step, of: read, contact)
+    if startsFeed { source.startFeed() }
+    // A change just before the registration has not woken this read.
+    if read.phase != .over, contact != context.contact { take(.changed) }
+  }
+
+  private func perform(_ step: ReadState.Step, of read: ReadState, _ contact: ServerContact) {
+    let isShownAsItIs = read.fallback == .never || contact.isLost
+    switch step {
+    case .keepWaiting, .askServer, .askLeader:
+      if contact.isLost, read.fallback == .whenInterrupted, read.heldIndex == 0 { setTimer(LastGood.patience) }
+      if case .askServer = step { ask(read, options.consistency, after: read.position) }
+      if case .askLeader = step { ask(read, .leaseBased, after: .start) }
+    case .waitForEntry, .waitOutOutage:
+      state.withLock { $0.call.take() }?.cancel()
+      if read.heldIndex == 0, !contact.isLost { context.lastGood?.noteRead(isAnswered: false) }
+      setTimer(read.heldIndex > 0 ? BlockingTime.timeout(remainingWait) : Self.firstAnswerTimeout)
+    case .answerFromEntry(let answer):
+      if read.policy == .askUnlessStreamed { CacheMetrics.staleHit.increment() }
+      finish(.success(isShownAsItIs ? narrowed(answer) : entry.shown(narrowed(answer), contact)))
+    case .answerFromServer(let result):
+      if contact.isLost, read.fallback != .never { CacheMetrics.missedLastGood.increment() }
+      finish(isShownAsItIs ? result : result.map { entry.shown($0, contact) })
+    case .answerLastGood(let result):
+      CacheMetrics.servedLastGood.increment()
+      finish(result)
+    }
+  }
+
+  private func narrowed(_ answer: UntypedAnswer) -> UntypedAnswer {
+    if source === entry { return answer }
+    guard let part = entry.question.narrowed(answer: answer, isPermitted: { _ in false }) else {
+      preconditionFailure("a stream settles each question that names it")
+    }
+    return part
+  }
+
+  private func lastGood(for read: ReadState, _ contact: ServerContact) -> UntypedResult? {
+    guard let kept = cache.lastGood(of: entry, on: loop) else { return nil }
+    guard var answer = kept.answer else { return kept.result }
+    let age = UInt64(clamping: context.time() - kept.confirmedAt)
+    answer.knownLeader = false
+    answer.isStreamed = false
+    answer.lastContactMilliseconds = min(age, .max / 1000) * 1000
+    answer.lastGoodAge = age
+    answer.cacheAge = age
+    let isFollowed = read.policy == .cache && entry.question.canBlock
+    return read.accepts(lastGood: answer, isFollowed: isFollowed) ? .success(entry.shown(answer, contact)) : nil
+  }
+
+  private func align(_ read: inout ReadState, _ contact: ServerContact) {
+    guard contact != .steady || entry.hasRaisedIndex else { return }
+    guard let known = (read.policy == .ask ? nil : source.fed.map(narrowed)) ?? entry.last?.answer else {
+      if entry.hasRaisedIndex { read.position = .start }
+      return
+    }
+    let shown = entry.shown(known, contact).index
+    if entry.hasRaisedIndex { read.align(shown: shown, original: known.index) }
+  }
+
+  private var remainingWait: GoDuration { BlockingTime.remaining(of: options.maxTime, after: loop.now - start) }
+
+  private func ask(_ read: ReadState, _ consistency: QueryOptions.Consistency, after position: ReadPosition) {
+    var options = options
+    options.consistency = consistency
+    options.minIndex = position.index
+    options.held = entry.held
+    if position.index > 0 { options.maxTime = remainingWait } else { context.lastGood?.noteRead(isAnswered: false) }
+    let pending = entry.question.ask(context.servers, options, on: loop) { [self, call = read.call] result in
+      context.lastGood?.noteRead(isAnswered: true)
+      guard context.needsSurvey(after: result.error) else { return received(result, call: call) }
+      context.lastGood?.afterSurvey { [self] in loop.execute { self.received(result, call: call) } }
+    }
+    state.withLock { $0.completion == nil ? pending : exchange(&$0.call, with: pending) }?.cancel()
+  }
+
+  private func received(_ result: UntypedResult, call: Int) {
+    state.withLock { if $0.core.call == call { $0.call = nil } }
+    if !context.contact.isLost { entry.record(result) }
+    take(.serverAnswered(result, call: call))
+  }
+
+  /// Does nothing while the timer of the same phase runs.
+  private func setTimer(_ delay: @autoclosure () -> TimeAmount) {
+    state.withLock { state in
+      guard state.completion != nil, state.timer == nil else { return }
+      state.timer = WaitTimer(delay(), on: loop) { self.take(.timedOut) }
+    }
+  }
+
+  private func finish(_ result: UntypedResult) { stop()?(result) }
+
+  private func stop() -> Completion? {
+    let (completion, call, timer) = state.withLock { ($0.completion.take(), $0.call.take(), $0.timer.take()) }
+    call?.cancel()
+    timer?.cancel()
+    return completion
+  }
+
+  func cancel() {
+    guard loop.inEventLoop else { return loop.execute { self.cancel() } }
+    guard stop() != nil else { return }
+    entry.register(self, isWaiting: false)
+    source.register(self, isWaiting: false)
+  }
+}

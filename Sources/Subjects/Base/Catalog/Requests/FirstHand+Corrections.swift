@@ -1,0 +1,160 @@
+package import Model
+package import ProconsulKernel
+
+/// Corrects what the servers last said by the agent's own registrations and by gossip. Each function returns nil if nothing changes.
+extension FirstHand {
+  /// - Parameter matches: whether the query selects an instance. One that the query has found in another way, such as a gateway, stays.
+  func correct(_ kept: [ServiceInstance], hasChecks: Bool = true, matches: (ServiceInstance) -> Bool)
+    -> [ServiceInstance]?
+  {
+    let local = kept.filter { isOwn($0.node.value) }
+    var instances = kept.compactMap { old -> ServiceInstance? in
+      guard isOwn(old.node.value) else { return old }
+      guard let service = current(old.service) else { return nil }
+      let new = ServiceInstance(
+        node: old.node, service: service, checks: hasChecks ? checks(of: service, kept: old.checks) : [])
+      return matches(new) || !matches(old) ? new : nil
+    }
+    let node = local.first?.node ?? node
+    let nodeChecks = local.first?.checks.filter(\.value.serviceID.isEmpty) ?? [aliveCheck]
+    let added = newServices(besides: local.map(\.service)) {
+      matches(ServiceInstance(node: node, service: $0, checks: []))
+    }
+    if !added.isEmpty, isVisible(node.value) {
+      instances += added.map {
+        ServiceInstance(node: node, service: $0, checks: hasChecks ? checks(of: $0, kept: nodeChecks) : [])
+      }
+    }
+    // An agent that is cut off sees all others as failed, so gossip never takes the last healthy instance of a service.
+    let gossiped = instances.map {
+      ServiceInstance(node: $0.node, service: $0.service, checks: $0.checks.map(correct(byGossip:)))
+    }
+    let served = Set(gossiped.filter { $0.checks.areHealthy(onlyPassing: false) }.map(\.service.value.service))
+    instances = zip(instances, gossiped).map { served.contains($0.service.value.service) ? $1 : $0 }
+    return instances == kept ? nil : instances
+  }
+
+  func correct(_ kept: [Row<HealthCheck>], matches: (HealthCheck) -> Bool) -> [Row<HealthCheck>]? {
+    let updated = kept.compactMap(current)
+    let known = Set(updated.map(\.value).filter(isOwn).map { ServiceName($0.checkID, in: $0.scope) })
+    let permitted = checks.filter {
+      $0.key.name.isEmpty || (isRead($0.key.scope) && services[$0.key]?.isPermitted == true)
+    }
+    let added = ([aliveCheck] + permitted.values.joined().sorted { $0.value.checkID < $1.value.checkID }).filter {
+      matches($0.value) && !known.contains(ServiceName($0.value.checkID, in: $0.value.scope))
+        && isVisible($0.value, in: $0.value.scope)
+    }
+    let corrected = updated.map(correct(byGossip:)).filter { matches($0.value) } + added
+    return corrected == kept ? nil : corrected
+  }
+
+  /// - Parameter kept: the agent's own node; nil if the catalog was not asked for it, or lacks it.
+  func correct(own kept: NodeServices?) -> NodeServices? {
+    guard kept != nil || isVisible(node.value) else { return nil }
+    let services = (kept?.services ?? []).compactMap(current) + newServices(besides: kept?.services ?? []) { _ in true }
+    return services == kept?.services ? nil : NodeServices(node: kept?.node ?? node, services: services)
+  }
+
+  /// The agent's services that the answer lacks, as far as the tokens of the registration and of the read are known to permit them.
+  func newServices(besides known: [Row<NodeService>], where matches: (Row<NodeService>) -> Bool) -> [Row<NodeService>] {
+    let known = Set(known.map(\.value.foldedID))
+    return services.filter { id, own in
+      own.isPermitted && isRead(id.scope) && matches(own.service) && !known.contains(id) && isVisible(own.service.value)
+    }.map(\.value.service).sorted { $0.value.id < $1.value.id }
+  }
+
+  /// Nodes of other partitions and of peers may have the same name.
+  func isOwn(node name: String, peer: String) -> Bool {
+    peer.isEmpty && scope.partitionOrEmpty == node.value.partition
+      && (name.isSameName(as: node.value.node) || name == node.value.id)
+  }
+
+  func isOwn(_ other: Node) -> Bool {
+    other.peerName.isEmpty && other.partition == node.value.partition && other.node.isSameName(as: node.value.node)
+  }
+
+  private func isOwn(_ check: HealthCheck) -> Bool {
+    check.peerName.isEmpty && check.scope.partitionOrEmpty == node.value.partition
+      && check.node.isSameName(as: node.value.node)
+  }
+
+  private func isRead(_ other: Scope) -> Bool { other == scope || other.allNamespaces == scope }
+
+  private func isVisible(_ record: some Guarded, in place: Scope? = nil) -> Bool {
+    scope.partitionOrEmpty == node.value.partition
+      && reader().map { record.isVisible(to: $0.in(place ?? scope.defaultNamespace)) } == true
+  }
+
+  private var aliveCheck: Row<HealthCheck> {
+    var check = HealthCheck()
+    check.node = node.value.node
+    check.checkID = CheckID.serfHealth
+    check.name = "Serf Health Status"
+    check.status = CheckStatus.passing.rawValue
+    check.scope = scope.defaultNamespace
+    return Row(check)
+  }
+
+  /// Nil for a service that the agent no longer has under this name.
+  private func current(_ kept: Row<NodeService>) -> Row<NodeService>? {
+    guard let own = services[kept.value.foldedID] else { return nil }
+    var service = own.service.value
+    if service.enableTagOverride { service.tags = kept.value.tags }
+    if service.agrees(with: kept.value) { return kept }
+    guard service.service == kept.value.service || (own.isPermitted && isVisible(service)) else { return nil }
+    service.taggedAddresses.merge(kept.value.taggedAddresses.filter { $0.key.hasPrefix(NodeService.virtualAddressTag) })
+    { $1 }
+    return own.isPermitted ? Row(service) : kept
+  }
+
+  private func checks(of service: Row<NodeService>, kept: [Row<HealthCheck>]) -> [Row<HealthCheck>] {
+    let updated = kept.compactMap(current)
+    let own = (checks[ServiceName("")] ?? []) + (checks[service.value.foldedID] ?? [])
+    return updated + own.filter { check in !updated.contains { $0.value.checkID == check.value.checkID } }
+  }
+
+  /// Nil for a check that the agent no longer has.
+  private func current(_ kept: Row<HealthCheck>) -> Row<HealthCheck>? {
+    guard isOwn(kept.value), !kept.value.belongsToServers else { return kept }
+    let own = checks[kept.value.owner]?.first { $0.value.checkID == kept.value.checkID }
+    return own.map { kept.with(status: $0.value.status, output: $0.value.output) }
+  }
+
+  private func correct(byGossip row: Row<HealthCheck>) -> Row<HealthCheck> {
+    guard row.value.checkID == CheckID.serfHealth, row.value.peerName.isEmpty,
+      row.value.scope.partitionOrEmpty == node.value.partition, let isAlive = members[row.value.node.folded]
+    else { return row }
+    return row.with(
+      status: (isAlive ? CheckStatus.passing : .critical).rawValue,
+      output: "Gossip has the node as \(isAlive ? "alive" : "failed or gone"), and no server answers.")
+  }
+}
+
+extension FirstHand {
+  package mutating func add(_ service: NodeService, isPermitted: Bool) {
+    var service = service
+    service.weights = service.weights?.orDefault ?? Weights()
+    services[service.foldedID] = (Row(service), isPermitted)
+  }
+
+  package mutating func add(_ check: HealthCheck) { checks[check.owner, default: []].append(Row(check)) }
+}
+
+extension NodeService {
+  fileprivate var foldedID: ServiceName { ServiceName(id.folded, in: scope) }
+}
+
+extension HealthCheck {
+  fileprivate var owner: ServiceName { ServiceName(serviceID.folded, in: serviceID.isEmpty ? .default : scope) }
+}
+
+extension Row<HealthCheck> {
+  /// Another output alone is no correction: it would wake blocking queries with each run of a check.
+  fileprivate func with(status: String, output: String) -> Row<HealthCheck> {
+    guard status != value.status else { return self }
+    var check = value
+    check.status = status
+    check.output = output
+    return Row(check)
+  }
+}

@@ -1,0 +1,149 @@
+package import Model
+package import ProconsulAuthorization
+package import ProconsulKernel
+
+// How a client agent answers reads of the catalog from streams, and in an outage.
+
+extension HealthServiceNodes {
+  package var streamedService: StreamedService? { canBeStreamed ? (service, connect, peer) : nil }
+  package var blankReply: [ServiceInstance]? { [] }
+
+  /// Each read hashes its query, and the other fields seldom differ.
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(service)
+    if !tags.isEmpty { hasher.combine(tags) }
+    if selection != NodeSelection() { hasher.combine(selection) }
+    if !peer.isEmpty { hasher.combine(peer) }
+  }
+
+  package var storedName: (method: String, arguments: [UInt8]) {
+    var query = self
+    query.service = service.folded
+    return (Self.method, query.request.messagePack)
+  }
+
+  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? {
+    let name = service.folded
+    if name == service, tags.isEmpty, health == .all, selection == NodeSelection() { return nil }
+    var all = self
+    all.service = name
+    all.tags = []
+    all.health = .all
+    all.selection = NodeSelection()
+    return all
+  }
+
+  package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> [ServiceInstance]? {
+    (wide as? [ServiceInstance]).map { health.apply(to: $0.filter(selects)) }
+  }
+
+  private func selects(_ instance: ServiceInstance) -> Bool {
+    (connect || instance.service.value.has(tags: tags)) && instance.node.value.meta.contains(all: selection.nodeMeta)
+  }
+
+  fileprivate func matches(own instance: ServiceInstance) -> Bool {
+    let name = connect ? instance.service.value.connectDestination : instance.service.value.service
+    return name?.isSameName(as: service) == true && peer.isEmpty && !ingress && !apiGateway && importer == nil
+      && selects(instance) && (portName.isEmpty || instance.service.value.port(named: portName) != nil)
+  }
+
+  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
+    facts.correct(reply, matches: matches(own:))
+  }
+}
+
+extension CatalogServiceNodes {
+  private var withChecks: HealthServiceNodes {
+    var query = HealthServiceNodes(service: service, tags: tags, connect: connect, selection: selection)
+    query.peer = peer
+    query.mergesConfiguration = mergesConfiguration
+    return query
+  }
+
+  package var blankReply: [ServiceInstance]? { [] }
+
+  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? {
+    address.isEmpty ? withChecks.wider(keyPrefixes: []) ?? withChecks : nil
+  }
+
+  package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> [ServiceInstance]? {
+    withChecks.narrowed(wide, isPermitted: isPermitted)?.map {
+      ServiceInstance(node: $0.node, service: $0.service, checks: [])
+    }
+  }
+
+  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
+    facts.correct(reply, hasChecks: false, matches: withChecks.matches(own:))
+  }
+}
+
+extension HealthOfServices {
+  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
+    let names = Set(names.map(\.folded))
+    let corrected = facts.correct(reply) {
+      peer.isEmpty && (names.isEmpty || names.contains($0.service.value.service.folded))
+    }
+    return corrected?.sorted { $0.service.value.service.folded < $1.service.value.service.folded }
+  }
+}
+
+extension ServiceDump {
+  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
+    facts.correct(reply) { peer.isEmpty && importer == nil && (kind == nil || kind == $0.service.value.kind) }
+  }
+}
+
+extension CatalogServices {
+  /// Names and tags are only added, since other nodes may still have the ones that this agent has dropped.
+  package func corrected(_ reply: [ServiceSummary], by facts: FirstHand) -> [ServiceSummary]? {
+    guard peer.isEmpty, filter.isEmpty, facts.node.value.meta.contains(all: nodeMeta) else { return nil }
+    let kept = Dictionary(reply.map { ($0.name, $0.tags) }) { $1 }
+    var tags = kept
+    for service in facts.newServices(besides: [], where: { _ in true }).map(\.value) {
+      let known = tags[service.service] ?? []
+      tags[service.service] = known + service.tags.filter { !known.contains($0) }
+    }
+    return tags == kept ? nil : tags.sorted { bytewiseLess($0.key, $1.key) }.map { ServiceSummary(name: $0, tags: $1) }
+  }
+}
+
+extension NodeServicesQuery where Self: KeptQuery {
+  package var blankReply: NodeServices?? { .some(nil) }
+
+  package func corrected(_ reply: NodeServices?, by facts: FirstHand) -> NodeServices?? {
+    guard facts.isOwn(node: node, peer: peer), let own = facts.correct(own: reply) else { return .none }
+    return .some(own)
+  }
+}
+
+extension HealthServiceChecks {
+  package var blankReply: [Row<HealthCheck>]? { [] }
+
+  package func corrected(_ reply: [Row<HealthCheck>], by facts: FirstHand) -> [Row<HealthCheck>]? {
+    facts.correct(reply) { $0.serviceName.isSameName(as: service) && selection.admits($0, peer: peer, facts) }
+  }
+}
+
+extension HealthNodeChecks {
+  package var blankReply: [Row<HealthCheck>]? { [] }
+
+  package func corrected(_ reply: [Row<HealthCheck>], by facts: FirstHand) -> [Row<HealthCheck>]? {
+    facts.correct(reply) { $0.node.isSameName(as: node) && $0.peerName.isSameName(as: peer) }
+  }
+}
+
+extension HealthChecksInState {
+  package func corrected(_ reply: [Row<HealthCheck>], by facts: FirstHand) -> [Row<HealthCheck>]? {
+    facts.correct(reply) {
+      (status == "any" || $0.status.isSameName(as: status)) && selection.admits($0, peer: peer, facts)
+    }
+  }
+}
+
+extension NodeSelection {
+  /// The servers have selected the checks of other nodes already.
+  fileprivate func admits(_ check: HealthCheck, peer: String, _ facts: FirstHand) -> Bool {
+    !facts.isOwn(node: check.node, peer: check.peerName)
+      || (peer.isEmpty && facts.node.value.meta.contains(all: nodeMeta))
+  }
+}

@@ -1,0 +1,51 @@
+import Model
+import ProconsulAuthorization
+import ProconsulHTTPServer
+package import ProconsulKernel
+import ProconsulRoutes
+package import ProconsulStore
+
+/// Tells the client agents to give up the answers that they keep of an earlier cluster, and to use this one.
+struct ClusterAcceptance: DescribedWrite {
+  static let method = "Operator.AcceptCluster"
+  fileprivate static let key = "proconsul-cluster-accepted"
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    try context.require(.operatorWrite)
+    var entry = SystemMetadataEntry()
+    entry.key = Self.key
+    entry.value = Secret("true")
+    return .command(Command(SystemMetadataRequest(.upsert, entry))) { (result) throws(ServerError) in
+      _ = try result.success(prefix: MatchedPhrase.applyFailed)
+      return true
+    }
+  }
+
+  static let arguments = describe("ClusterAcceptance") { _ in }
+
+  typealias Response = Bool
+
+  static let endpoint = Endpoint(
+    "/v1/operator/accept-cluster", [],
+    Route(
+      .put, .servers, in: .datacenter, accept,
+      doc: .init(
+        "Lets client agents use this cluster, although it has started empty in the place of another.",
+        needs: "operator:write", isAddition: true)))
+
+  private static func accept(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    exchange.write(ClusterAcceptance(), datacenter: request.datacenter) { exchange.bool($0) }
+  }
+}
+
+extension StateSnapshot {
+  package var clusterIdentity: ClusterIdentity {
+    let firstRegistration = serviceNodes("consul").value.map(\.service.value.createIndex).min()
+    // A cluster that was upgraded gets its id later than its servers, and has not started empty then.
+    let isAccepted =
+      !hasNoRestore(since: 0) || firstRegistration ?? .max < historyBeginning
+      || systemMetadata(ClusterAcceptance.key) != nil
+    return ClusterIdentity(
+      id: historyID.isEmpty && firstRegistration == nil ? ClusterIdentity.undecided : historyID, isAccepted: isAccepted)
+  }
+}
