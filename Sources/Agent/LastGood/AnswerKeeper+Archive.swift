@@ -11,6 +11,9 @@ extension AnswerKeeper: LastGoodAnswers {
   /// The most tokens that the servers are asked about in one minute.
   private static let confirmationsMax = 1024
   private static let raisedIndexSuffix = Array("raised index".utf8)
+  private static let processMark = Bytes((0..<8).map { _ in .random(in: .min ... .max) })
+  /// An earlier process may have crashed with further indexes shown, but not written.
+  private static let unwrittenRaisesMax: UInt64 = 32
 
   private var archive: AnswerArchive { writer.archive }
   package var keyPrefixes: [String] { currentSettings.withLock { $0.keyPrefixes } }
@@ -36,6 +39,7 @@ extension AnswerKeeper: LastGoodAnswers {
     admit(entry.options.token)
     writer.add(kept.result, of: entry, label: SealedAnswer(confirmedAt: kept.confirmedAt, rank: rank.rawValue))
     if change != .time, rank != .inMemory { writer.setNeedsWriting(isUrgent: change == .lostPermission) }
+    if change == .missingPermission || change == .lostPermission { refreshPermissions(of: entry.options.token) }
   }
 
   package func savedResult(of entry: CacheEntry) -> KeptResult? {
@@ -44,12 +48,15 @@ extension AnswerKeeper: LastGoodAnswers {
   }
 
   package func save(raisedIndex: UInt64, of entry: CacheEntry) {
-    put(StoredAnswer(index: raisedIndex), named: entry.storedName + Self.raisedIndexSuffix, token: entry.options.token)
+    put(
+      StoredAnswer(reply: Self.processMark, index: raisedIndex), named: entry.storedName + Self.raisedIndexSuffix,
+      token: entry.options.token)
   }
 
   package func savedRaisedIndex(of entry: CacheEntry) -> UInt64? {
     guard entry.question.category(for: entry.options.token) == .discovery else { return nil }
-    return archive.find(entry.storedName + Self.raisedIndexSuffix, token: entry.options.token)?.content.index
+    let saved = archive.find(entry.storedName + Self.raisedIndexSuffix, token: entry.options.token)?.content
+    return saved.map { $0.reply == Self.processMark ? $0.index : $0.index &+ Self.unwrittenRaisesMax }
   }
 
   package func keep(_ bytes: [UInt8]?, named name: String, token: String) {
@@ -78,6 +85,16 @@ extension AnswerKeeper: LastGoodAnswers {
     guard archive.forget(token) else { return }
     for entry in entries where entry.options.token == token { entry.forgetLast() }
     writer.setNeedsWriting(isUrgent: true)
+  }
+
+  /// Corrections must not show a token what the servers have just hidden from it.
+  private func refreshPermissions(of token: String) {
+    guard let environment else { return }
+    environment.refreshPermissions(of: token) { [self] in
+      let (query, options) = TokenRead.describing(token, in: environment.cache.datacenter)
+      environment.cache.entry(for: query, options, on: loop).save()
+      writer.setNeedsWriting(isUrgent: true)
+    }
   }
 
   func confirmTokens() {
@@ -120,7 +137,10 @@ extension AnswerKeeper: LastGoodAnswers {
         return entry
       }
     }
-    state.withLock { $0.listing = (tokens, listed, listed.isEmpty) }
+    state.withLock { state in
+      state.listing = (tokens, listed, listed.isEmpty)
+      state.preparation = State().preparation
+    }
   }
 }
 

@@ -24,6 +24,8 @@ package protocol KeeperEnvironment: AnyObject, Sendable {
   var registeringTokens: Set<String> { get }
   /// Nil if only the servers could tell.
   func knownReader(token: String, in scope: Scope) -> Reader?
+  /// Asks the servers, and calls `changed` if the permissions are not what the agent has cached.
+  func refreshPermissions(of token: String, _ changed: @escaping @Sendable () -> Void)
   /// Called before each survey of an outage, with the addresses that servers last had.
   func findServers(at addresses: [String])
   func serversReturned()
@@ -44,7 +46,8 @@ package final class AnswerKeeper: Sendable {
     var revision = 0
     var listing: (tokens: Set<String>, entries: [CacheEntry], isComplete: Bool) = ([], [], true)
     var ticks = 0
-    var nextPreparation = 0
+    /// In ticks. The pause begins short, since tokens are often created just after the agent has got them.
+    var preparation = (due: 0, pause: 4)
     /// Whether a server has answered since the tokens last aged.
     var wasAnswered = false
     var hasLeft = false
@@ -108,6 +111,7 @@ package final class AnswerKeeper: Sendable {
       writer.archive.withTable { $0.apply(newValue) }
       // The list of prefixes decides which keys are in the file.
       for entry in entries {
+        if !newValue.isEnabled { entry.forgetLast() }
         if case .keys = entry.question.category(for: entry.options.token), let last = entry.last {
           save(last, of: entry, change: .index)
         }
@@ -290,8 +294,11 @@ package final class AnswerKeeper: Sendable {
   }
 
   private func prepareIfDue(at ticks: Int, _ environment: any KeeperEnvironment) {
-    guard state.withLock({ $0.nextPreparation <= ticks }) else { return }
-    state.withLock { $0.nextPreparation = ticks + AnswerTable.confirmationMinutes * Self.ticksPerMinute }
+    let (due, pause) = state.withLock { $0.preparation }
+    guard due <= ticks else { return }
+    state.withLock {
+      $0.preparation = (ticks + pause, min(2 * pause, AnswerTable.confirmationMinutes * Self.ticksPerMinute))
+    }
     environment.prepareForOutage()
     for token in environment.registeringTokens.union(environment.listingTokens) { admit(token) }
   }

@@ -54,12 +54,14 @@ package struct Answer<Reply: Sendable>: Sendable {
   /// Set if the agent's cache had the answer already: the seconds for which it may have been out of date.
   package var cacheAge: UInt64?
 
+  @inline(__always)
   package init(value: Reply, index: UInt64) {
     self.value = value
     self.index = index
   }
 
   /// Another value with the same metadata.
+  @inline(__always)
   package func with<Other>(_ value: Other) -> Answer<Other> {
     var other = Answer<Other>(value: value, index: index)
     other.accessIndex = accessIndex

@@ -269,7 +269,10 @@ def test_own_instances_are_current_for_the_tokens_that_may_see_them_and_each_cha
     for port in 81, 82, 83:
         client.register("web", "own", client.ip, port)
         assert next_ports() == [0, port]
-    client.restart()
+        if port == 81:
+            client.restart()
+    client.kill()
+    client.start().wait_until_ready()
     client.register("web", "own", client.ip, 84)
     assert next_ports() == [0, 84]
     assert client.call("GET", WEB, token=blind) == []
@@ -334,6 +337,27 @@ def test_a_listed_service_can_be_in_a_namespace(binary):
         wait_until("the agent has it", lambda: "the listed services are kept" in client.log.read_text())
         server.kill()
         assert resolve(client, "kept.service.shop.ns.consul") == ["192.0.2.1"]
+
+
+@pytest.mark.duration(15)
+def test_a_correction_shows_nothing_that_the_servers_have_just_hidden(cluster):
+    [server], [client] = cluster.servers, cluster.clients
+    client.register("web", "own", client.ip, 80)
+    token = create_token(client, READS_WEB)
+    assert len(client.call("GET", WEB, token=token)) == 2
+    assert client.call("GET", "/v1/agent/services", token=token)
+    [policy] = client.call("GET", "/v1/acl/token/self", token=token)["Policies"]
+    client.put(f"/v1/acl/policy/{policy['ID']}", policy | {"Rules": 'node_prefix "" { policy = "read" }'})
+    assert client.call("GET", WEB, token=token) == []
+    wait_until("the agent has the new policy", lambda: not client.call("GET", "/v1/agent/services", token=token), 10)
+    server.kill()
+    assert client.call("GET", WEB, token=token) == []
+    client.register("brief", "brief", client.ip, 81)
+    assert len(client.get("/v1/health/service/brief")) == 1
+    client.restart()
+    assert client.call("GET", WEB, token=token) == []
+    client.deregister("brief")
+    assert client.get("/v1/health/service/brief") == []
 
 
 def test_the_file_of_an_earlier_release_opens(binary):

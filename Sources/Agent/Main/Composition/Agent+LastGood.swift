@@ -103,6 +103,12 @@ extension Agent: KeeperEnvironment {
     return isKnown ? try? RequestAuthorization(token, in: scope, resolver).reader() : nil
   }
 
+  package func refreshPermissions(of token: String, _ changed: @escaping @Sendable () -> Void) {
+    guard let access else { return }
+    let before = try? access.authorizer(for: token).identity
+    access.find(token) { if (try? access.authorizer(for: token).identity) != before { changed() } }
+  }
+
   /// By itself, gossip tries a failed member only every 30 seconds, and forgets it in a restart.
   package func findServers(at addresses: [String]) {
     guard let pool = pools.lan, !members.servers.contains(where: { $0.status == .alive }),

@@ -72,7 +72,12 @@ package final class AgentCache: Sendable {
   private static func typed<Reply>(_ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void)
     -> CacheRead.Completion
   {
-    { completion($0.map { $0.with($0.reply()) }) }
+    { result in
+      switch result {
+      case .success(let answer): completion(.success(answer.with(answer.reply())))
+      case .failure(let error): completion(.failure(error))
+      }
+    }
   }
 
   private func begin(
@@ -140,8 +145,9 @@ package final class AgentCache: Sendable {
       let time = archive.lastContactTime,
       question.corrected(answer: blank, by: archive.firstHand(for: entry.options)) != nil
     {
-      // The entry keeps it, so that watchers also learn when the last instance goes.
+      // It is kept, so that watchers also learn when the last instance goes.
       best = entry.last { KeptResult(.success(blank), confirmedAt: time) }
+      if let best { archive.save(best, of: entry, change: .index) }
     }
     guard let best, archive.mayServe(best, to: entry.options.token) else { return nil }
     return best.answer.map { question.isSafeWhenStale($0) } == false ? nil : best

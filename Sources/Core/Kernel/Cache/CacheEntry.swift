@@ -122,14 +122,15 @@ package final class CacheEntry: SweptEntry {
   /// Saves a result with a new index at once. Other changes are rare, and wait for `save`.
   private func changing(_ change: (inout State) -> Void) {
     let news = state.withLock { state -> (KeptResult, KeptResult.Change)? in
-      let wasWhole = state.core.last?.answer?.isFiltered == false
+      let wasWhole = state.core.last?.isWhole
       change(&state)
       guard let last = state.core.last else { return nil }
       // An answer without an index gets a new version every ten seconds.
       let period = state.core.canBlock ? 0 : UInt64(truncatingIfNeeded: last.confirmedAt / 10)
       let version = last.answer.map { ($0.isFiltered ? ~$0.index : $0.index) &+ period } ?? 0
       state.isUnsaved = exchange(&state.savedVersion, with: version) == version
-      return state.isUnsaved ? nil : (last, wasWhole && last.answer?.isFiltered != false ? .lostPermission : .index)
+      if state.isUnsaved { return nil }
+      return (last, last.isWhole || wasWhole == false ? .index : wasWhole == nil ? .missingPermission : .lostPermission)
     }
     if let (kept, change) = news { context.lastGood?.save(kept, of: self, change: change) }
   }

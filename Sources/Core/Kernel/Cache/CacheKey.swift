@@ -17,9 +17,9 @@ package struct CacheKey: Hashable, Sendable {
     var hasher = Hasher()
     hasher.combine(ObjectIdentifier(type(of: query)))
     query.hash(into: &hasher)
-    hasher.combine(datacenter)
+    if !datacenter.isEmpty { hasher.combine(datacenter) }
     hasher.combine(token)
-    hasher.combine(scope)
+    if !scope.isDefault { hasher.combine(scope) }
     digest = hasher.finalize()
   }
 
@@ -28,7 +28,10 @@ package struct CacheKey: Hashable, Sendable {
       && isEqual(a.query, b.query)
   }
 
-  private static func isEqual<Query: Equatable>(_ query: Query, _ other: Any) -> Bool { query == other as? Query }
+  private static func isEqual<Query: Equatable>(_ query: Query, _ other: Any) -> Bool {
+    guard let other = other as? Query else { return false }
+    return query == other
+  }
 
   package func hash(into hasher: inout Hasher) {
     hasher.combine(digest)

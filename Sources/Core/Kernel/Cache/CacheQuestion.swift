@@ -87,7 +87,12 @@ extension CacheQuestion {
     _ servers: any Backend, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (UntypedResult) -> Void
   ) -> (any PendingQuery)? {
-    fetch(from: servers, options, on: loop) { completion($0.map { $0.with($0.value) }) }
+    fetch(from: servers, options, on: loop) { result in
+      switch result {
+      case .success(let answer): completion(.success(answer.with(answer.value)))
+      case .failure(let error): completion(.failure(error))
+      }
+    }
   }
 }
 

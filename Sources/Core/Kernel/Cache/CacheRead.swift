@@ -65,7 +65,9 @@ final class CacheRead: PendingQuery {
   }
 
   private func perform(_ step: ReadState.Step, of read: ReadState, _ contact: ServerContact) {
-    let isShownAsItIs = read.fallback == .never || contact.isLost
+    var isShownAsItIs: Bool {
+      read.fallback == .never || contact.isLost || (contact == .steady && !entry.hasRaisedIndex)
+    }
     switch step {
     case .keepWaiting, .askServer, .askLeader:
       if contact.isLost, read.fallback == .whenInterrupted, read.heldIndex == 0 { setTimer(LastGood.patience) }

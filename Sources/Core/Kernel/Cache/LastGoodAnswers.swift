@@ -19,7 +19,13 @@ package enum ReadFallback: Sendable { case never, inOutage, whenInterrupted }
 /// What the servers last said to a question: an answer or a denial. Proxies need a denial as much as any other answer.
 package struct KeptResult: Sendable {
   /// How a result differs from the one that was saved before, which decides how soon it is written.
-  package enum Change: Sendable { case time, index, lostPermission }
+  package enum Change: Sendable {
+    case time, index
+    /// The first result of an entry is filtered or denied.
+    case missingPermission
+    /// The result is filtered or denied, and the one before was not.
+    case lostPermission
+  }
 
   package var result: UntypedResult
   /// When a server last had it, in seconds since 1970.
@@ -31,6 +37,7 @@ package struct KeptResult: Sendable {
   }
 
   var answer: UntypedAnswer? { if case .success(let answer) = result { answer } else { nil } }
+  var isWhole: Bool { answer?.isFiltered == false }
 
   /// The index decides between results of about the same time. It cannot decide alone, since a restore may lower it.
   func supersedes(_ other: KeptResult?) -> Bool {

@@ -122,10 +122,12 @@ package final class RemoteTokenResolver: AuthorizerResolver {
 
   /// Whether the token's permissions are known without a server.
   ///
-  /// - Parameter kept: its last good description, which is used if nothing is cached.
+  /// - Parameter kept: its last good description, which is used unless a recent one is cached.
   package func recalls(_ token: String, kept: () -> TokenRead.Found?) -> Bool {
-    if isCached(token) { return true }
-    guard let found = kept(), found.isValid(in: datacenter), found.isExpanded else { return false }
+    if let known = cache.withLock({ $0.known[Self.secret(token)] }), known.fetchedAt + lifetime > clock() {
+      return true
+    }
+    guard let found = kept(), found.isValid(in: datacenter), found.isExpanded else { return isCached(token) }
     store(TokenExpansion.withSyntheticPolicies(found), Self.secret(token))
     return true
   }

@@ -114,6 +114,7 @@ final class ClientAgent: KeeperEnvironment {
 
   func knownReader(token: String, in scope: Scope) -> Reader? { registrations.reader() }
   func findServers(at addresses: [String]) {}
+  func refreshPermissions(of token: String, _ changed: @escaping @Sendable () -> Void) {}
   func serversReturned() {}
   func prepareForOutage() {}
 

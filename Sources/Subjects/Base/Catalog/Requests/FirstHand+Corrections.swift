@@ -117,6 +117,12 @@ extension FirstHand {
   private func current(_ kept: Row<HealthCheck>) -> Row<HealthCheck>? {
     guard isOwn(kept.value), !kept.value.belongsToServers else { return kept }
     let own = checks[kept.value.owner]?.first { $0.value.checkID == kept.value.checkID }
+    if let own, let registration = services[kept.value.owner], registration.isPermitted,
+      own.value.serviceName == kept.value.serviceName,
+      own.value.serviceTags != kept.value.serviceTags, own.value.serviceTags == registration.service.value.tags
+    {
+      return own
+    }
     return own.map { kept.with(status: $0.value.status, output: $0.value.output) }
   }
 
