@@ -6,7 +6,10 @@ import Testing
 @Suite struct CompletionTests {
   @Test(arguments: [
     ("consul oper", ["operator"]),
-    ("consul operator ", ["autopilot", "diagnose", "preflight", "raft", "requests", "state", "throttle", "usage"]),
+    (
+      "consul operator ",
+      ["accept-cluster", "autopilot", "diagnose", "preflight", "raft", "requests", "state", "throttle", "usage"]
+    ),
     ("consul operator raft l", ["list-peers"]), ("consul operator raft list-peers -st", ["-stale"]),
     ("consul kv get -det", ["-detailed"]), ("consul nonsense ", []), ("consul", []),
     ("consul -auto", ["-autocomplete-install", "-autocomplete-uninstall"]),

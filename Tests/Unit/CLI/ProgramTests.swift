@@ -228,7 +228,7 @@ struct ProgramTests {
       (["members"], #"Error retrieving members: Get "http://127.118.2.1:8500/v1/agent/members?segment=_all": "#),
       (["leave"], #"Error leaving: Put "http://127.118.2.1:8500/v1/agent/leave": "#),
       (["catalog", "services"], #"Error listing services: Get "http://127.118.2.1:8500/v1/catalog/services": "#),
-      (["watch", "-type=nodes"], #"Error querying Consul agent: Get "http://127.118.2.1:8500/v1/status/leader": "#),
+      (["watch", "-type=nodes"], #"Error querying Consul agent: Get "http://127.118.2.1:8500/v1/agent/version": "#),
     ] {
       let captured = CapturedConsole()
       let code = await CommandLineInterface.run(

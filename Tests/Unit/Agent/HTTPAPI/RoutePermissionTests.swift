@@ -65,7 +65,7 @@ import Testing
     "DELETE /v1/operator/keyring", "PUT /v1/internal/service-virtual-ip", "POST /v1/agent/connect/proxy/",
     "PUT /v1/operator/feature/", "PUT /v1/operator/state/compare", "PUT /v1/operator/throttles",
     "DELETE /v1/operator/throttles", "PUT /v1/operator/state/repair", "PUT /v1/connect/intentions/audit",
-    "POST /v1/agent/connect/audit",
+    "POST /v1/agent/connect/audit", "PUT /v1/operator/accept-cluster",
     "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/", "PUT /v1/partition", "PUT /v1/partition/",
     "DELETE /v1/partition/",
   ]
@@ -405,6 +405,7 @@ import Testing
     "GET /v1/operator/diagnose": [Case(needs: [.operatorRead])],
     "GET /v1/agent/requests": [Case(needs: [.agentRead("s1")])],
     "GET /v1/operator/usage": [Case(needs: [.operatorRead])],
+    "PUT /v1/operator/accept-cluster": [Case(needs: [.operatorWrite])],
     "GET /v1/operator/throttles": [Case(needs: [.operatorRead])],
     "PUT /v1/operator/throttles": [Case(body: #"{"Address": "192.0.2.1", "Rate": 1}"#, needs: [.operatorWrite])],
     "DELETE /v1/operator/throttles": [Case(path: "?address=192.0.2.1", needs: [.operatorWrite])],

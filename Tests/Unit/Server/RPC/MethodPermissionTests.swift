@@ -59,7 +59,7 @@ import Testing
     "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
     "Operator.AutopilotSetConfiguration", "Operator.ThrottleApply", "ACL.TokenRecord", "Intention.AuditReport",
     "Intention.AuditAllow", "Intention.AuditBlindSpot", "Internal.AssignManualServiceVIPs",
-    "FederationState.Apply",
+    "FederationState.Apply", "Operator.AcceptCluster",
     "Operator.CompareStates", "Namespace.Write", "Namespace.Delete", "Partition.Write", "Partition.Delete",
   ]
 
@@ -308,6 +308,7 @@ import Testing
     read([.operatorRead], .denied, secret: "") { _ in AutopilotGetConfiguration() },
     write([.operatorWrite]) { _ in AutopilotSetConfiguration(AutopilotConfiguration()) },
     write([.operatorWrite]) { _ in CompareStates() },
+    write([.operatorWrite]) { _ in ClusterAcceptance() },
     read([.operatorRead], .denied, secret: "") { _ in ThrottleList() },
     // Whoever knows a secret may say that it was used. `RoutePermissionTests` has the filtering of audited calls.
     open("ACL.TokenUseReport"), open("ACL.RecordingReport"), open("ACL.RecordingCheck"), open("Intention.AuditList"),
