@@ -15,6 +15,8 @@ struct AnswerFile: Record {
   var scope = ""
   var salt = Bytes()
   var cluster = KnownCluster()
+  /// How often the agent has started with this file.
+  var restarts: UInt64 = 0
   var tokens: [KeptToken] = []
   var answers: [SealedAnswer] = []
 
@@ -70,6 +72,7 @@ struct AnswerFile: Record {
     $0.field("Salt", \.salt)
     $0.field("Servers", \.cluster.servers)
     $0.field("ClusterID", \.cluster.id)
+    $0.field("Restarts", \.restarts)
     $0.field("Tokens", \.tokens)
     $0.field("Answers", \.answers)
   }

@@ -11,8 +11,7 @@ extension AnswerKeeper: LastGoodAnswers {
   /// The most tokens that the servers are asked about in one minute.
   private static let confirmationsMax = 1024
   private static let raisedIndexSuffix = Array("raised index".utf8)
-  private static let processMark = Bytes((0..<8).map { _ in .random(in: .min ... .max) })
-  /// An earlier process may have crashed with further indexes shown, but not written.
+  /// Each earlier process may have crashed with further indexes shown, but not written.
   private static let unwrittenRaisesMax: UInt64 = 32
 
   private var archive: AnswerArchive { writer.archive }
@@ -49,14 +48,16 @@ extension AnswerKeeper: LastGoodAnswers {
 
   package func save(raisedIndex: UInt64, of entry: CacheEntry) {
     put(
-      StoredAnswer(reply: Self.processMark, index: raisedIndex), named: entry.storedName + Self.raisedIndexSuffix,
+      StoredAnswer(reply: Bytes(writer.restarts.packed), index: raisedIndex),
+      named: entry.storedName + Self.raisedIndexSuffix,
       token: entry.options.token)
   }
 
   package func savedRaisedIndex(of entry: CacheEntry) -> UInt64? {
     guard entry.question.category(for: entry.options.token) == .discovery else { return nil }
     let saved = archive.find(entry.storedName + Self.raisedIndexSuffix, token: entry.options.token)?.content
-    return saved.map { $0.reply == Self.processMark ? $0.index : $0.index &+ Self.unwrittenRaisesMax }
+    guard let saved, let restarts = try? UInt64(packed: saved.reply.bytes) else { return nil }
+    return saved.index &+ Self.unwrittenRaisesMax &* (writer.restarts &- restarts)
   }
 
   package func keep(_ bytes: [UInt8]?, named name: String, token: String) {

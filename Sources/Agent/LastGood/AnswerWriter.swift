@@ -24,6 +24,8 @@ final class AnswerWriter: Sendable {
   private static let failures = MetricsRegistry.shared.counter("last_good.failures")
 
   let archive: AnswerArchive
+  /// It is on disk before the agent answers anything, so no two processes have the same number.
+  let restarts: UInt64
   private let logger: Logger
   private let worker = WorkerThread(name: "last-good")
   private let state: Mutex<State>
@@ -33,7 +35,8 @@ final class AnswerWriter: Sendable {
     let file = Self.read(settings, logger)
     archive = AnswerArchive(settings, file)
     state = Mutex(State(cluster: file?.cluster ?? KnownCluster()))
-    if !settings.isEnabled || !settings.persists { write(settings) }
+    restarts = file.map { $0.restarts &+ 1 } ?? 0
+    if file != nil || !settings.isEnabled || !settings.persists { write(settings) }
   }
 
   private static func read(_ settings: LastGoodSettings, _ logger: Logger) -> AnswerFile? {
@@ -111,6 +114,7 @@ final class AnswerWriter: Sendable {
     var file = archive.file
     file.scope = settings.scope
     file.cluster = cluster
+    file.restarts = restarts
     let temporary = path + ".tmp"
     let size = file.answers.reduce(0) { $0 + $1.size }
     state.withLock { $0.nextWrite = .now() + .seconds(1 + Int64(size / Self.bytesPerSecond)) }
