@@ -42,6 +42,8 @@ def _outage(run: Run, fault: str) -> Figures:
     with cluster(run, clients=1) as datacenter:
         [client] = datacenter.clients
         _register(client, 1)
+        # A follower learns of a commit only with the next message of the leader.
+        wait_until("every server has the service", lambda: all(_addresses(server) for server in datacenter.servers))
         wait_until("the name resolves", lambda: _addresses(client))
         away = datacenter.servers[:2] if fault == "no_quorum" else datacenter.servers
         for server in away:
