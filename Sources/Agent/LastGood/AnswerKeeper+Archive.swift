@@ -32,7 +32,9 @@ extension AnswerKeeper: LastGoodAnswers {
     var rank: SealedAnswer.Rank = entry.isListed ? .listed : kept.isEmpty ? .empty : .ordinary
     switch entry.question.category(for: entry.options.token) {
     case .keys(let key) where !settings.lists(key: key): rank = .inMemory
-    case .ownToken where kept.isEmpty: return entry.options.datacenter.isEmpty ? forget(token: entry.options.token) : ()
+    case .ownToken where kept.isEmpty:
+      if entry.options.datacenter.isEmpty { forget(token: entry.options.token) }
+      return
     default: break
     }
     admit(entry.options.token)
@@ -108,7 +110,10 @@ extension AnswerKeeper: LastGoodAnswers {
     let (query, options) = TokenRead.describing(token, in: cache.datacenter)
     cache.query(query, options, on: loop) { [self] result in
       guard case .success(let answer) = result, answer.lastGoodAge == nil, !contact.isLost else { return }
-      guard let found = answer.value else { return needsSurvey ? () : forget(token: token) }
+      guard let found = answer.value else {
+        if !needsSurvey { forget(token: token) }
+        return
+      }
       if archive.confirm(token, expiration: found.token.expirationTime) { writer.setNeedsWriting() }
     }
   }

@@ -110,7 +110,10 @@ final class AnswerWriter: Sendable {
 
   private func write(_ settings: LastGoodSettings) {
     guard let path = settings.path else { return }
-    guard settings.isEnabled, settings.persists else { return (try? FileSystem.removeFile(path)) ?? () }
+    guard settings.isEnabled, settings.persists else {
+      try? FileSystem.removeFile(path)
+      return
+    }
     var file = archive.file
     file.scope = settings.scope
     file.cluster = cluster

@@ -56,7 +56,10 @@ struct Reachability: Sendable {
     nextSurvey = start + .nanoseconds(.random(in: shortest...pause, using: &random))
     isReplaced =
       found.map { hasAnswers && !$0.isAccepted && !clusterID.isEmpty && !["", clusterID].contains($0.id) } ?? false
-    guard let found, !isReplaced else { return lostAt = lostAt ?? start }
+    guard let found, !isReplaced else {
+      lostAt = lostAt ?? start
+      return
+    }
     if !found.id.isEmpty { clusterID = isSuspected ? "" : found.id }
     if lostAt.take() != nil, hasAnswers { recovery = (start: now, unsettledAt: now) }
   }
