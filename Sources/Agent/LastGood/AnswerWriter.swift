@@ -15,6 +15,8 @@ final class AnswerWriter: Sendable {
     var sealedBytes = 0
     var isBusy = false
     var needsWriting = false
+    /// Whether the file may hold answers that their token is no longer allowed to read.
+    var isFileSuspect = false
     var nextWrite = NIODeadline.distantPast
     var hasFailed = false
   }
@@ -24,7 +26,7 @@ final class AnswerWriter: Sendable {
   private static let failures = MetricsRegistry.shared.counter("last_good.failures")
 
   let archive: AnswerArchive
-  /// It is on disk before the agent answers anything, so no two processes have the same number.
+  /// It is written before the agent answers anything, so no two processes have the same number unless that write fails.
   let restarts: UInt64
   private let logger: Logger
   private let worker = WorkerThread(name: "last-good")
@@ -59,14 +61,19 @@ final class AnswerWriter: Sendable {
   }
 
   func add(_ result: UntypedResult, of entry: CacheEntry, label: SealedAnswer) {
-    state.withLock { $0.unsealed[ObjectIdentifier(entry)] = (entry, result, label) }
+    state.withLock { state in
+      state.unsealed[ObjectIdentifier(entry)] = (entry, result, label)
+      state.isFileSuspect = true
+    }
   }
 
   /// - Parameter isUrgent: whether the file has something that it must not have.
   func setNeedsWriting(isUrgent: Bool = false) {
     state.withLock { state in
       state.needsWriting = true
-      if isUrgent { state.nextWrite = .distantPast }
+      guard isUrgent else { return }
+      state.nextWrite = .distantPast
+      state.isFileSuspect = true
     }
   }
 
@@ -114,6 +121,7 @@ final class AnswerWriter: Sendable {
       try? FileSystem.removeFile(path)
       return
     }
+    let isOldFileSuspect = state.withLock { exchange(&$0.isFileSuspect, with: !$0.unsealed.isEmpty) }
     var file = archive.file
     file.scope = settings.scope
     file.cluster = cluster
@@ -129,15 +137,15 @@ final class AnswerWriter: Sendable {
       state.withLock { $0.hasFailed = false }
     } catch {
       Self.failures.increment()
-      // The old file may hold what a deleted token has read.
-      for path in [temporary, path] { try? FileSystem.removeFile(path) }
+      try? FileSystem.removeFile(temporary)
+      if isOldFileSuspect { try? FileSystem.removeFile(path) }
       let isFirst = state.withLock { state in
         state.needsWriting = true
         return !exchange(&state.hasFailed, with: true)
       }
       guard isFirst else { return }
       logger.error(
-        "cannot store the last good answers, so a restart would lose them",
+        "cannot store the last good answers, so a restart may lose them",
         metadata: ["path": "\(path)", "error": "\(error)"])
     }
   }

@@ -179,7 +179,7 @@ def test_answers_go_on_while_their_file_cannot_be_written_and_it_is_written_once
         register(client, "web", 1)
         client.get(WEB)
         wait_until("the failure is logged", lambda: "cannot store the last good answers" in client.log.read_text())
-        assert not file.exists()
+        wait_until("the outdated file is removed", lambda: not file.exists())
         server.kill()
         assert identifiers(client.request("GET", WEB)) == ["web-1"]
 
@@ -188,6 +188,12 @@ def test_answers_go_on_while_their_file_cannot_be_written_and_it_is_written_once
         client.kill()
         client.start().wait_until_ready()
         assert identifiers(client.request("GET", WEB)) == ["web-1"]
+
+        # No server has said anything since the file was written, so failed writes leave it in place.
+        wait_until("no write is under way", lambda: block(obstacle))
+        for _ in range(2):
+            client.restart()
+            assert identifiers(client.request("GET", WEB)) == ["web-1"]
 
 
 def reload(agent, **options):
