@@ -224,10 +224,10 @@ package final class AnswerKeeper: Sendable {
         logger.warning(
           "no server answers, serving the last good answers", metadata: ["answers": "\(writer.archive.usage.count)"])
       }
-      for entry in entries { entry.stopFeed() }
+      for entry in entries { entry.stopUpdater() }
     } else if old.isLost, !new.isLost {
       if knowsServers { logger.info("a server answers again") }
-      for entry in entries { entry.resumeFeed() }
+      for entry in entries { entry.resumeUpdater() }
       environment?.serversReturned()
       confirmTokens()
     }

@@ -161,7 +161,7 @@ package final class AgentCache: Sendable {
     }
   }
 
-  /// Removes all entries and stops their feeds.
+  /// Removes all entries and stops their updaters.
   package func shutdown() {
     table.endAll()
     context.streams?.shutdown()

@@ -3,7 +3,7 @@ import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
-/// The answer to one question for one token. It runs the feed that `CacheEntryState` asks for, and wakes the reads that wait.
+/// The answer to one question for one token. It runs the updater that `CacheEntryState` asks for, and wakes the reads that wait.
 package final class CacheEntry: SweptEntry {
   private struct State {
     var core: CacheEntryState
@@ -12,7 +12,7 @@ package final class CacheEntry: SweptEntry {
     var stream: (any EventStream)?
     var pending: (any PendingQuery)?
     /// The events that wait for a survey of the servers, and those behind them.
-    var delayed: [(event: FeedEvent, attempt: Int)] = []
+    var delayed: [(event: CacheUpdate, attempt: Int)] = []
     /// Whether `core.last` may differ from what the archive has, if only in its time.
     var isUnsaved = false
     var savedVersion: UInt64?
@@ -23,7 +23,7 @@ package final class CacheEntry: SweptEntry {
   package let options: QueryOptions
   let held = HeldReply()
   private let context: CacheContext
-  /// Runs the feed. It is the loop of the first read.
+  /// Runs the updater. It is the loop of the first read.
   private let loop: any EventLoop
   private let state: Mutex<State>
 
@@ -40,33 +40,34 @@ package final class CacheEntry: SweptEntry {
     if let index = context.lastGood?.savedRaisedIndex(of: self) { state.withLock { $0.core.raisedIndex.value = index } }
   }
 
-  /// A read may have started the feed just after the entry has left the table.
+  /// A read may have started the updater just after the entry has left the table.
   deinit { state.withLock { $0.pending }?.cancel() }
 
-  /// A stream costs a server memory, and the archive has what is needed of an entry without a feed.
+  /// A stream costs a server memory, and the archive has what is needed of an entry without an updater.
   package var standing: EntryStanding {
     state.withLock { state in
       if !state.reads.isEmpty || state.core.isListed { return .inDemand }
-      if state.core.feed == .none { return state.core.last == nil ? .empty : .expiring(after: .minutes(1)) }
-      return state.core.feed == .stream ? .expiring(after: .minutes(20)) : .ordinary
+      if state.core.updater == .none { return state.core.last == nil ? .empty : .expiring(after: .minutes(1)) }
+      return state.core.updater == .stream ? .expiring(after: .minutes(20)) : .ordinary
     }
   }
 
   package var isListed: Bool { state.withLock { $0.core.isListed } }
   package var last: KeptResult? { state.withLock { $0.core.last } }
-  var fed: UntypedAnswer? { state.withLock { $0.core.fed } }
-  var isOnlyKept: Bool { state.withLock { $0.reads.isEmpty && $0.core.feed == .none } }
+  var latestUpdate: UntypedAnswer? { state.withLock { $0.core.latestUpdate } }
+  var isOnlyKept: Bool { state.withLock { $0.reads.isEmpty && $0.core.updater == .none } }
   var hasRaisedIndex: Bool { state.withLock { $0.core.raisedIndex.value > 0 } }
 
   // MARK: Reads
 
   /// A read that has to wait is registered in the same step, so that it misses no change.
   func advance(
-    _ read: CacheRead, _ progress: inout ReadState, lastGood: UntypedResult?, _ situation: CacheEntryState.Situation
-  ) -> (step: ReadState.Step, startsFeed: Bool) {
+    _ read: CacheRead, _ progress: inout ReadState, lastGood: UntypedResult?,
+    _ conditions: CacheEntryState.ReadConditions
+  ) -> (step: ReadState.Step, startsUpdater: Bool) {
     state.withLock { state in
       defer { state.reads[ObjectIdentifier(read)] = progress.phase == .over ? nil : read }
-      return state.core.advance(&progress, lastGood: lastGood, situation)
+      return state.core.advance(&progress, lastGood: lastGood, conditions)
     }
   }
 
@@ -102,7 +103,7 @@ package final class CacheEntry: SweptEntry {
       position: answer.position, isFiltered: answer.isFiltered, facts: corrected == nil ? nil : facts?.version)
     let hasRisen = state.withLock { state in
       let before = state.core.raisedIndex.value
-      let highest = max(state.core.last?.answer?.index ?? 0, state.core.fed?.index ?? 0)
+      let highest = max(state.core.last?.answer?.index ?? 0, state.core.latestUpdate?.index ?? 0)
       shown.index = state.core.raisedIndex.index(of: origin, highest: highest) { question.stored(shown).hashValue }
       return state.core.raisedIndex.value > before
     }
@@ -135,12 +136,12 @@ package final class CacheEntry: SweptEntry {
     if let (kept, change) = news { context.lastGood?.save(kept, of: self, change: change) }
   }
 
-  /// Brings the archive up to date, also with the time up to which the feed has confirmed the answer.
+  /// Brings the archive up to date, also with the time up to which the updater has confirmed the answer.
   package func save() {
     let time = context.confirmationTime
     let unsaved = state.withLock { state in
       state.core.confirm(at: time)
-      return exchange(&state.isUnsaved, with: false) || state.core.isFeeding ? state.core.last : nil
+      return exchange(&state.isUnsaved, with: false) || state.core.isUpdating ? state.core.last : nil
     }
     if let unsaved { context.lastGood?.save(unsaved, of: self, change: .time) }
   }
@@ -157,7 +158,7 @@ package final class CacheEntry: SweptEntry {
 
   package func forgetLast() { state.withLock { $0.core.last = nil } }
 
-  // MARK: The feed
+  // MARK: The updater
 
   /// A listed entry is kept current whether anybody reads it or not.
   package func setListed(_ isListed: Bool) {
@@ -165,28 +166,28 @@ package final class CacheEntry: SweptEntry {
     changing { state in
       state.core.isListed = isListed
       state.savedVersion = nil
-      if isListed { state.core.chooseFeed(for: .cache, mayStream: mayStream, now: loop.now) }
+      if isListed { state.core.chooseUpdater(for: .cache, mayStream: mayStream, now: loop.now) }
     }
-    resumeFeed()
+    resumeUpdater()
   }
 
-  package func resumeFeed() {
-    if state.withLock({ $0.core.isFollowed }), !context.contact.isLost { startFeed() }
+  package func resumeUpdater() {
+    if state.withLock({ $0.core.isFollowed }), !context.contact.isLost { startUpdater() }
   }
 
-  func startFeed() {
-    guard loop.inEventLoop else { return loop.execute { self.startFeed() } }
+  func startUpdater() {
+    guard loop.inEventLoop else { return loop.execute { self.startUpdater() } }
     let begun = state.withLock { state -> (attempt: Int, position: ReadPosition, stream: (any EventStream)?)? in
       guard let position = state.core.beginAttempt() else { return nil }
       if position == .start {
-        let service = state.core.feed == .stream ? question.streamedService : nil
+        let service = state.core.updater == .stream ? question.streamedService : nil
         let index = state.core.last?.answer?.index ?? 0
         state.stream = service.flatMap { context.streams?.stream(of: $0, options, notBefore: index) }
       }
       return (state.core.attempt, position, state.stream)
     }
     guard let (attempt, position, stream) = begun else { return }
-    let report: @Sendable (FeedEvent) -> Void = { [weak self] in self?.received($0, attempt: attempt) }
+    let report: @Sendable (CacheUpdate) -> Void = { [weak self] in self?.received($0, attempt: attempt) }
     let pending = if let stream { stream.open(report) } else { fetch(after: position, report) }
     let isCurrent = state.withLock { state in
       if state.core.attempt == attempt { state.pending = pending }
@@ -195,7 +196,7 @@ package final class CacheEntry: SweptEntry {
     if !isCurrent { pending?.cancel() }
   }
 
-  private func fetch(after position: ReadPosition, _ report: @escaping @Sendable (FeedEvent) -> Void) -> (
+  private func fetch(after position: ReadPosition, _ report: @escaping @Sendable (CacheUpdate) -> Void) -> (
     any PendingQuery
   )? {
     var options = options
@@ -213,7 +214,7 @@ package final class CacheEntry: SweptEntry {
     }
   }
 
-  private func received(_ event: FeedEvent, attempt: Int) {
+  private func received(_ event: CacheUpdate, attempt: Int) {
     let needsSurvey =
       switch event {
       case .answer: context.needsSurvey(after: nil)
@@ -239,8 +240,8 @@ package final class CacheEntry: SweptEntry {
     }
   }
 
-  private func take(_ event: FeedEvent, attempt: Int) {
-    if context.contact.isLost { return stopFeed() }
+  private func take(_ event: CacheUpdate, attempt: Int) {
+    if context.contact.isLost { return stopUpdater() }
     var isReusable = true
     if case .answer(let answer, _) = event, !question.canBlock { isReusable = question.stored(answer) != nil }
     if case .failed(.tokenNotFound, _) = event { context.tokenNotFound(options.token, in: options.datacenter) }
@@ -250,7 +251,7 @@ package final class CacheEntry: SweptEntry {
     let now = loop.now
     var effects: (news: ReadState.Event, pause: TimeAmount?)?
     changing { state in
-      guard state.core.attempt == attempt, state.core.isFeeding else { return }
+      guard state.core.attempt == attempt, state.core.isUpdating else { return }
       effects = state.core.take(event, isReusable: isReusable, at: time, now: now)
       guard case .answer = event, effects?.pause != nil else { return }
       var allowance = state.allowance ?? FetchAllowance(burst: rate.burst, now: now.uptimeNanoseconds)
@@ -263,24 +264,24 @@ package final class CacheEntry: SweptEntry {
     if let pause = effects.pause {
       let latest = state.withLock { $0.core.attempt }
       loop.scheduleTask(in: pause) { [weak self] in
-        if let self, state.withLock({ $0.core.attempt }) == latest { startFeed() }
+        if let self, state.withLock({ $0.core.attempt }) == latest { startUpdater() }
       }
     }
     tellReads(effects.news)
   }
 
-  /// Nothing retries during an outage. `resumeFeed` continues afterwards.
-  package func stopFeed(forGood: Bool = false) {
+  /// Nothing retries during an outage. `resumeUpdater` continues afterwards.
+  package func stopUpdater(forGood: Bool = false) {
     save()
     state.withLock { state in
-      state.core.stopFeed(forGood: forGood)
+      state.core.stopUpdater(forGood: forGood)
       state.stream = nil
       return state.pending.take()
     }?.cancel()
     tellReads(forGood ? .streamFailed : .changed)
   }
 
-  package func end() { stopFeed(forGood: true) }
+  package func end() { stopUpdater(forGood: true) }
 }
 
 /// The last reply that a server has sent for an entry. A server that would send the same again only confirms its digest (wire/rpc.md,

@@ -5,9 +5,9 @@ import NIOCore
 /// Decides whether an entry is fresh enough for a read, how it is kept current, and what happens without servers. A pure core.
 struct CacheEntryState: Sendable {
   /// How the entry gets its answers, besides those that reads bring.
-  enum Feed { case none, onDemand, blockingQuery, stream }
+  enum UpdaterKind { case none, onDemand, blockingQuery, stream }
 
-  struct Situation {
+  struct ReadConditions {
     var contact: ServerContact
     /// See `Backend.leaderSilence`.
     var leaderSilence: GoDuration?
@@ -23,13 +23,13 @@ struct CacheEntryState: Sendable {
   var raisedIndex = RaisedIndex()
   /// The latest result from any source.
   var last: KeptResult?
-  /// The latest answer of the feed. Reads do not replace it: the feed may be behind them, and its readers must never go back.
-  private(set) var fed: UntypedAnswer?
-  private(set) var feed = Feed.none
-  /// Counts the attempts of the feed, and each one that is given up.
+  /// The latest answer of the updater. Reads do not replace it: the updater may be behind them, and its readers must never go back.
+  private(set) var latestUpdate: UntypedAnswer?
+  private(set) var updater = UpdaterKind.none
+  /// Counts the attempts of the updater, and each one that is given up.
   private(set) var attempt = 0
-  private(set) var isFeeding = false
-  /// Since when `fed` may be out of date; nil while a server keeps it current.
+  private(set) var isUpdating = false
+  /// Since when `latestUpdate` may be out of date; nil while a server keeps it current.
   private var unconfirmedSince: NIODeadline?
   private var isReusable = true
   private var failures = 0
@@ -38,18 +38,18 @@ struct CacheEntryState: Sendable {
 
   init(canBlock: Bool) { self.canBlock = canBlock }
 
-  var isFollowed: Bool { feed == .blockingQuery || feed == .stream }
+  var isFollowed: Bool { updater == .blockingQuery || updater == .stream }
 
   // MARK: Reads
 
   /// - Parameter lastGood: what the read would get, if it wants the last good answer and there is one.
-  /// - Returns: the next step of the read, and whether the feed has to start.
-  mutating func advance(_ read: inout ReadState, lastGood: UntypedResult?, _ situation: Situation) -> (
-    step: ReadState.Step, startsFeed: Bool
+  /// - Returns: the next step of the read, and whether the updater has to start.
+  mutating func advance(_ read: inout ReadState, lastGood: UntypedResult?, _ conditions: ReadConditions) -> (
+    step: ReadState.Step, startsUpdater: Bool
   ) {
     assert(read.phase != .over)
-    let hadFeed = feed != .none
-    let step = lastGood.map { read.step(withLastGood: $0, situation.contact) } ?? step(&read, situation)
+    let hadUpdater = updater != .none
+    let step = lastGood.map { read.step(withLastGood: $0, conditions.contact) } ?? step(&read, conditions)
     switch step {
     case .keepWaiting: break
     case .waitForEntry: read.phase = .waitingForEntry
@@ -60,11 +60,11 @@ struct CacheEntryState: Sendable {
     case .answerFromEntry, .answerFromServer, .answerLastGood: read.phase = .over
     }
     // A read without any answer does not wait for the end of a back-off.
-    let isNeeded = read.phase == .waitingForEntry && (fed == nil || feed == .onDemand)
-    return (step, !isFeeding && !situation.contact.isLost && (isNeeded || (!hadFeed && feed != .none)))
+    let isNeeded = read.phase == .waitingForEntry && (latestUpdate == nil || updater == .onDemand)
+    return (step, !isUpdating && !conditions.contact.isLost && (isNeeded || (!hadUpdater && updater != .none)))
   }
 
-  private mutating func step(_ read: inout ReadState, _ situation: Situation) -> ReadState.Step {
+  private mutating func step(_ read: inout ReadState, _ conditions: ReadConditions) -> ReadState.Step {
     if read.phase == .waitingOutOutage {
       // It does not block again, since the caller may hold an index from before a restore.
       read.position = .start
@@ -72,26 +72,28 @@ struct CacheEntryState: Sendable {
       read.hasTimedOut = false
     }
     if let result = read.result {
-      guard case .failure = result, feed == .onDemand, isReusable, let answer = aged(situation),
+      guard case .failure = result, updater == .onDemand, isReusable, let answer = aged(conditions),
         read.freshness?.acceptsAfterError(age: answer.cacheAge ?? 0) == true
       else { return .answerFromServer(result) }
       return .answerFromEntry(answer)
     }
     if read.phase == .waitingForServer {
-      let givesUp = read.hasTimedOut && read.heldIndex == 0 && situation.contact.isLost
+      let givesUp = read.hasTimedOut && read.heldIndex == 0 && conditions.contact.isLost
       return givesUp ? .answerFromServer(.failure(.noServers)) : .keepWaiting
     }
     if read.policy == .ask { return .askServer }
-    chooseFeed(for: read.policy, mayStream: read.mayStream, now: situation.now)
-    guard read.policy == .cache || feed == .stream, !situation.contact.isLost else { return .askServer }
+    chooseUpdater(for: read.policy, mayStream: read.mayStream, now: conditions.now)
+    guard read.policy == .cache || updater == .stream, !conditions.contact.isLost else { return .askServer }
     if read.policy == .askUnlessStreamed {
-      guard var answer = fed, unconfirmedSince == nil, situation.leaderSilence == nil else { return .askServer }
+      guard var answer = latestUpdate, unconfirmedSince == nil, conditions.leaderSilence == nil else {
+        return .askServer
+      }
       answer.isStreamed = false
       return .answerFromEntry(answer)
     }
-    guard var answer = aged(situation) else { return read.hasTimedOut ? .askServer : .waitForEntry }
+    guard var answer = aged(conditions) else { return read.hasTimedOut ? .askServer : .waitForEntry }
     let isFresh =
-      feed == .onDemand
+      updater == .onDemand
       ? isReusable && read.freshness?.accepts(age: answer.cacheAge ?? 0) != false
       : read.position.isBehind(answer.position)
     guard isFresh || read.isSatisfied else { return .waitForEntry }
@@ -100,23 +102,23 @@ struct CacheEntryState: Sendable {
     return .answerFromEntry(answer)
   }
 
-  mutating func chooseFeed(for policy: ReadState.Policy, mayStream: Bool, now: NIODeadline) {
-    guard feed == .none, policy != .askUnlessStreamed || exchange(&wasAskedWhileBusy, with: true) else { return }
+  mutating func chooseUpdater(for policy: ReadState.Policy, mayStream: Bool, now: NIODeadline) {
+    guard updater == .none, policy != .askUnlessStreamed || exchange(&wasAskedWhileBusy, with: true) else { return }
     if mayStream, now >= noStreamUntil {
-      feed = .stream
+      updater = .stream
     } else if policy == .cache {
-      feed = canBlock ? .blockingQuery : .onDemand
+      updater = canBlock ? .blockingQuery : .onDemand
     }
   }
 
-  /// The answer of the feed, with the time for which it may have been out of date.
-  private func aged(_ situation: Situation) -> UntypedAnswer? {
-    guard var answer = fed else { return nil }
-    let silence = UInt64(clamping: (situation.leaderSilence?.nanoseconds ?? 0) / 1_000_000)
-    let unconfirmed = unconfirmedSince.map { UInt64(clamping: (situation.now - $0).nanoseconds / 1_000_000) } ?? 0
+  /// The answer of the updater, with the time for which it may have been out of date.
+  private func aged(_ conditions: ReadConditions) -> UntypedAnswer? {
+    guard var answer = latestUpdate else { return nil }
+    let silence = UInt64(clamping: (conditions.leaderSilence?.nanoseconds ?? 0) / 1_000_000)
+    let unconfirmed = unconfirmedSince.map { UInt64(clamping: (conditions.now - $0).nanoseconds / 1_000_000) } ?? 0
     answer.cacheAge = max(silence, unconfirmed) / 1000
     answer.lastContactMilliseconds = max(answer.lastContactMilliseconds, silence)
-    if situation.leaderSilence != nil { answer.knownLeader = false }
+    if conditions.leaderSilence != nil { answer.knownLeader = false }
     return answer
   }
 
@@ -135,66 +137,66 @@ struct CacheEntryState: Sendable {
     if !onlyIfNewer || kept.supersedes(last) { last = kept }
   }
 
-  /// An answer that a feed has not changed was still right at `time`.
+  /// An answer that an updater has not changed was still right at `time`.
   mutating func confirm(at time: Int) {
-    if let fed, unconfirmedSince == nil { record(.success(fed), at: time, onlyIfNewer: true) }
+    if let latestUpdate, unconfirmedSince == nil { record(.success(latestUpdate), at: time, onlyIfNewer: true) }
   }
 
-  // MARK: The feed
+  // MARK: The updater
 
   /// - Returns: the position from which the attempt continues; nil if there is nothing to begin.
   mutating func beginAttempt() -> ReadPosition? {
-    guard feed != .none, !isFeeding else { return nil }
-    isFeeding = true
+    guard updater != .none, !isUpdating else { return nil }
+    isUpdating = true
     attempt += 1
-    return feed == .onDemand ? .start : fed?.position ?? .start
+    return updater == .onDemand ? .start : latestUpdate?.position ?? .start
   }
 
   /// - Parameter isReusable: false for an answer that is only good for the reads that wait for it.
   /// - Returns: what those reads have to hear, and the pause before the next attempt if there is to be one.
-  mutating func take(_ event: FeedEvent, isReusable: Bool, at time: Int, now: NIODeadline) -> (
+  mutating func take(_ event: CacheUpdate, isReusable: Bool, at time: Int, now: NIODeadline) -> (
     news: ReadState.Event, pause: TimeAmount?
   ) {
-    assert(isFeeding)
+    assert(isUpdating)
     switch event {
     case .answer(let answer, let isReplacement):
       // After a restore the index may be lower.
-      let replaces = isReplacement || feed == .onDemand || answer.index < fed?.index ?? 0
+      let replaces = isReplacement || updater == .onDemand || answer.index < latestUpdate?.index ?? 0
       let hasClockGoneBack = time < last?.confirmedAt ?? time
       record(.success(answer), at: time, onlyIfNewer: !replaces && !hasClockGoneBack)
-      fed = answer
+      latestUpdate = answer
       self.isReusable = isReusable
       failures = 0
-      unconfirmedSince = feed == .onDemand ? now : nil
-      isFeeding = feed == .stream
-      return (replaces ? .replaced : .changed, feed == .blockingQuery ? .zero : nil)
+      unconfirmedSince = updater == .onDemand ? now : nil
+      isUpdating = updater == .stream
+      return (replaces ? .replaced : .changed, updater == .blockingQuery ? .zero : nil)
     case .failed(let error, let pause):
-      isFeeding = false
+      isUpdating = false
       failures += 1
       unconfirmedSince = unconfirmedSince ?? now
       record(.failure(error), at: time)
-      if error.isRefusal { fed = nil }
+      if error.isRefusal { latestUpdate = nil }
       let retry = pause ?? TimeAmount(Self.backoff.delay(after: failures))
-      if fed != nil, isFollowed { return (.changed, retry) }
+      if latestUpdate != nil, isFollowed { return (.changed, retry) }
       // Unlike a stream, a query is held during an election and tries other servers.
-      let news: ReadState.Event = feed == .stream && !error.isRefusal ? .streamFailed : .entryFailed(error)
-      if !isListed, fed == nil { feed = .none }
+      let news: ReadState.Event = updater == .stream && !error.isRefusal ? .streamFailed : .entryFailed(error)
+      if !isListed, latestUpdate == nil { updater = .none }
       return (news, isListed ? retry : nil)
     case .unsupported:
-      stopFeed()
+      stopUpdater()
       noStreamUntil = now + Self.streamRefusalTime
-      feed = isListed ? .blockingQuery : .none
+      updater = isListed ? .blockingQuery : .none
       return (.changed, isListed ? .zero : nil)
     }
   }
 
-  /// The next attempt starts afresh, since `last` may get ahead of the feed meanwhile.
-  mutating func stopFeed(forGood: Bool = false) {
-    if forGood { feed = .none }
+  /// The next attempt starts afresh, since `last` may get ahead of the updater meanwhile.
+  mutating func stopUpdater(forGood: Bool = false) {
+    if forGood { updater = .none }
     attempt += 1
-    isFeeding = false
+    isUpdating = false
     failures = 0
-    fed = nil
+    latestUpdate = nil
   }
 }
 

@@ -14,13 +14,13 @@ final class CacheRead: PendingQuery {
     var timer: WaitTimer?
   }
 
-  /// How long a read waits for the first answer of a feed before it asks a server itself.
+  /// How long a read waits for the first answer of an updater before it asks a server itself.
   private static let firstAnswerTimeout = TimeAmount.seconds(10)
 
   let loop: any EventLoop
   private let cache: AgentCache
   private let entry: CacheEntry
-  /// The entry whose feed answers the read. All selections from a service share its stream.
+  /// The entry whose updater answers the read. All selections from a service share its stream.
   private let source: CacheEntry
   private let options: QueryOptions
   private let start: NIODeadline
@@ -51,15 +51,15 @@ final class CacheRead: PendingQuery {
     let wantsLastGood = read.wantsLastGood(contact, isOwnDatacenter: entry.options.datacenter.isEmpty)
     let lastGood = wantsLastGood ? lastGood(for: read, contact) : nil
     if read.position.index > 0, read.fallback != .never, !contact.isLost { align(&read, contact) }
-    let situation = CacheEntryState.Situation(
+    let conditions = CacheEntryState.ReadConditions(
       contact: contact, leaderSilence: read.policy == .ask ? nil : context.servers.leaderSilence,
       now: isNew || read.policy == .ask ? start : loop.now)
-    let (step, startsFeed) = source.advance(self, &read, lastGood: lastGood, situation)
+    let (step, startsUpdater) = source.advance(self, &read, lastGood: lastGood, conditions)
     state.withLock { exchange(&$0.core, with: read).phase == read.phase ? nil : $0.timer.take() }?.cancel()
     if source !== entry { entry.register(self, isWaiting: read.phase != .over) }
     if isNew, read.policy == .cache { (read.phase == .over ? CacheMetrics.hit : CacheMetrics.miss).increment() }
     perform(step, of: read, contact)
-    if startsFeed { source.startFeed() }
+    if startsUpdater { source.startUpdater() }
     // A change just before the registration has not woken this read.
     if read.phase != .over, contact != context.contact { take(.changed) }
   }
@@ -112,7 +112,7 @@ final class CacheRead: PendingQuery {
 
   private func align(_ read: inout ReadState, _ contact: ServerContact) {
     guard contact != .steady || entry.hasRaisedIndex else { return }
-    guard let known = (read.policy == .ask ? nil : source.fed.map(narrowed)) ?? entry.last?.answer else {
+    guard let known = (read.policy == .ask ? nil : source.latestUpdate.map(narrowed)) ?? entry.last?.answer else {
       if entry.hasRaisedIndex { read.position = .start }
       return
     }

@@ -14,11 +14,11 @@ package typealias StreamedService = (name: String, connect: Bool, peer: String)
 
 package protocol EventStream: Sendable {
   /// Continues where the stream last ended, and reports on any thread until it fails or is cancelled.
-  func open(_ report: @escaping @Sendable (FeedEvent) -> Void) -> (any PendingQuery)?
+  func open(_ report: @escaping @Sendable (CacheUpdate) -> Void) -> (any PendingQuery)?
 }
 
 /// What an entry hears from the stream or query that keeps it current.
-package enum FeedEvent: Sendable {
+package enum CacheUpdate: Sendable {
   /// `isReplacement` means that the value has changed although the index has not, as it does with the token's permissions.
   case answer(UntypedAnswer, isReplacement: Bool = false)
   /// A stream chooses the pause before its next attempt.

@@ -39,14 +39,14 @@ final class ScriptedCluster: ServerSurvey, EventStreams, EventStream {
   func stream(of service: StreamedService, _ options: QueryOptions, notBefore index: UInt64) -> any EventStream { self }
   func shutdown() {}
 
-  func open(_ report: @escaping @Sendable (FeedEvent) -> Void) -> (any PendingQuery)? {
+  func open(_ report: @escaping @Sendable (CacheUpdate) -> Void) -> (any PendingQuery)? {
     let stream = ReplaceableQuery()
     follow(after: 0, stream, report)
     return stream
   }
 
   private func follow(
-    after index: UInt64, _ stream: ReplaceableQuery, _ report: @escaping @Sendable (FeedEvent) -> Void
+    after index: UInt64, _ stream: ReplaceableQuery, _ report: @escaping @Sendable (CacheUpdate) -> Void
   ) {
     var options = QueryOptions(in: .default)
     options.minIndex = index

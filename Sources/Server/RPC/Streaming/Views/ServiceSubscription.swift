@@ -43,7 +43,7 @@ final class ServiceSubscription: EventStream {
     state = Mutex(State(view: HealthView(notBefore: index)))
   }
 
-  func open(_ report: @escaping @Sendable (FeedEvent) -> Void) -> (any PendingQuery)? {
+  func open(_ report: @escaping @Sendable (CacheUpdate) -> Void) -> (any PendingQuery)? {
     guard let address = state.withLock({ $0.standby.take() }) ?? streams.servers.first else {
       report(.failed(.noServers))
       return nil
@@ -60,10 +60,10 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
 
   private let subscription: ServiceSubscription
   private let server: ServerUsers.Server
-  private let report: @Sendable (FeedEvent) -> Void
+  private let report: @Sendable (CacheUpdate) -> Void
   private var streams: HealthStreams { subscription.streams }
 
-  init(_ subscription: ServiceSubscription, at address: String, _ report: @escaping @Sendable (FeedEvent) -> Void) {
+  init(_ subscription: ServiceSubscription, at address: String, _ report: @escaping @Sendable (CacheUpdate) -> Void) {
     self.subscription = subscription
     self.report = report
     server = ServerUsers.Server(address: address)
@@ -110,7 +110,7 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
       ifCurrent { $0.view.requireSnapshot() }
       return ended(GRPCStatus(.internal, "an event does not decode"))
     }
-    let news: FeedEvent? = ifCurrent { state in
+    let news: CacheUpdate? = ifCurrent { state in
       let before = event.endOfSnapshot ? state.view : nil
       guard state.view.receive(event, share: { streams.rows.share($0, on: streams.loop) }) else { return nil }
       state.failures = 0
