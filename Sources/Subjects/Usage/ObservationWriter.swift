@@ -69,6 +69,8 @@ final class ObservationWriter: LeaderTask {
     var sweeps: RepeatedTask?
     /// The key at which the next sweep begins.
     var position = ""
+    /// The accessor ID at which the next sweep of last uses begins.
+    var accessorPosition = ""
   }
 
   /// A command takes no further report once it has this many bytes.
@@ -145,6 +147,17 @@ final class ObservationWriter: LeaderTask {
     let found = Array(draft.state.observations(prefix: "", from: state.withLock { $0.position }).prefix(Self.sweptMax))
     state.withLock { $0.position = found.count < Self.sweptMax ? "" : found.last?.key ?? "" }
     Self.sweep(found, from: &draft)
+
+    let uses = Array(draft.state.lastUses(from: state.withLock { $0.accessorPosition }).prefix(Self.sweptMax))
+    state.withLock { $0.accessorPosition = uses.count < Self.sweptMax ? "" : uses.last?.accessorID ?? "" }
+    Self.sweep(uses, from: &draft)
+  }
+
+  /// Removes the last uses of deleted tokens.
+  static func sweep(_ uses: [TokenUse], from draft: inout ObservationDraft) {
+    for use in uses where !draft.state.hasToken(accessor: use.accessorID) {
+      draft[TokenUse.self, use.accessorID.folded] = nil
+    }
   }
 
   /// Removes the observations of deleted tokens, of past blind spots, and of calls that would no longer be cut.

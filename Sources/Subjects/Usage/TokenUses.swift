@@ -1,33 +1,14 @@
 package import Model
 import ProconsulACL
 import ProconsulAuthorization
-import ProconsulBaseSubjects
+package import ProconsulBaseSubjects
 package import ProconsulKernel
 import ProconsulStore
 
-/// The last use of a token.
-package struct TokenUse: ObservationRecord {
-  static let keyPrefix = "token-use/"
-
-  package var accessorID = ""
-  /// The beginning of the hour.
-  package var hour = Timestamp()
-  /// The agent that got the request; "" if only a server has seen it.
-  package var agent = ""
-  package var datacenter = ""
-
-  package init() {}
-
+extension TokenUse: ObservationRecord {
   /// Whether it tells more than another use of the same token.
   func supersedes(_ other: TokenUse) -> Bool {
     (hour, agent.isEmpty ? 0 : 1) > (other.hour, other.agent.isEmpty ? 0 : 1)
-  }
-
-  package static let schema = Schema<TokenUse>("TokenUse") {
-    $0.field("AccessorID", \.accessorID)
-    $0.field("LastUsed", \.hour)
-    $0.field("Agent", \.agent)
-    $0.field("Datacenter", \.datacenter)
   }
 }
 
@@ -143,7 +124,7 @@ struct TokenUseList: PlainQuery, ACLQuery {
   func evaluate(_ state: StateSnapshot) -> QueryResult<TokenUses> {
     var found = TokenUses()
     found.trackedSince = state.trackingStart ?? Timestamp()
-    found.uses = state.tokenAccessors.compactMap { TokenUse($0.folded, in: state) }
+    found.uses = state.tokenAccessors.compactMap { state.lastUse(ofToken: $0) ?? TokenUse($0.folded, in: state) }
     found.gaps.silentAgents = silentAgents
     return .immediate(found)
   }

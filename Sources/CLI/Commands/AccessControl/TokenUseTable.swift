@@ -1,6 +1,7 @@
 import Basics
 import ConsulClient
 import Model
+import ProconsulBaseSubjects
 import ProconsulSubjects
 
 /// The last uses in `consul acl token list`.

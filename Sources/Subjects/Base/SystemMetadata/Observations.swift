@@ -19,14 +19,14 @@ package struct ObservationUpdate: Record, RecordCommand {
   /// No index changes, since no query waits for observations.
   package func apply(to transaction: inout StateTransaction) -> CommandResult {
     for (key, value) in values.map({ ($0.key, $0.value) }) {
-      var entry = SystemMetadataEntry()
-      entry.key = Self.keyPrefix + key
-      entry.value = Secret(value)
-      entry.createIndex = transaction.index
-      entry.modifyIndex = transaction.index
-      if value.isEmpty {
-        transaction.tables.systemMetadata.remove(.of(entry.key), owner: transaction.owner)
-      } else {
+      let entry = SystemMetadataEntry(observation: key, value: value, index: transaction.index)
+      transaction.tables.systemMetadata.remove(.of(entry.key), owner: transaction.owner)
+      if let key = TokenUseRow.key(ofObservation: key) {
+        transaction.tables.tokenUses.remove(key, owner: transaction.owner)
+      }
+      if let row = TokenUseRow(entry) {
+        transaction.tables.tokenUses.put(row, owner: transaction.owner)
+      } else if !value.isEmpty {
         transaction.tables.systemMetadata.put(Row(entry), owner: transaction.owner)
       }
     }
@@ -40,15 +40,27 @@ package struct ObservationUpdate: Record, RecordCommand {
   package static let schema = Schema<ObservationUpdate>("ObservationUpdate") { $0.field("Values", \.values) }
 }
 
+extension SystemMetadataEntry {
+  init(observation key: String, value: String, index: UInt64) {
+    self.init()
+    self.key = ObservationUpdate.keyPrefix + key
+    self.value = Secret(value)
+    createIndex = index
+    modifyIndex = index
+  }
+}
+
 extension StateSnapshot {
   package typealias Observation = (key: String, value: String, index: UInt64)
 
   /// Keys are not case-sensitive.
   package func observation(_ key: String) -> Observation? {
-    systemMetadata(ObservationUpdate.keyPrefix + key).map(Self.observation)
+    let use = TokenUseRow.key(ofObservation: key).flatMap { tables.tokenUses[$0] }
+    return (use.map { Row($0.metadataEntry) } ?? systemMetadata(ObservationUpdate.keyPrefix + key)).map(
+      Self.observation)
   }
 
-  /// Those whose keys have a prefix, in their order.
+  /// The observations whose keys have a prefix, in their order, without the `lastUses` of tokens.
   ///
   /// - Parameter start: leaves out the keys before this one.
   package func observations(prefix: String, from start: String = "") -> some Sequence<Observation> {

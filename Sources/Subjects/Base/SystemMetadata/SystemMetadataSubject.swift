@@ -18,8 +18,10 @@ package enum SystemMetadataSubject: Subject {
       indexes: [IndexName.systemMetadata]
     ) { tables, writer in
       try writer.add(rows: tables.systemMetadata.rows.values)
+      for row in tables.tokenUses.rows.values { try writer.add(row.metadataEntry) }
     } restore: { entry, transaction in
-      transaction.store(entry)
+      guard let row = TokenUseRow(entry) else { return transaction.store(entry) }
+      transaction.tables.tokenUses.put(row, owner: transaction.owner)
     }
     .withFeatures(ofRecord: \SystemMetadataEntry.features) {
       Set($0.systemMetadata.rows.values.lazy.flatMap(\.value.features))

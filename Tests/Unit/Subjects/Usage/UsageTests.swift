@@ -81,6 +81,29 @@ import Testing
     #expect(recorded(.deny).isIncomplete)
   }
 
+  @Test func lastUsesMoveFromTheMetadataOfAnEarlierReleaseIntoTheirTableAndBack() throws {
+    var use = TokenUse()
+    use.accessorID = "A1"
+    use.hour = Self.noon
+    use.agent = "n1"
+    let earlier = StateStore()
+    let values = [("a0", "of a later release"), ("a1", Base64.encode(use.messagePack))]
+    for (index, (accessor, value)) in zip(UInt64(1)..., values) {
+      var request = SystemMetadataRequest()
+      request.op = "upsert"
+      request.entry = SystemMetadataEntry()
+      request.entry?.key = "proconsul-observation/token-use/\(accessor)"
+      request.entry?.value = Secret(value)
+      earlier.apply(index: index, Command(request))
+    }
+    let snapshot = try stream(of: earlier.current)
+    let state = try restored(snapshot).current
+    #expect(Array(state.lastUses(from: "")) == [use])
+    #expect(state.lastUse(ofToken: "A1") == use)
+    #expect(Array(state.observations(prefix: "")).map(\.key) == ["token-use/a0"])
+    #expect(try stream(of: state) == snapshot)
+  }
+
   @Test func observationsAreLoggedOnlyIfTheyChangeAndAreNotCompared() throws {
     let store = StateStore()
     var use = TokenUse()
@@ -102,7 +125,7 @@ import Testing
     #expect(try size(section) > 0)
     #expect(try size(section.compared) == 0)
 
-    ObservationWriter.sweep(Array(store.current.observations(prefix: "")), from: &draft)
+    ObservationWriter.sweep(Array(store.current.lastUses(from: "")), from: &draft)
     store.apply(index: 2, try #require(draft.command))
     #expect(TokenUse("a", in: store.current) == nil)
   }
