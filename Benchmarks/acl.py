@@ -66,4 +66,11 @@ def many_tokens(run: Run) -> Figures:
         agent.put("/v1/acl/policy", {"Name": "shared", "Rules": 'key_prefix "bench/" { policy = "read" }'})
         put_all(agent, "/v1/acl/token", range(count), token, connections=4)
         unused = agent.process.memory()
-        return medians([turn() for _ in range(run.repeats(3))]) | {"cache_mb": agent.process.memory() - unused}
+        figures = medians([turn() for _ in range(run.repeats(3))])
+        # Otherwise a faster agent would have seen more tokens, and seem to need more memory.
+        with agent.client() as client:
+            for number in range(count):
+                assert client.call("GET", KEY, headers={"X-Consul-Token": SECRET % number}).status == 200
+        # Until their last uses are reported.
+        run.settle(15)
+        return figures | {"cache_mb": agent.process.memory() - unused}

@@ -35,12 +35,15 @@ package final class TokenResolver: AuthorizerResolver {
     let accessIndex: UInt64
   }
 
+  /// Tokens with the same rules share this copy of the key. It is large: as in Consul, the id of an identity's policy spells out its rules.
+  private typealias KeyedRules = (key: [String], rules: CompiledRules)
+
   private struct Cache {
     var version: AccessVersion?
     var recovery: (secret: Secret, authorizer: any Authorizer)?
     var tokens = ExpiringTable<Secret, Entry>(TokenResolver.retention)
     /// By the versions of the policies, in order.
-    var rules = ExpiringTable<[String], CompiledRules>(TokenResolver.retention)
+    var rules = ExpiringTable<[String], KeyedRules>(TokenResolver.retention)
 
     /// Sweeps only when the version changes. Each token then uses its rules again before they can become idle: streams and blocking
     /// queries would take rules that are compiled again for a change of their permissions.
@@ -164,8 +167,8 @@ package final class TokenResolver: AuthorizerResolver {
     let scope = row?.value.scope ?? .default
     let policies = all?.policies ?? []
     let defaults = all?.defaults ?? []
-    let key = CompiledRules.version(of: policies, defaults: defaults, for: row?.value)
-    let rules = rules(for: key) {
+    let version = CompiledRules.version(of: policies, defaults: defaults, for: row?.value)
+    let (key, rules) = rules(for: version) {
       CompiledRules.compile(policies, defaults: defaults, of: scope, fallback: settings.fallback)
     }
     let accessor = row?.value.accessorID ?? ACLToken.anonymousAccessor
@@ -174,9 +177,9 @@ package final class TokenResolver: AuthorizerResolver {
       row, PolicyAuthorizer(accessorID: accessor, of: scope, rules: rules, recorder: recorder), rulesKey: key)
   }
 
-  private func rules(for key: [String], compile: () -> CompiledRules) -> CompiledRules {
+  private func rules(for key: [String], compile: () -> CompiledRules) -> KeyedRules {
     if let known = cache.withLock({ $0.rules.use(key) }) { return known }
-    let compiled = compile()
+    let compiled = (key, compile())
     return cache.withLock { cache in
       if let known = cache.rules[key] { return known }
       cache.rules.insert(compiled, for: key) { _ in .ordinary }
