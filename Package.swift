@@ -28,6 +28,19 @@ let cold: Set = [
   "ProconsulCloudJoin", "ProconsulKubernetes", "ProconsulOutbound", "ProconsulProcesses",
 ]
 
+/// Small modules on the path of every request. Other modules inline their functions and specialise their generic code.
+let specialised: Set = [
+  "Basics", "ProconsulKernel", "ProconsulRPCFraming", "ProconsulStore", "ProconsulSystem", "ProconsulTelemetry",
+]
+
+/// Modules on the path of every request whose generic code has too many uses to specialise. Their small functions are inlined.
+let inlined: Set = ["Model", "ProconsulAuthorization", "ProconsulCodec", "ProconsulHTTPServer", "ProconsulRoutes"]
+
+/// Modules whose imports have no access level. No function is inlined elsewhere if it uses a type from a `package import`.
+let withPlainImports: Set = [
+  "ProconsulAuthorization", "ProconsulKernel", "ProconsulRPCFraming", "ProconsulRoutes", "ProconsulStore",
+]
+
 /// Modules without unsafe pointers, in which the sanitizer has nothing to find. `.ci/check_imports.py` checks that.
 let memorySafe: Set = [
   "Model", "ProconsulAge", "ProconsulControlPlane", "ProconsulGRPC", "ProconsulJWT", "ProconsulMeshRules",
@@ -57,10 +70,14 @@ func compilerFlags(of name: String) -> [String] {
   let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
   let optimisation = cold.contains(name) ? unoptimised + ["-assert-config", "Release"] : []
   let isTest = name.contains("Test")
+  // Cross-module optimisation covers `package` declarations only together with `-enable-testing`.
+  let release = ["-enable-testing", "-Xfrontend", "-enforce-exclusivity=checked"]
   return switch variant {
   case nil: optimisation
-  case .release where isTest && !optimisedTests.contains(name): unoptimised + ["-enable-testing"]
-  case .release: optimisation + ["-enable-testing"]
+  case .release where isTest && !optimisedTests.contains(name): unoptimised + release
+  case .release where specialised.contains(name): release + ["-cross-module-optimization"]
+  case .release where inlined.contains(name): release + ["-enable-default-cmo"]
+  case .release: optimisation + release
   case .sanitized where shortenedTests.contains(name): ["-DSANITIZED"]
   case .sanitized where !isTest && !memorySafe.contains(name): ["-sanitize=address"]
   case .quick where name == "ProconsulPlantedBugs": ["-DPLANTED_BUGS"]
@@ -70,7 +87,8 @@ func compilerFlags(of name: String) -> [String] {
 }
 
 func settings(of name: String) -> [SwiftSetting] {
-  var settings: [SwiftSetting] = [.swiftLanguageMode(.v6), .enableUpcomingFeature("InternalImportsByDefault")]
+  var settings: [SwiftSetting] = [.swiftLanguageMode(.v6)]
+  if !withPlainImports.contains(name) { settings.append(.enableUpcomingFeature("InternalImportsByDefault")) }
   // The compiler attributes the fields of some C structures to a private module of NIO, which must not be imported.
   if !["ProconsulSystem", "fleet"].contains(name) { settings.append(.enableUpcomingFeature("MemberImportVisibility")) }
   let flags = compilerFlags(of: name)

@@ -37,7 +37,8 @@ SEARCHED_PHRASE = re.compile(r"\.(?:contains|hasSuffix|firstRange)\((?:of: )?\s*
 SYSTEM_FOLDER = ROOT / "Sources/System"
 SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl", "System"}
 LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
-UNCHECKED = re.compile(r"((?:^ *///.*\n)*)[^/\n].*(?:\n.*)?@unchecked Sendable", re.MULTILINE)
+UNCHECKED = re.compile(r"((?:^ *///.*\n)*)([^/\n].*(?:\n.*)?)@unchecked Sendable", re.MULTILINE)
+CLASS = re.compile(r"\bclass (\w+)(?:<.*>)?: (\w*)")
 UNCHECKED_MAX = 14
 SYSTEM_CONDITION = re.compile(r"^\s*#(?:if|elseif) .*\b(?:os\(|canImport\((?!Foundation))", re.MULTILINE)
 
@@ -72,10 +73,14 @@ def library_problems(library: dict[str, Target], agent_only: set[str]) -> Iterat
 
 
 def confinement_problems() -> Iterator[str]:
-    found = [(file, comment) for file in (ROOT / "Sources").rglob("*.swift") for comment in UNCHECKED.findall(file.read_text())]
-    if len(found) > UNCHECKED_MAX:
-        yield f"{len(found)} types are @unchecked Sendable: use a value, a Mutex or NIOLoopBound, as docs/architecture.md says"
-    for file, comment in found:
+    found = [(file, comment, declaration) for file in (ROOT / "Sources").rglob("*.swift")
+             for comment, declaration in UNCHECKED.findall(file.read_text())]
+    # Swift makes each subclass repeat the conformance of its superclass, so a hierarchy counts once.
+    parents = {match[1]: match[2] for _, _, declaration in found if (match := CLASS.search(declaration))}
+    count = len(found) - sum(parent in parents for parent in parents.values())
+    if count > UNCHECKED_MAX:
+        yield f"{count} types are @unchecked Sendable: use a value, a Mutex or NIOLoopBound, as docs/architecture.md says"
+    for file, comment, _ in found:
         if "Unchecked:" not in comment:
             yield f'{file.relative_to(ROOT)} has an @unchecked Sendable whose comment lacks a reason after "Unchecked:"'
 

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// How a token stands to a namespace.
 package enum NamespaceAccess: Sendable {

@@ -1,5 +1,5 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 
 /// # Kernel
 ///
@@ -35,56 +35,10 @@ package struct QueryOptions: Sendable, Equatable {
   package init(in scope: Scope) { self.scope = scope }
 }
 
-/// The result of a read, with its query metadata.
-package struct Answer<Reply: Sendable>: Sendable {
-  package var value: Reply
-  /// Never 0.
-  package var index: UInt64
-  /// See `ReadPosition`; 0 unless the query had a `heldAccessIndex`.
-  package var accessIndex: UInt64 = 0
-  /// Milliseconds since the responding server's last contact with the leader; 0 on the leader.
-  package var lastContactMilliseconds: UInt64 = 0
-  package var knownLeader = true
-  /// Whether ACLs removed something from the result.
-  package var isFiltered = false
-  /// Whether the result comes from an event stream instead of a blocking query.
-  package var isStreamed = false
-  /// Set if no server answered, and this is the last good answer: the seconds since one confirmed it.
-  package var lastGoodAge: UInt64?
-  /// Set if the agent's cache had the answer already: the seconds for which it may have been out of date.
-  package var cacheAge: UInt64?
-
-  @inline(__always)
-  package init(value: Reply, index: UInt64) {
-    self.value = value
-    self.index = index
-  }
-
-  /// Another value with the same metadata.
-  @inline(__always)
-  package func with<Other>(_ value: Other) -> Answer<Other> {
-    var other = Answer<Other>(value: value, index: index)
-    other.accessIndex = accessIndex
-    other.lastContactMilliseconds = lastContactMilliseconds
-    other.knownLeader = knownLeader
-    other.isFiltered = isFiltered
-    other.isStreamed = isStreamed
-    other.lastGoodAge = lastGoodAge
-    other.cacheAge = cacheAge
-    return other
-  }
-
-  /// Whether the last contact of the responding server with the leader exceeds a limit.
-  package func isOlder(than limit: GoDuration) -> Bool {
-    let (nanoseconds, overflow) = lastContactMilliseconds.multipliedReportingOverflow(by: 1_000_000)
-    return overflow || nanoseconds > UInt64(clamping: limit.nanoseconds)
-  }
-}
-
 /// What the HTTP API, DNS and the local agent need from the servers.
 ///
 /// Completions run on `loop`. If the caller is on `loop`, a read served from memory completes before the call returns.
-package protocol Backend: SnapshotBackend {
+package protocol Backend: AnyObject, SnapshotBackend {
   /// The agent's own datacenter.
   var datacenter: String { get }
   /// All known datacenters, nearest first.
@@ -119,6 +73,6 @@ package enum LeaderSilence {
 }
 
 /// A pending blocking query. The caller cancels it when its client disconnects.
-package protocol PendingQuery: Sendable {
+package protocol PendingQuery: AnyObject, Sendable {
   func cancel()
 }

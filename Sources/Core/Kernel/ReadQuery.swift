@@ -1,8 +1,8 @@
-package import Model
-package import NIOCore
-package import ProconsulAuthorization
-package import ProconsulStore
-package import ProconsulTelemetry
+import Model
+import NIOCore
+import ProconsulAuthorization
+import ProconsulStore
+import ProconsulTelemetry
 
 /// A read of the replicated state, with the name and fields of Consul's RPC method.
 ///
@@ -30,6 +30,11 @@ package protocol QueryDefinition: Sendable {
 
 /// What a server does around the evaluation.
 package protocol EvaluatedQuery: QueryDefinition {
+  /// Evaluates, filters and counts a read that does not block. No query implements this itself: it is a requirement so that
+  /// it is compiled for each query.
+  func immediateAnswer(_ state: StateSnapshot, in scope: Scope, for reader: Reader?) throws(ServerError) -> Answer<
+    Reply
+  >
   /// Whether `evaluate` only preselects, because the cost of the remaining work depends on the caller's input.
   var needsRefining: Bool { get }
   /// The remaining work. Runs off the event loops, after ACL filtering.

@@ -1,6 +1,6 @@
-package import Basics
-package import Model
-package import NIOCore
+import Basics
+import Model
+import NIOCore
 import Synchronization
 
 /// Repeats a blocking query until it is cancelled, and reports each result.

@@ -1,4 +1,4 @@
-package import ProconsulTelemetry
+import ProconsulTelemetry
 
 package enum RequestMetrics {
   /// For the `duration` of a query or write.

@@ -1,7 +1,7 @@
 import Model
 import NIOCore
-package import ProconsulAuthorization
-package import ProconsulRaft
+import ProconsulAuthorization
+import ProconsulRaft
 import ProconsulTelemetry
 
 /// Why a request was not executed.
@@ -14,7 +14,7 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
   case datacenterUnreachable(String)
   case permissionDenied(String)
   /// The token lacks a permission.
-  case denied(AccessRefusal)
+  indirect case denied(AccessRefusal)
   case tokenNotFound
   /// The same before the ACL system is bootstrapped.
   case notBootstrapped

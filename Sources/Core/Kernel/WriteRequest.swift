@@ -1,9 +1,9 @@
 import Basics
-package import Model
+import Model
 import NIOCore
-package import ProconsulAuthorization
-package import ProconsulStore
-package import ProconsulTelemetry
+import ProconsulAuthorization
+import ProconsulStore
+import ProconsulTelemetry
 
 /// A change to the replicated state, with the name and fields of Consul's RPC method.
 ///

@@ -1,8 +1,8 @@
-package import Logging
-package import Model
-package import ProconsulAuthorization
-package import ProconsulKernel
-package import ProconsulTelemetry
+import Logging
+import Model
+import ProconsulAuthorization
+import ProconsulKernel
+import ProconsulTelemetry
 
 /// # Routes
 ///
@@ -21,7 +21,7 @@ package final class API: Sendable {
   package let nodeName: String
   /// The parts of the agent that only some routes need.
   package let components: Components
-  private let replaceableSettings: Replaceable<HTTPSettings>
+  private let reloadableSettings: ReloadableSettings
   package let logger: Logger
   /// Serves `?cached` requests.
   package let cache: AgentCache
@@ -59,7 +59,7 @@ package final class API: Sendable {
     self.resolver = resolver
     self.nodeName = nodeName
     self.components = components
-    replaceableSettings = Replaceable(settings)
+    reloadableSettings = ReloadableSettings(settings)
     self.logger = logger
     self.audit = audit
     self.overload = overload
@@ -70,10 +70,8 @@ package final class API: Sendable {
     dryRun = (resolver as? DryRunResolver)?.ledger
   }
 
-  package var settings: HTTPSettings { _read { yield replaceableSettings.value } }
+  package var settings: SharedHTTPSettings { reloadableSettings.current }
 
   /// Applies a reloaded configuration, starting with the next request.
-  package func update(_ settings: HTTPSettings) {
-    if !settings.hasReloadableValues(of: self.settings) { replaceableSettings.replace(by: settings) }
-  }
+  package func update(_ settings: HTTPSettings) { reloadableSettings.update(to: settings) }
 }

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A complete state that was read from a snapshot and is not in use yet.
 package struct RestoredState: Sendable {

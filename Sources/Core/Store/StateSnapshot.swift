@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Identifies a version of the tokens, policies and roles.
 package struct AccessVersion: Sendable, Hashable {

@@ -1,5 +1,5 @@
 import Basics
-package import Model
+import Model
 
 /// A set of changes that becomes visible atomically.
 package struct StateTransaction: ~Copyable {

@@ -111,9 +111,12 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
     }
   }
 
+  /// - Parameter snapshot: taken before the token was resolved, so that its access index is not ahead of the permissions.
   private func finish(_ found: LimitedResult<Query.Reply>, of snapshot: StateSnapshot) {
     query.count(found.result.value)
-    finish(.success(Answer(found, of: snapshot, isFollowed: heldAccessIndex != nil)))
+    var answer = Answer(found)
+    if heldAccessIndex != nil { answer.accessIndex = snapshot.accessIndex }
+    finish(.success(answer))
   }
 
   private func finish(_ result: Result<Answer<Query.Reply>, ServerError>) {

@@ -160,10 +160,11 @@ extension ServerNode: Backend {
     do throws(ServerError) {
       let start = Query.duration == nil ? 0 : MetricClock.now
       let snapshot = store.current
-      let found = try query.answer(snapshot, in: options.scope, for: try access?.reader())
+      var answer = try query.immediateAnswer(snapshot, in: options.scope, for: try access?.reader())
       Query.duration?.record(since: start)
-      query.count(found.result.value)
-      completion(.success(withMetadata(Answer(found, of: snapshot, isFollowed: options.heldAccessIndex != nil))))
+      // The snapshot is older than the reader, so its access index is not ahead of the permissions.
+      if options.heldAccessIndex != nil { answer.accessIndex = snapshot.accessIndex }
+      completion(.success(withMetadata(answer)))
     } catch {
       completion(.failure(error))
     }
@@ -193,6 +194,7 @@ extension ServerNode: Backend {
   }
 
   /// Wraps `completion` so that results are first refined off the event loop.
+  @inline(never)
   private func refining<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
@@ -242,6 +244,7 @@ extension ServerNode: Backend {
   }
 
   /// A linearizable read: a quorum confirms this server's leadership before the state is read (Raft paper, section 8).
+  @inline(never)
   private func readVerified<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
@@ -416,16 +419,6 @@ extension AuthorizerResolver {
   /// `done` runs on `loop`.
   fileprivate func find(_ token: String, on loop: any EventLoop, _ done: @escaping @Sendable () -> Void) {
     find(token) { loop.execute(done) }
-  }
-}
-
-extension Answer {
-  /// - Parameter snapshot: taken before the token was resolved, so that its access index is not ahead of the permissions.
-  init(_ found: LimitedResult<Reply>, of snapshot: StateSnapshot, isFollowed: Bool) {
-    self.init(value: found.result.value, index: found.includesMetadata ? max(found.result.index, 1) : 1)
-    isFiltered = found.isFiltered
-    knownLeader = found.includesMetadata
-    if isFollowed { accessIndex = snapshot.accessIndex }
   }
 }
 

@@ -135,9 +135,14 @@ final class FederationTasks: LeaderTask {
   }
 }
 
-private struct PendingWatch: PendingQuery {
+private final class PendingWatch: PendingQuery {
   let watch: StateWatch
   let store: StateStore
+
+  init(watch: StateWatch, store: StateStore) {
+    self.watch = watch
+    self.store = store
+  }
 
   func cancel() { store.cancel(watch) }
 }

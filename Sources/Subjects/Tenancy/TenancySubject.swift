@@ -54,7 +54,7 @@ package struct Tenancy: Sendable {
 }
 
 /// Tells operators of the policies whose `namespace` blocks grant nothing.
-private struct DormantPolicies: LeaderTask {
+private final class DormantPolicies: LeaderTask {
   let current: @Sendable () -> StateSnapshot
   let logger: Logger
 
@@ -65,7 +65,7 @@ private struct DormantPolicies: LeaderTask {
 
   func startLeading() {
     // Parsing all policies takes too long for the thread that calls this.
-    NIOThreadPool.singleton.submit { _ in
+    NIOThreadPool.singleton.submit { [self] _ in
       for policy in current().aclPolicies().value where policy.value.hasDormantBlocks {
         logger.warning(
           "the namespace blocks of a policy grant nothing, because it is older than namespaces; review it and write it again",

@@ -55,6 +55,9 @@ package struct ServiceLookup: Hashable, Sendable {
     self.kind = kind
     self.place = place
   }
+
+  /// The lookups of one query nearly always differ in their names.
+  package func hash(into hasher: inout Hasher) { hasher.combine(name) }
 }
 
 /// The catalog to query.

@@ -101,7 +101,8 @@ final class QueryEngine {
     _ delivery: () -> Delivery
   ) -> Outcome {
     let seed = random
-    let context = EngineContext(engine: self, configuration: configuration, waitingQuery: nil)
+    let context = EngineContext(
+      engine: self, configuration: configuration, waitingQuery: nil, lookups: PendingLookups(on: loop))
     var random = seed
     let step = resolve(subject, context, random: &random)
     self.random = random
@@ -110,12 +111,12 @@ final class QueryEngine {
       observe(subject, configuration)
       return .ready
     case .needs(let needs):
-      let waitingQuery = WaitingQuery(subject, configuration, random: seed, delivery: delivery())
+      let waitingQuery = WaitingQuery(subject, configuration, context.lookups, random: seed, delivery: delivery())
       guard begin(waitingQuery, configuration) else { return .ready }
-      fetch(needs, to: waitingQuery, lookups: context.unanswered)
+      fetch(needs, to: waitingQuery)
       return .later
     case .forward:
-      let waitingQuery = WaitingQuery(subject, configuration, random: seed, delivery: delivery())
+      let waitingQuery = WaitingQuery(subject, configuration, context.lookups, random: seed, delivery: delivery())
       guard begin(waitingQuery, configuration) else { return .ready }
       forward(Array(bytes), waitingQuery)
       return .later
@@ -196,22 +197,17 @@ final class QueryEngine {
     return true
   }
 
-  private func fetch(_ needs: [ResolverNeed], to waitingQuery: WaitingQuery, lookups: UnansweredLookups) {
-    waitingQuery.missing = needs.count
-    for need in needs {
-      switch need {
-      case .catalog(let lookup):
-        lookups.whenAnswered(lookup) { answer in
-          waitingQuery.answers[lookup] = answer
-          self.advance(waitingQuery)
-        }
-      case .upstream(let question):
-        upstream.records(for: question, waitingQuery.configuration) { records in
-          waitingQuery.upstream[question] = records
-          self.advance(waitingQuery)
-        }
+  private func fetch(_ needs: [ResolverNeed], to waitingQuery: WaitingQuery) {
+    // All lookups in the catalog count as one.
+    waitingQuery.missing = 1
+    for case .upstream(let question) in needs {
+      waitingQuery.missing += 1
+      upstream.records(for: question, waitingQuery.configuration) { records in
+        waitingQuery.upstream[question] = records
+        self.advance(waitingQuery)
       }
     }
+    waitingQuery.lookups.whenAllAreAnswered { self.advance(waitingQuery) }
   }
 
   /// Resolves the query again once all missing data is available.
@@ -219,13 +215,15 @@ final class QueryEngine {
     waitingQuery.missing -= 1
     guard waitingQuery.missing == 0 else { return }
     waitingQuery.rounds += 1
-    let context = EngineContext(engine: self, configuration: waitingQuery.configuration, waitingQuery: waitingQuery)
+    let context = EngineContext(
+      engine: self, configuration: waitingQuery.configuration, waitingQuery: waitingQuery, lookups: waitingQuery.lookups
+    )
     var random = waitingQuery.random
     switch resolve(waitingQuery.subject, context, random: &random) {
     case .done:
       finish(waitingQuery, answer)
     case .needs(let needs) where waitingQuery.rounds < WaitingQuery.roundMax:
-      fetch(needs, to: waitingQuery, lookups: context.unanswered)
+      fetch(needs, to: waitingQuery)
     case .forward:
       forward(waitingQuery.subject.query.encoded(), waitingQuery)
     case .needs:

@@ -4,7 +4,7 @@ import NIOCore
 /// A query that waits for data, with the results so far. Only used on the engine's loop.
 final class WaitingQuery {
   /// The query and its client.
-  struct Subject {
+  final class Subject {
     let query: DNSQuery
     let transport: DNSTransport
     let client: DNSAddress?
@@ -30,17 +30,18 @@ final class WaitingQuery {
   /// The initial random state, so that every round picks the same instances.
   let random: LoopRandom
   let delivery: QueryEngine.Delivery
-  var answers: [CatalogLookup: CatalogAnswer] = [:]
+  let lookups: PendingLookups
   var upstream: [DNSQuestion: [DNSRecord]] = [:]
   var missing = 0
   var rounds = 0
 
   init(
-    _ subject: Subject, _ configuration: ResolverConfiguration, random: LoopRandom,
+    _ subject: Subject, _ configuration: ResolverConfiguration, _ lookups: PendingLookups, random: LoopRandom,
     delivery: @escaping QueryEngine.Delivery
   ) {
     self.subject = subject
     self.configuration = configuration
+    self.lookups = lookups
     self.random = random
     self.delivery = delivery
   }
@@ -51,40 +52,15 @@ struct EngineContext: ResolverContext {
   let engine: QueryEngine
   let configuration: ResolverConfiguration
   let waitingQuery: WaitingQuery?
-  let unanswered = UnansweredLookups()
+  let lookups: PendingLookups
 
   func find(_ lookup: CatalogLookup) -> CatalogAnswer? {
-    if let known = waitingQuery?.answers[lookup] { return known }
-    let slot = LookupSlot()
-    engine.environment.catalog.find(lookup, configuration.readOptions, on: engine.loop, engine.loop.confined(slot.fill))
-    if let answer = slot.answer { return answer }
-    unanswered.slots[lookup] = slot
-    return nil
+    lookups.answer(to: lookup) {
+      engine.environment.catalog.find(lookup, configuration.readOptions, on: engine.loop, $0)
+    }
   }
 
   func upstream(_ question: DNSQuestion) -> [DNSRecord]? { waitingQuery?.upstream[question] }
-}
-
-/// The lookups of one round that the catalog did not answer immediately.
-final class UnansweredLookups {
-  var slots: [CatalogLookup: LookupSlot] = [:]
-
-  func whenAnswered(_ lookup: CatalogLookup, _ body: @escaping (CatalogAnswer) -> Void) {
-    guard let slot = slots[lookup] else { return body(.failed("lookup was not made")) }
-    slot.whenFilled = body
-  }
-}
-
-/// Receives one answer of the catalog, immediately or later.
-final class LookupSlot {
-  private(set) var answer: CatalogAnswer?
-  var whenFilled: ((CatalogAnswer) -> Void)?
-
-  func fill(_ answer: CatalogAnswer) {
-    self.answer = answer
-    whenFilled?(answer)
-    whenFilled = nil
-  }
 }
 
 /// Random numbers for the order of answers: fast, not secure (xorshift128+ seeded by the system).

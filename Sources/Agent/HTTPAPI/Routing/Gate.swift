@@ -54,7 +54,7 @@ final class Gate: Sendable {
   /// - Parameter router: nil routes the whole API and the web interface.
   init(api: API, router: Router? = nil) {
     self.api = api
-    let router = router ?? Router(Endpoints.all + Endpoints.userInterface(api.settings))
+    let router = router ?? Router(Endpoints.all + Endpoints.userInterface(api.settings.values))
     self.router = router
     calls = router.endpoints.map { CallCounters($0, node: api.nodeName) }
   }

@@ -31,14 +31,14 @@ final class APIHandler: RequestHandler {
   func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep {
     var decision = gate.decide(request)
     let response = gate.api.audit != nil || Tracer.shared.isEnabled ? observe(request, &decision, response) : response
-    switch decision {
+    switch consume decision {
     case .malformed: return .reject
     case .respond(let direct):
       send(direct, response)
       return .respond
     case .handle(let admitted):
       if request.head.body == .none {
-        begin(admitted, response)
+        begin(consume admitted, response)
         return .respond
       }
       // Archives are too large for memory.

@@ -159,9 +159,7 @@ package final class Agent: Sendable {
     )
     server = cluster.backend.server
     lastGood = .make(configuration, dataDirectory: dataDirectory, servers: cluster.backend, on: loop)
-    cache = AgentCache(backend: cluster.backend, streams: cluster.streams, lastGood: lastGood) { [server] options in
-      server.map { options.consistency != .stale && !$0.isLeader } ?? true
-    }
+    cache = AgentCache(over: cluster.backend, streams: cluster.streams, lastGood: lastGood)
     backend = cache
     cache.setFetchRate(configuration.cache.entryFetchRate, burst: configuration.cache.entryFetchMaxBurst)
     leaves = LeafCertificates(

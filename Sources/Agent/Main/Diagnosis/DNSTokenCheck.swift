@@ -1,3 +1,4 @@
+import ProconsulKernel
 import Logging
 import Model
 import ProconsulAuthorization

@@ -1,3 +1,4 @@
+import ProconsulKernel
 import Model
 import ProconsulACL
 import ProconsulAgentConfiguration
@@ -103,25 +104,16 @@ extension RuntimeConfiguration.ACL.Tokens {
   }
 }
 
-/// The tokens for requests and DNS lookups without their own. Read for each of them.
-final class AgentCredentials: Sendable {
-  private let tokens: Striped<RuntimeConfiguration.ACL.Tokens>
-
-  init(_ tokens: RuntimeConfiguration.ACL.Tokens) { self.tokens = Striped(tokens) }
-
-  func set(_ new: RuntimeConfiguration.ACL.Tokens) { tokens.updateAll { $0 = new } }
-
-  /// For requests without a token.
-  var user: String { tokens.withOwn { $0.default } }
-  /// For the agent's own requests; defaults to the default token.
-  var agent: String { tokens.withOwn { $0.agent.isEmpty ? $0.default : $0.agent } }
-
-  /// Those that the agent may need at any time.
-  var own: [String] {
-    tokens.withOwn { [$0.agent, $0.default, $0.dns, $0.replication, $0.configFileServiceRegistration] }
+extension AgentCredentials {
+  convenience init(_ tokens: RuntimeConfiguration.ACL.Tokens) {
+    self.init()
+    set(tokens)
   }
-  /// For DNS lookups.
-  var dns: String { tokens.withOwn { $0.dns.isEmpty ? $0.default : $0.dns } }
+
+  func set(_ new: RuntimeConfiguration.ACL.Tokens) {
+    set(
+      user: new.default, agent: new.agent, dns: new.dns, others: [new.replication, new.configFileServiceRegistration])
+  }
 }
 
 /// A token resolver of an agent with a recovery token.

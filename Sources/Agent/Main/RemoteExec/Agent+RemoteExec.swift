@@ -2,6 +2,7 @@ import ConsulClient
 import Logging
 import Model
 import ProconsulAgentConfiguration
+import ProconsulKernel
 import ProconsulLocalAgent
 import ProconsulTelemetry
 import Synchronization

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The merged rules of several policies, compiled for lookups. Immutable and shared by all tokens with the same policies.
 package final class CompiledRules: Sendable {
@@ -153,7 +153,7 @@ package final class CompiledRules: Sendable {
   }
 
   private func grants(_ rules: NamedRules, _ name: String, _ level: AccessLevel) -> Bool {
-    grants(rules.outcome(for: name), level)
+    (level == .read && rules.areAllReadable) || grants(rules.outcome(for: name), level)
   }
 
   /// Whether the level is granted for all names with this prefix.

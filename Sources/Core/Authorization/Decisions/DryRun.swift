@@ -1,4 +1,4 @@
-package import Model
+import Model
 import Synchronization
 
 /// Records the permissions that a dry run would have denied.

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Why a token has or lacks a permission, and how to change that.
 package struct Explanation: Sendable, Equatable {

@@ -7,6 +7,8 @@ import Model
 /// not grant for the name as written, and an equally specific rule in the exact case takes precedence.
 struct NamedRules: Sendable {
   let written: RuleSet
+  /// Whether every name may be read, as most tokens may read every node. No rule has to be looked up then.
+  let areAllReadable: Bool
   /// The same rules by lower-case name; nil if names are case-sensitive or none has capitals.
   private let folded: RuleSet?
   private let foldsCase: Bool
@@ -17,7 +19,11 @@ struct NamedRules: Sendable {
   ///   - foldsCase: whether names are case-insensitive.
   ///   - fallback: applies if no rule matches.
   init(_ items: [RuleTable.Item], foldsCase: Bool, fallback: AccessLevel) {
-    written = RuleSet(items)
+    let rules = items.isEmpty ? .empty : RuleSet(items)
+    written = rules
+    areAllReadable =
+      items.allSatisfy { $0.outcome.level.grants(.read) }
+      && (rules.outcome(covering: "")?.level ?? fallback).grants(.read)
     self.foldsCase = foldsCase
     self.fallback = fallback
     let hasCapitals = items.contains { $0.name.folded != $0.name }

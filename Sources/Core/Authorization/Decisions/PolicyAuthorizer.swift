@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The permissions of a token with policies.
 package final class PolicyAuthorizer: Authorizer {

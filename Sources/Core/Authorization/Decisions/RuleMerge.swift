@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A policy of a token.
 package struct PolicySource: Sendable {

@@ -5,6 +5,9 @@ import Model
 /// Of the rules that match a name, that of the earliest layer decides. Within a layer, an exact rule comes first, then the one that
 /// reaches furthest into the name, then the one with more literal bytes. If that leaves several, they merge like those of policies.
 final class RuleSet: Sendable {
+  /// Most tokens have no rule for most types of resource.
+  static let empty = RuleSet([])
+
   private let table: RuleTable
   private let globs: [(glob: Glob, outcome: RuleTable.Outcome)]
 

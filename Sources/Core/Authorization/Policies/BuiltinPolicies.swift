@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The built-in policies.
 package enum BuiltinPolicies {

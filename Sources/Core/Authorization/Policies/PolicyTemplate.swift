@@ -1,5 +1,5 @@
 import Basics
-package import Model
+import Model
 
 /// A policy template: a built-in one, or a stored policy that is marked as one.
 package struct PolicyTemplate: Sendable {

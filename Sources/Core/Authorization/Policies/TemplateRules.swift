@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Validates the variables of a template.
 package enum TemplateRules {

@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulHCL
+import Model
+import ProconsulHCL
 
 /// One rule of a policy.
 package struct Rule: Sendable, Equatable {

@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulHCL
+import Model
+import ProconsulHCL
 
 /// Why rules are invalid, with the position.
 package enum RuleError: Error, Equatable, CustomStringConvertible {

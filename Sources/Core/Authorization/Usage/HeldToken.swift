@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A token that an agent keeps for later. It makes no request while nothing changes, but must not lose its permissions.
 package struct HeldToken: Sendable {

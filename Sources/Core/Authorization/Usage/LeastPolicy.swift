@@ -1,4 +1,4 @@
-package import Model
+import Model
 import ProconsulHCL
 
 /// The smallest policy that grants what a token has used, and how it differs from the token's rules. It never grants more than those.

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A permission that a token has used, in terms of the rule that it takes.
 package struct PermissionUse: Record, Hashable {

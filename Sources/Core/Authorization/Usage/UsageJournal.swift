@@ -1,4 +1,4 @@
-package import Model
+import Model
 import ProconsulSystem
 
 /// Collects which tokens an agent sees, and what the recorded ones use, until the agent takes them for its next report.

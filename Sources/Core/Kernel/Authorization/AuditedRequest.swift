@@ -1,6 +1,6 @@
-package import Model
-package import ProconsulAuthorization
-package import ProconsulTelemetry
+import Model
+import ProconsulAuthorization
+import ProconsulTelemetry
 import Synchronization
 
 /// A pending audit event. It is recorded once both the outcome and the token's accessor ID are known, or on release if

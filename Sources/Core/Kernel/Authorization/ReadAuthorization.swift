@@ -1,6 +1,6 @@
-package import Model
-package import ProconsulAuthorization
-package import ProconsulStore
+import Model
+import ProconsulAuthorization
+import ProconsulStore
 
 // ACL enforcement for reads: the permissions that a query requires, and the filtering of its result. It runs on the
 // server that executes the query, so it covers HTTP, DNS and RPC alike.
@@ -20,8 +20,24 @@ package struct LimitedResult<Value: Sendable>: Sendable {
   }
 }
 
+extension Answer {
+  package init(_ found: LimitedResult<Reply>) {
+    self.init(value: found.result.value, index: found.includesMetadata ? max(found.result.index, 1) : 1)
+    isFiltered = found.isFiltered
+    knownLeader = found.includesMetadata
+  }
+}
+
 extension ReadQuery {
   package func permission(_ reader: Reader) -> Permission? { nil }
+
+  package func immediateAnswer(_ state: StateSnapshot, in scope: Scope, for reader: Reader?) throws(ServerError)
+    -> Answer<Reply>
+  {
+    let found = try answer(state, in: scope, for: reader)
+    count(found.result.value)
+    return Answer(found)
+  }
 
   /// Evaluates the query and filters the result by the reader's permissions.
   ///

@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulAuthorization
+import Model
+import ProconsulAuthorization
 
 /// The permissions of a request's token, resolved on demand.
 package struct RequestAuthorization: Sendable {
@@ -68,8 +68,8 @@ package final class StreamAuthorization: Sendable {
   package func lifetime() -> Int64? { resolver.lifetime(of: token) }
 }
 
-/// The caller of a read, with its permissions at one point in time.
-package struct Reader: Sendable {
+/// The caller of a read, with its permissions at one point in time. It is a class because it is passed on often.
+package final class Reader: Sendable {
   private let authorizer: any Authorizer
   private let access: RequestAuthorization
 

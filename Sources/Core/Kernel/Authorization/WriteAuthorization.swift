@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulAuthorization
+import Model
+import ProconsulAuthorization
 import ProconsulStore
 
 /// The permission needed for one record that a command creates, changes or deletes: write access under the record's
@@ -47,7 +47,11 @@ extension PreparedWrite {
     switch self {
     case .immediate: return self
     case .command(let command, _):
-      try (command.chosenScope.map(context.in) ?? context).requirePermissions(of: command)
+      if let scope = command.chosenScope {
+        try context.in(scope).requirePermissions(of: command)
+      } else {
+        try context.requirePermissions(of: command)
+      }
       return self
     case .asynchronous(let begin):
       return .asynchronous { completion in

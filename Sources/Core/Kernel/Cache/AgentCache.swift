@@ -1,6 +1,6 @@
 import Basics
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
@@ -67,14 +67,12 @@ package final class AgentCache: Sendable {
     return if case .discovery = category { .never } else { nil }
   }
 
-  /// Not inlined: each generic type in a function costs a lookup at its start, also on paths that do not use it.
-  @inline(never)
   private static func typed<Reply>(_ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void)
     -> CacheRead.Completion
   {
     { result in
       switch result {
-      case .success(let answer): completion(.success(answer.with(answer.reply())))
+      case .success(let answer): completion(.success(answer.typed()))
       case .failure(let error): completion(.failure(error))
       }
     }
@@ -180,8 +178,13 @@ extension AgentCache: Backend {
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
     guard isRemote(options), let question = query.cacheQuestion, let fallback = fallback(for: question, options) else {
-      return context.servers.query(
-        query, options, on: loop, observing(completion, options.token, in: options.datacenter, on: loop))
+      guard context.lastGood != nil else { return context.servers.query(query, options, on: loop, completion) }
+      return context.servers.query(query, options, on: loop) {
+        [context, token = options.token, datacenter = options.datacenter] result in
+        let error: ServerError? = if case .failure(let error) = result { error } else { nil }
+        guard context.learns(from: error) else { return completion(result) }
+        context.learn(from: error, token: token, in: datacenter) { loop.execute { completion(result) } }
+      }
     }
     return begin(question, options, isCached: false, fallback, on: loop, Self.typed(completion))
   }
@@ -190,31 +193,10 @@ extension AgentCache: Backend {
     _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
-    context.servers.write(
-      request, in: scope, datacenter: datacenter, token: token, on: loop,
-      observing(completion, token, in: datacenter, on: loop))
-  }
-
-  /// An outage ends before its first success is passed on, so that whoever has seen one gets no older answer afterwards. Any call
-  /// can find that a token was deleted.
-  @inline(__always)
-  private func observing<Value: Sendable>(
-    _ completion: @escaping @Sendable (Result<Value, ServerError>) -> Void, _ token: String, in datacenter: String,
-    on loop: any EventLoop
-  ) -> @Sendable (Result<Value, ServerError>) -> Void {
-    guard context.lastGood != nil else { return completion }
-    return { [context] result in
-      let isTokenUnknown: Bool
-      switch result {
-      case .success where context.contact.isLost: isTokenUnknown = false
-      case .failure(.tokenNotFound): isTokenUnknown = true
-      default: return completion(result)
-      }
-      let proceed: @Sendable () -> Void = {
-        if isTokenUnknown { context.tokenNotFound(token, in: datacenter) }
-        loop.execute { completion(result) }
-      }
-      if context.needsSurvey(after: nil) { context.lastGood?.afterSurvey(proceed) } else { proceed() }
+    context.servers.write(request, in: scope, datacenter: datacenter, token: token, on: loop) { [context] result in
+      let error = result.error
+      guard context.learns(from: error) else { return completion(result) }
+      context.learn(from: error, token: token, in: datacenter) { loop.execute { completion(result) } }
     }
   }
 

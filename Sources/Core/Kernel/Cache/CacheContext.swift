@@ -38,6 +38,24 @@ final class CacheContext: Sendable {
     }
   }
 
+  /// Whether a call that has no entry has found out that an outage is over, or that a token was deleted.
+  ///
+  /// - Parameter error: nil if the call has succeeded.
+  func learns(from error: ServerError?) -> Bool {
+    guard let lastGood else { return false }
+    return error.map { $0 == .tokenNotFound } ?? lastGood.contact.isLost
+  }
+
+  /// An outage ends before its first success is passed on, so that whoever has seen one gets no older answer afterwards.
+  func learn(from error: ServerError?, token: String, in datacenter: String, then done: @escaping @Sendable () -> Void)
+  {
+    let proceed: @Sendable () -> Void = { [self] in
+      if error == .tokenNotFound { tokenNotFound(token, in: datacenter) }
+      done()
+    }
+    if needsSurvey(after: nil) { lastGood?.afterSurvey(proceed) } else { proceed() }
+  }
+
   /// Another datacenter does not know the local tokens of this one.
   func tokenNotFound(_ token: String, in datacenter: String) {
     if isOwn(datacenter), !contact.isLost { lastGood?.forget(token: token) }

@@ -1,4 +1,4 @@
-package import Model
+import Model
 import NIOCore
 import ProconsulTelemetry
 import Synchronization
@@ -287,7 +287,7 @@ package final class CacheEntry: SweptEntry {
 /// The last reply that a server has sent for an entry. A server that would send the same again only confirms its digest (wire/rpc.md,
 /// section 7.5).
 package final class HeldReply: Sendable, Equatable {
-  package typealias Content = (digest: Bytes, reply: any Sendable)
+  package typealias Content = (digest: Bytes, answer: UntypedAnswer)
 
   private let state = Mutex<Content?>(nil)
 

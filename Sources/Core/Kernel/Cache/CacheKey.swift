@@ -1,7 +1,8 @@
 import Model
 
-/// Identifies a cached response. Includes the token, since servers filter results by ACLs.
-package struct CacheKey: Hashable, Sendable {
+/// Identifies a cached response. Includes the token, since servers filter results by ACLs. It is a class because
+/// a lookup would copy a structure several times.
+package final class CacheKey: Hashable, Sendable {
   package let query: any Hashable & Sendable
   package let datacenter: String
   package let token: String
@@ -28,9 +29,8 @@ package struct CacheKey: Hashable, Sendable {
       && isEqual(a.query, b.query)
   }
 
-  private static func isEqual<Query: Equatable>(_ query: Query, _ other: Any) -> Bool {
-    guard let other = other as? Query else { return false }
-    return query == other
+  private static func isEqual<Query: Equatable, Other: Equatable>(_ query: Query, _ other: Other) -> Bool {
+    Query.self == Other.self && query == unsafeBitCast(other, to: Query.self)
   }
 
   package func hash(into hasher: inout Hasher) {

@@ -1,6 +1,6 @@
-package import Model
-package import NIOCore
-package import ProconsulAuthorization
+import Model
+import NIOCore
+import ProconsulAuthorization
 
 /// Something whose answer the agent's cache can hold. Equal questions have equal answers.
 package protocol CacheQuestion: Hashable, Sendable {
@@ -60,27 +60,30 @@ package typealias UntypedAnswer = Answer<any Sendable>
 package typealias UntypedResult = Result<UntypedAnswer, ServerError>
 
 extension UntypedAnswer {
-  func reply<Value>() -> Value {
-    guard let reply = value as? Value else { preconditionFailure("an answer to another question") }
-    return reply
+  @inline(__always)
+  func typed<Value>() -> Answer<Value> {
+    guard let answer = typed(as: Value.self) else { preconditionFailure("an answer to another question") }
+    return answer
   }
+
+  func reply<Value: Sendable>() -> Value { typed().value }
 }
 
 extension CacheQuestion {
   var canBlock: Bool { Self.canBlock }
   package func stored(_ answer: UntypedAnswer) -> [UInt8]? { Self.stored(answer.reply()) }
   package func answer(stored bytes: [UInt8], index: UInt64) -> UntypedAnswer? {
-    Self.reply(stored: bytes).map { Answer(value: $0, index: index) }
+    Self.reply(stored: bytes).map { Answer(value: $0, index: index).untyped }
   }
   func isSafeWhenStale(_ answer: UntypedAnswer) -> Bool { Self.isSafeWhenStale(answer.reply()) }
-  var blankAnswer: UntypedAnswer? { blankReply.map { Answer(value: $0, index: 1) } }
+  var blankAnswer: UntypedAnswer? { blankReply.map { Answer(value: $0, index: 1).untyped } }
 
   func corrected(answer: UntypedAnswer, by facts: FirstHand) -> UntypedAnswer? {
-    corrected(answer.reply(), by: facts).map { answer.with($0) }
+    corrected(answer.reply(), by: facts).map { answer.with($0).untyped }
   }
 
   func narrowed(answer: UntypedAnswer, isPermitted: (Permission) -> Bool) -> UntypedAnswer? {
-    narrowed(answer.value, isPermitted: isPermitted).map { answer.with($0) }
+    narrowed(answer.value, isPermitted: isPermitted).map { answer.with($0).untyped }
   }
 
   func ask(
@@ -89,7 +92,7 @@ extension CacheQuestion {
   ) -> (any PendingQuery)? {
     fetch(from: servers, options, on: loop) { result in
       switch result {
-      case .success(let answer): completion(.success(answer.with(answer.value)))
+      case .success(let answer): completion(.success(answer.untyped))
       case .failure(let error): completion(.failure(error))
       }
     }

@@ -153,7 +153,12 @@ final class CacheRead: PendingQuery {
   private func finish(_ result: UntypedResult) { stop()?(result) }
 
   private func stop() -> Completion? {
-    let (completion, call, timer) = state.withLock { ($0.completion.take(), $0.call.take(), $0.timer.take()) }
+    var completion: Completion?
+    let (call, timer) = state.withLock { state in
+      completion = state.completion
+      state.completion = nil
+      return (state.call.take(), state.timer.take())
+    }
     call?.cancel()
     timer?.cancel()
     return completion

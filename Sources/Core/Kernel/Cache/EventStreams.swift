@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 
 /// The streams of events with which servers keep a client agent's entries current.
 package protocol EventStreams: Sendable {

@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 
 /// How many entries an `ExpiringTable` keeps, and for how long.
 package struct Retention: Sendable {

@@ -1,5 +1,5 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 
 /// What a client agent knows about its servers.
 package enum ServerContact: UInt8, Sendable {
@@ -52,7 +52,7 @@ package struct KeptResult: Sendable {
 }
 
 /// What the cache of a client agent needs for an outage: a watch over the servers, and an archive that outlasts its entries.
-package protocol LastGoodAnswers: Sendable {
+package protocol LastGoodAnswers: AnyObject, Sendable {
   var contact: ServerContact { get }
   /// Whether a result has to wait for a survey of the servers: it may end an outage, or come from another cluster.
   var needsSurvey: Bool { get }

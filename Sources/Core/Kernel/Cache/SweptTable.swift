@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 import Synchronization
 
 /// An entry of a `SweptTable`, which has work of its own in the background.

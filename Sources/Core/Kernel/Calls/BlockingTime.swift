@@ -1,5 +1,5 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 
 /// The timeouts of blocking queries (Consul documentation, "Blocking Queries").
 package enum BlockingTime {

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The origin of a query, for sorting results by network distance.
 package struct QuerySource: Record {

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 // Consul offers a few calls over gRPC only (wire/rpc.md, section 10). Such a request is its own protobuf message, and its
 // result is the response message. The token and the options of a read travel as metadata. These calls never leave the datacenter.

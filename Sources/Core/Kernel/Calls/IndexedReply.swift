@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The response of most reads: one value plus query metadata.
 package struct IndexedReply<Content: IndexedContent>: RPCReply {

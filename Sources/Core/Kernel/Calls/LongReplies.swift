@@ -1,7 +1,7 @@
 import Model
-package import NIOCore
+import NIOCore
 import NIOPosix
-package import ProconsulStore
+import ProconsulStore
 
 /// A response that may be large enough to stall the event loop while it is encoded.
 package protocol CountableReply {

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A top-level list, which is encoded as an empty list instead of nil (wire/messagepack.md, "Structs").
 package struct RPCList<Element: FieldValue>: FieldValue {

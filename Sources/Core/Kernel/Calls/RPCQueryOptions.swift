@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The options that every read request carries (wire/rpc.md, section 7.2).
 package struct RPCQueryOptions: Record {

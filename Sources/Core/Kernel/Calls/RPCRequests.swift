@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A request addressed to a datacenter.
 package protocol RPCRequest: Record {

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A query whose RPC arguments are its own fields plus the common read options.
 ///

@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 import Synchronization
 
 /// The timer of a blocking query. Those that end at about the same time share one task of their event loop.

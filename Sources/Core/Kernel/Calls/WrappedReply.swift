@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A response encoded inside a raw string. Its contents must be read in order, because each kind precedes the value
 /// that it describes (wire/messagepack.md, "Wrapped types").

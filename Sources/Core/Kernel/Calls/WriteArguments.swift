@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A write whose RPC arguments are its own fields plus the datacenter and the token.
 ///

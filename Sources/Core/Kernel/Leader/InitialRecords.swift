@@ -1,4 +1,4 @@
-package import ProconsulStore
+import ProconsulStore
 
 /// A leader task that writes records which every cluster must have.
 package final class InitialRecords: LeaderTask {

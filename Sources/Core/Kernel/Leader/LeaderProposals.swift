@@ -1,6 +1,6 @@
-package import Logging
-package import Model
-package import ProconsulRaft
+import Logging
+import Model
+import ProconsulRaft
 import Synchronization
 
 /// Proposes the commands of the leader's tasks to Raft. Commands are queued until Raft is created.

@@ -1,11 +1,11 @@
 import Basics
-package import Logging
-package import Model
-package import NIOCore
-package import ProconsulStore
+import Logging
+import Model
+import NIOCore
+import ProconsulStore
 
 /// Work that a server does while it leads, such as expiring sessions. No method may block.
-package protocol LeaderTask: Sendable {
+package protocol LeaderTask: AnyObject, Sendable {
   /// This server has become the leader and applied all earlier entries. It may be called again without `stopLeading`.
   func startLeading()
   /// Also called on servers that were not leading.

@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 import Synchronization
 
 /// Commands that a leader must commit and that no later event would trigger again. If one is lost to a full disk, a

@@ -1,6 +1,6 @@
-package import Model
+import Model
 import ProconsulAuthorization
-package import ProconsulStore
+import ProconsulStore
 
 /// A `LogCommand` of any type.
 package struct Command: Sendable, Equatable {
@@ -48,6 +48,8 @@ package struct Command: Sendable, Equatable {
 
   package func encode() -> [UInt8] {
     var writer = MessagePackWriter()
+    // Enough for most commands.
+    writer.reserve(960)
     body.encodeBody(&writer)
     guard usesNamespaces || writer.hasOptInField else { return [type] + writer.bytes }
     return [CommandEnvelope.type] + CommandEnvelope(scope: scope, command: Bytes([type] + writer.bytes)).messagePack

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Why a command cannot be decoded, or must not be logged.
 package enum CommandError: Error, Equatable, CustomStringConvertible {

@@ -1,5 +1,5 @@
 import Model
-package import ProconsulStore
+import ProconsulStore
 
 /// The commands of all subjects, by type.
 package struct CommandTable: Sendable {

@@ -1,7 +1,7 @@
-package import Logging
-package import Model
-package import ProconsulStore
-package import ProconsulTelemetry
+import Logging
+import Model
+import ProconsulStore
+import ProconsulTelemetry
 
 /// The first byte of a command in the log (wire/raft.md part C).
 package struct CommandType: Sendable {

@@ -1,6 +1,6 @@
 import Basics
 import NIOCore
-package import Model
+import Model
 import Synchronization
 
 /// A token or an address that sends a server many requests.

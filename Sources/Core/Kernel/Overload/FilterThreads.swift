@@ -1,6 +1,6 @@
 import Basics
 import Model
-package import NIOCore
+import NIOCore
 import NIOPosix
 import Synchronization
 

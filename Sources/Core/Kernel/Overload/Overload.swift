@@ -1,7 +1,7 @@
 import Basics
-package import Logging
-package import Model
-package import NIOCore
+import Logging
+import Model
+import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
@@ -108,13 +108,14 @@ package final class Overload: Sendable {
 }
 
 /// Measures how far one event loop is behind, and refuses reads by `FairShare`. An idle loop has no timer.
-package final class LoopLoad: Sendable {
+package final class LoopLoad: NIOScheduledCallbackHandler, Sendable {
   // Sendable so that its timer can capture it: everything here is used on `loop` only.
 
   /// What only the event loop may touch.
   private final class Confined {
     var share: FairShare
-    var isInRound = false
+    /// Nil between rounds.
+    var roundEnd: NIODeadline?
 
     init(share: FairShare) {
       self.share = share
@@ -136,7 +137,8 @@ package final class LoopLoad: Sendable {
   ///
   /// - Returns: whether it ran.
   package func run(for caller: @autoclosure () -> Int, _ read: () -> Void) -> Bool {
-    if !confined.isInRound { beginRound() }
+    let confined = confined
+    if confined.roundEnd == nil { beginRound() }
     guard confined.share.isOverloaded else {
       read()
       return true
@@ -153,11 +155,14 @@ package final class LoopLoad: Sendable {
   }
 
   private func beginRound() {
-    confined.isInRound = true
     let end = loop.now + .nanoseconds(Int64(confined.share.delayMax / 10))
-    loop.scheduleTask(deadline: end) { [self] in
-      confined.isInRound = false
-      confined.share.roundEnded(lateBy: UInt64(clamping: (loop.now - end).nanoseconds))
-    }
+    confined.roundEnd = end
+    // On a quiet agent each request begins a round, and a task would also cost a promise. Only a stopped loop refuses.
+    _ = try? loop.scheduleCallback(at: end, handler: self)
+  }
+
+  package func handleScheduledCallback(eventLoop: some EventLoop) {
+    guard let end = confined.roundEnd.take() else { return }
+    confined.share.roundEnded(lateBy: UInt64(clamping: (loop.now - end).nanoseconds))
   }
 }

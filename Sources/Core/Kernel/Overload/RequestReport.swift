@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The clients of an agent's HTTP API in the last five to ten minutes, and its most recent slow requests.
 package struct RequestReport: Record {

@@ -1,6 +1,6 @@
-package import Basics
-package import NIOCore
-package import Model
+import Basics
+import NIOCore
+import Model
 import ProconsulTelemetry
 import Synchronization
 

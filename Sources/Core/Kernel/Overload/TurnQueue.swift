@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 import ProconsulSystem
 
 /// Runs long work in turns, so that the loop's other connections wait for one turn at most. It is used on `loop` only.

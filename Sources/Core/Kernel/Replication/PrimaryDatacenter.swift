@@ -1,7 +1,7 @@
 import Basics
-package import Model
+import Model
 import ProconsulAuthorization
-package import ProconsulStore
+import ProconsulStore
 
 /// A secondary datacenter's settings for the primary, from which it replicates config entries and ACLs.
 package struct PrimaryDatacenter: Sendable {

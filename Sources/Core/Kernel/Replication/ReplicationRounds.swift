@@ -1,5 +1,5 @@
-package import Logging
-package import Model
+import Logging
+import Model
 import Synchronization
 
 /// Repeats what takes over changes of the primary datacenter, while this server leads a secondary one.

@@ -1,7 +1,7 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 import ProconsulAuthorization
-package import ProconsulStore
+import ProconsulStore
 import Synchronization
 
 /// A secondary datacenter's link to the primary: which requests to forward, and how to send them.

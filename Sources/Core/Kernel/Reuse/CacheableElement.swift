@@ -1,5 +1,5 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 
 /// A result, or an element of one, that depends only on rows. Rows are immutable, so the same rows always encode to the
 /// same bytes.

@@ -1,5 +1,5 @@
 import ProconsulSystem
-package import NIOCore
+import NIOCore
 import ProconsulStore
 import Synchronization
 

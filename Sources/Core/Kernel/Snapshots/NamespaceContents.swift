@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Some records of one namespace (wire/snapshot.md, "Namespaces"). They are wrapped, so that a program without namespaces cannot
 /// take them for those of the default.

@@ -1,5 +1,5 @@
 import Model
-package import ProconsulStore
+import ProconsulStore
 
 /// An incomplete chunked command (wire/raft.md, "Chunked commands").
 package struct PartialCommand: Sendable, Equatable {

@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 import Synchronization
 
 /// A snapshot archive that is produced on demand: the sender requests the next piece after sending the previous one, so a slow

@@ -1,5 +1,5 @@
 import Model
-package import ProconsulStore
+import ProconsulStore
 
 /// Decodes a state from a snapshot stream, which may arrive in pieces of any size.
 package struct SnapshotDecoder: ~Copyable {

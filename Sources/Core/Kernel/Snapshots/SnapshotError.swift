@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Why a snapshot could not be read.
 package enum SnapshotError: Error, Equatable, CustomStringConvertible {

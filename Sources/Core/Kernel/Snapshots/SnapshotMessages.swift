@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A request to save or restore a snapshot (wire/rpc.md, section 8).
 package struct SnapshotRequest: RPCRequest {

@@ -1,5 +1,5 @@
 import Model
-package import ProconsulStore
+import ProconsulStore
 
 /// The record types of a snapshot stream (wire/snapshot.md). Each subject adds its own in an extension.
 package enum SnapshotRecord {

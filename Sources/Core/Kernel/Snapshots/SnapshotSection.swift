@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulStore
+import Model
+import ProconsulStore
 
 /// The records of one type in a snapshot: how a subject writes them and reads them back.
 package struct SnapshotSection: Sendable {

@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulStore
+import Model
+import ProconsulStore
 
 extension StateSnapshot {
   /// Writes this version as a snapshot stream (wire/snapshot.md).

@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulStore
+import Model
+import ProconsulStore
 
 extension Tables {
   /// The records of all namespaces. A default one has one only once it was edited.

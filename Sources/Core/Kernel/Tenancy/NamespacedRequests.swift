@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulStore
+import Model
+import ProconsulStore
 
 /// A query about what each namespace has to itself. It is evaluated on the tables of the namespace that was asked for, and its
 /// reader has the token's permissions there.
@@ -67,8 +67,8 @@ extension ReadQuery {
     return try answerElsewhere(state, scope, for: reader)
   }
 
-  @inline(never)
-  private func answerElsewhere(_ state: StateSnapshot, _ scope: Scope, for reader: Reader?) throws(ServerError)
+  @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+  package func answerElsewhere(_ state: StateSnapshot, _ scope: Scope, for reader: Reader?) throws(ServerError)
     -> LimitedResult<Reply>
   {
     guard Self.isNamespaced else {

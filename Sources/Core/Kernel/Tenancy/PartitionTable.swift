@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulStore
+import Model
+import ProconsulStore
 
 extension Tables {
   /// The records of all partitions. The default has one only once it was edited.

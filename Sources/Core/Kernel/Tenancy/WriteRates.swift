@@ -1,6 +1,6 @@
 import Basics
 import Model
-package import ProconsulStore
+import ProconsulStore
 
 /// Holds namespaces and partitions to the writes per second of their budgets. A pure core, which only the leader runs.
 package struct WriteRates: Sendable {

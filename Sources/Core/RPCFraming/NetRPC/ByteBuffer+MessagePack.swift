@@ -1,13 +1,16 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 
 extension ByteBuffer {
   /// A value as MessagePack.
   package static func messagePack(_ value: some FieldValue) -> ByteBuffer { encoding(value).bytes }
 
   /// The same, and whether it has a field with `FieldOptions.optIn`.
-  package static func encoding(_ value: some FieldValue) -> (bytes: ByteBuffer, hasOptInField: Bool) {
+  package static func encoding(_ value: some FieldValue, omitsUnsetFields: Bool = false) -> (
+    bytes: ByteBuffer, hasOptInField: Bool
+  ) {
     var writer = MessagePackWriter()
+    writer.omitsUnsetFields = omitsUnsetFields
     // Enough for most requests, and for a response with one key.
     writer.reserve(960)
     value.encode(&writer)

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// Finds the end of MessagePack values without decoding them. Values follow each other without lengths and arrive in pieces:
 /// the scanner resumes where it stopped, so that no byte is scanned twice.

@@ -1,5 +1,5 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 
 /// The header before the body of a request (wire/rpc.md, section 4).
 package struct RPCRequestHeader: Record {
@@ -58,11 +58,7 @@ extension ByteBuffer {
   }
 
   package mutating func writeRPCMessage(_ header: some Record, body: ByteBuffer) {
-    var writer = MessagePackWriter()
-    writer.reserve(96)
-    header.encode(&writer)
-    reserveCapacity(minimumWritableBytes: writer.bytes.count + body.readableBytes)
-    writer.bytes.withUnsafeBytes { _ = writeBytes($0) }
+    writeBytes(header.messagePack)
     writeImmutableBuffer(body)
   }
 }
@@ -106,11 +102,8 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
   /// The next complete message.
   ///
   /// - Throws: `MessageFramingError` once: the rest of the stream is unreadable.
-  @_specialize(where Header == RPCRequestHeader)
-  @_specialize(where Header == RPCResponseHeader)
   package mutating func next() throws(MessageFramingError) -> Message? {
-    while true {
-      guard let value = try nextValue() else { return nil }
+    while received.readableBytes > 0, let value = try nextValue() {
       if let header {
         self.header = nil
         scanner = MessagePackScanner(bytesMax: headerBytesMax)
@@ -123,11 +116,12 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
       }
       scanner = MessagePackScanner(bytesMax: bodyBytesMax)
     }
+    return nil
   }
 
   /// Copies a body that is a small part of its storage. TLS reads into 32 KiB, all of which a blocking query would retain.
   private static func detached(_ body: ByteBuffer) -> ByteBuffer {
-    body.readableBytes < body.storageCapacity / 4 ? ByteBuffer(bytes: body.readableBytesView) : body
+    body.readableBytes < body.storageCapacity / 4 ? body.withUnsafeReadableBytes { ByteBuffer(bytes: $0) } : body
   }
 
   private mutating func nextValue() throws(MessageFramingError) -> ByteBuffer? {

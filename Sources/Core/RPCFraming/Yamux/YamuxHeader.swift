@@ -55,7 +55,9 @@ package struct YamuxHeader: Sendable, Equatable {
   }
 
   func write(to buffer: inout ByteBuffer) {
-    buffer.writeMultipleIntegers(Self.version, kind.rawValue, flags.rawValue, stream, length)
+    let fields = (Self.version, kind.rawValue, flags.rawValue.bigEndian, stream.bigEndian, length.bigEndian)
+    let written = withUnsafeBytes(of: fields) { buffer.writeBytes($0) }
+    precondition(written == Self.size, "the fields have no padding")
   }
 }
 

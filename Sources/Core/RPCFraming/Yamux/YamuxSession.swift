@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 
 /// Multiplexed streams over one connection (wire/rpc.md, section 3). A pure core: `receive` takes received bytes and returns
 /// events, `takeOutput` returns the bytes to send, and time is passed in as nanoseconds of a monotonic clock. After an error,
@@ -86,13 +86,15 @@ package struct YamuxSession: Sendable {
   }
 
   /// Sends `bytes`, as far as the send window allows, and the rest later. Does nothing on a closed stream.
-  package mutating func write(_ bytes: ByteBuffer, to id: UInt32) {
-    guard let place = streams.index(forKey: id), !streams.values[place].isClosing, bytes.readableBytes > 0 else {
-      return
+  ///
+  /// - Parameter prefix: a few bytes to send first, which spares the caller a copy of `bytes`.
+  package mutating func write(_ bytes: ByteBuffer, after prefix: [UInt8] = [], to id: UInt32) {
+    let count = prefix.count + bytes.readableBytes
+    guard let place = streams.index(forKey: id), !streams.values[place].isClosing, count > 0 else { return }
+    if streams.values[place].takeWindow(for: count) {
+      return send(YamuxHeader(.data, stream: id, length: UInt32(count)), prefix: prefix, payload: bytes)
     }
-    if streams.values[place].takeWindow(for: bytes.readableBytes) {
-      return send(YamuxHeader(.data, stream: id, length: UInt32(bytes.readableBytes)), payload: bytes)
-    }
+    streams.values[place].unsent.append(ByteBuffer(bytes: prefix))
     streams.values[place].unsent.append(bytes)
     flush(id)
   }
@@ -102,7 +104,9 @@ package struct YamuxSession: Sendable {
 
   /// Reports `count` bytes of a stream as processed, so that the peer may send more.
   package mutating func consume(_ count: Int, of id: UInt32) {
-    guard count > 0, let update = streams[id]?.consume(count) else { return }
+    guard count > 0, let place = streams.index(forKey: id), let update = streams.values[place].consume(count) else {
+      return
+    }
     send(YamuxHeader(.windowUpdate, stream: id, length: update))
   }
 
@@ -309,10 +313,11 @@ package struct YamuxSession: Sendable {
   /// Payloads up to this size are copied after their header; larger ones are sent in their own buffer.
   private static let copiedBytesMax = 4096
 
-  private mutating func send(_ header: YamuxHeader, payload: ByteBuffer? = nil) {
+  private mutating func send(_ header: YamuxHeader, prefix: [UInt8] = [], payload: ByteBuffer? = nil) {
     if output.isEmpty { output.append(ByteBufferAllocator().buffer(capacity: 1024)) }
     header.write(to: &output[output.count - 1])
     guard let payload else { return }
+    prefix.withUnsafeBytes { _ = output[output.count - 1].writeBytes($0) }
     if payload.readableBytes <= Self.copiedBytesMax {
       output[output.count - 1].writeImmutableBuffer(payload)
     } else {

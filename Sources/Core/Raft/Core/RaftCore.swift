@@ -86,7 +86,7 @@ struct RaftCore: Sendable {
   func isCurrent(_ other: Term) -> Bool { other >= term && other <= Self.termMax }
   var isLeader: Bool { role == .leader }
   var isVoter: Bool { membership.latest.isVoter(id) }
-  var isOnlyVoter: Bool { isVoter && membership.latest.quorum == 1 && membership.latest.voters.count == 1 }
+  var isOnlyVoter: Bool { membership.latest.servers.count { $0.suffrage == .voter } == 1 && isVoter }
 
   /// Whether a configuration change is allowed: none is in progress, and an entry of the current term is committed (the
   /// dissertation, section 4.1, and the correction to it).

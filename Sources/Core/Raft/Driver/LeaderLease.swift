@@ -23,7 +23,7 @@ package final class LeaderLease: Sendable {
   func update(from replica: Replica) {
     // The term first: a thread that sees the new end also sees the term that it belongs to.
     term.store(replica.core.term, ordering: .releasing)
-    let leaseEnd = replica.failure == nil ? replica.core.leaseEnd : nil
+    let leaseEnd = replica.failure == nil ? replica.inspect { $0.leaseEnd } : nil
     end.store(leaseEnd?.nanoseconds ?? 0, ordering: .releasing)
   }
 }

@@ -60,7 +60,7 @@ extension RaftNode {
   private func drain(_ replica: Replica, _ loop: inout ConsensusLoop) {
     deliver(replica.takeOutputs(), replica)
     for job in replica.takeJobs() { SystemThread.detached(name: "raft-snapshot", job) }
-    writer.isLeading.store(replica.core.isLeader, ordering: .relaxed)
+    writer.isLeading.store(replica.role == .leader, ordering: .relaxed)
     let isAlone = replica.core.membership.latest.servers.count <= 1
     if replica.hasLogWork, mayUseWriter(&loop, isAlone: isAlone) {
       while let batch = replica.takeLogBatch() { submit(batch, &loop) }

@@ -6,14 +6,16 @@ extension Replica {
   /// Set on a leader that is the only voter: once this index is applied, the state machine has everything committed in earlier
   /// terms.
   var uncontestedFrom: LogIndex? {
-    guard failure == nil, core.isLeader, core.isOnlyVoter else { return nil }
+    guard failure == nil, inspect({ $0.isLeader && $0.isOnlyVoter }) else { return nil }
     return core.leadership?.termStart
   }
 
   var leaderContact: LeaderContact {
-    LeaderContact(
-      isLeader: core.isLeader, knownUntil: core.leaderKnownUntil, keptUpAt: core.quorumContact ?? core.keptUpAt,
-      firstCaughtUpIndex: core.lag.firstCaughtUpIndex)
+    inspect { core in
+      LeaderContact(
+        isLeader: core.isLeader, knownUntil: core.leaderKnownUntil, keptUpAt: core.quorumContact ?? core.keptUpAt,
+        firstCaughtUpIndex: core.lag.firstCaughtUpIndex)
+    }
   }
 
   var publishedStatus: PublishedStatus {
@@ -23,7 +25,7 @@ extension Replica {
   func status(isShutDown: Bool) -> RaftStatus {
     let applied = progress.index.load(ordering: .acquiring)
     let state = isShutDown || failure != nil ? .shutdown : role
-    let contact = core.isLeader ? .zero : core.keptUpAt.map { now.duration(since: $0) }
+    let contact = role == .leader ? .zero : core.keptUpAt.map { now.duration(since: $0) }
     return RaftStatus(
       state: state, term: core.term, leader: core.leader, lastLogIndex: core.log.lastIndex,
       lastLogTerm: core.log.lastTerm, commitIndex: core.commitIndex, appliedIndex: applied,

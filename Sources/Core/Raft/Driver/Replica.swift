@@ -9,7 +9,8 @@ import Synchronization
 final class Replica {
   // Only one thread uses a replica: the consensus thread, and before it starts, the thread that created the replica.
 
-  private(set) var core: RaftCore
+  /// The core is pure and calls nothing back, so accesses to it cannot overlap.
+  @exclusivity(unchecked) private(set) var core: RaftCore
   let storage: RaftStorage
   /// Only for what any thread may ask of it. Everything else goes through `ApplyWork`.
   let machine: any StateMachine
@@ -113,7 +114,7 @@ final class Replica {
   /// When `tick` is due.
   var nextDeadline: MonotonicInstant? {
     guard failure == nil else { return nil }
-    var next = min(snapshotCheckAt, core.nextDeadline ?? snapshotCheckAt)
+    var next = min(snapshotCheckAt, inspect { $0.nextDeadline } ?? snapshotCheckAt)
     if let retryAt = logRetryAt { next = min(next, retryAt) }
     if let retryAt = restoreRetryAt { next = min(next, retryAt) }
     return next
@@ -122,7 +123,7 @@ final class Replica {
   func tick(now: MonotonicInstant) {
     guard failure == nil else { return }
     self.now = max(now, self.now)
-    if let deadline = core.nextDeadline, deadline <= self.now { step(.tick) }
+    if let deadline = inspect({ $0.nextDeadline }), deadline <= self.now { step(.tick) }
     checkSnapshotPolicy()
     settle()
   }
@@ -191,6 +192,13 @@ final class Replica {
 
   // MARK: Helpers for the other files
 
+  /// Asks the core without copying it. The compiler copies a mutable property of a class for each call of one of its methods.
+  @inline(__always)
+  func inspect<Value>(_ query: (RaftCore) -> Value) -> Value { Self.lend(&core, to: query) }
+
+  @inline(never)
+  private static func lend<Value>(_ core: inout RaftCore, to query: (RaftCore) -> Value) -> Value { query(core) }
+
   func emit(_ output: ReplicaOutput) { outputs.append(output) }
   func emit(_ work: ApplyWork) { applyWork.append(work) }
   func emit(job: @escaping @Sendable () -> Void) { jobs.append(job) }
@@ -201,7 +209,7 @@ final class Replica {
   func step(_ event: RaftEvent) -> RaftError? {
     refusal = nil
     // Copy only if needed: with a second reference, the step has to copy what it changes.
-    let before = core.mayNeedStorage(event) ? core : nil
+    let before = inspect { $0.mayNeedStorage(event) } ? core : nil
     let effects = core.step(event, now: now)
     assert(before != nil || !effects.contains(where: \.needsStorage), "mayNeedStorage covers every step that persists")
     if let error = persist(effects) {
@@ -263,7 +271,7 @@ final class Replica {
   /// Continues work that the last step may have unblocked.
   private func settle() {
     guard failure == nil else { return }
-    while core.isLeader, !waitingChanges.isEmpty, core.proposalObstacle != nil || core.mayChangeConfiguration {
+    while !waitingChanges.isEmpty, core.isLeader, core.proposalObstacle != nil || core.mayChangeConfiguration {
       let (change, expected, completion) = waitingChanges.removeFirst()
       let event = RaftEvent.changeConfiguration(change, expectedIndex: expected, appendedAt: options.wallClock())
       if let error = step(event) {
@@ -273,7 +281,7 @@ final class Replica {
       }
       if failure != nil { return }
     }
-    if !core.isLeader, !waitingChanges.isEmpty {
+    if !waitingChanges.isEmpty, !core.isLeader {
       emit(.fail(waitingChanges.map { $0.2 }, .notLeader(leader: core.leader)))
       waitingChanges = []
     }

@@ -1,8 +1,13 @@
+import Model
 /// Rejects unsafe key names, unless `disable_kv_key_validation` is set. Many programs build URLs and file paths from
 /// keys, and a prefix check does not notice that `..` escapes the prefix.
 package enum KeyName {
   /// Why a key name is invalid; nil if it is valid. Percent-encoded traversal is detected too.
   package static func problem(_ key: String) -> String? {
+    let isPlain = key.withWireBytes {
+      $0.allSatisfy { $0 != UInt8(ascii: ".") && $0 != UInt8(ascii: "%") && $0 != UInt8(ascii: " ") }
+    }
+    if isPlain { return nil }
     if traversesUpwards(key) { return "invalid key name, must not contain path traversal sequences" }
     if key.hasPrefix(" ") || key.hasSuffix(" ") { return "invalid key name, must not begin or end with a space" }
     return nil
@@ -50,7 +55,7 @@ package enum KeyName {
 
 extension Request {
   /// - Throws: an error response for an invalid key name.
-  package func checkKeyName(_ settings: HTTPSettings) throws(HTTPError) {
+  package func checkKeyName(_ settings: SharedHTTPSettings) throws(HTTPError) {
     if settings.checksKeyNames, let problem = KeyName.problem(suffix) { throw .badRequest(problem) }
   }
 }

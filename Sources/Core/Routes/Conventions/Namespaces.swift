@@ -1,11 +1,13 @@
-package import Model
-package import ProconsulHTTPServer
+import Model
+import ProconsulHTTPServer
 
 /// Reads the namespace and the partition that a request names. Without tenancy, both are refused rather than misinterpreted.
 package enum Namespaces {
+  private static let namespaceHeader: StaticString = "x-consul-namespace"
+  private static let partitionHeader: StaticString = "x-consul-partition"
   private static let kinds: [(parameter: String, header: StaticString, shown: String, plural: String)] = [
-    ("ns", "x-consul-namespace", "X-Consul-Namespace", "Namespaces"),
-    ("partition", "x-consul-partition", "X-Consul-Partition", "Partitions"),
+    ("ns", namespaceHeader, "X-Consul-Namespace", "Namespaces"),
+    ("partition", partitionHeader, "X-Consul-Partition", "Partitions"),
   ]
 
   package static func refusal(
@@ -13,6 +15,8 @@ package enum Namespaces {
   )
     -> HTTPError?
   {
+    let hasHeader = head.header(namespaceHeader, in: memory) != nil || head.header(partitionHeader, in: memory) != nil
+    guard hasHeader || query.has("ns") || query.has("partition") else { return nil }
     for kind in kinds {
       if let span = head.header(kind.header, in: memory), span.count > 0,
         !acceptsDefault || span.text(in: memory) != Scope.defaultName

@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulKernel
+import Model
+import ProconsulKernel
 
 extension QueryOptions {
   /// Parses the common parameters: datacenter, consistency and blocking. The gate does this before the handler runs, so
@@ -8,7 +8,7 @@ extension QueryOptions {
   /// - Parameter allowsDiscoveryStale: whether `discovery_max_stale` applies to the endpoint.
   /// - Throws: 400 for invalid values and conflicting parameters.
   package init(
-    _ query: QueryParameters, cacheControl: String?, allowsDiscoveryStale: Bool, _ settings: HTTPSettings
+    _ query: QueryParameters, cacheControl: String?, allowsDiscoveryStale: Bool, _ settings: SharedHTTPSettings
   ) throws(HTTPError) {
     // The gate chooses the namespace once it has the body and the token.
     self.init(in: .default)
@@ -17,7 +17,8 @@ extension QueryOptions {
     acceptsLastGood = allowsDiscoveryStale && !query.has("leader")
     if query.isEmpty, cacheControl == nil, discoveryMaxStale <= .zero { return }
     // The short name is the older one.
-    datacenter = ["datacenter", "dc"].lazy.compactMap { query[$0] }.first { !$0.isEmpty } ?? ""
+    datacenter = query["datacenter"] ?? ""
+    if datacenter.isEmpty { datacenter = query["dc"] ?? "" }
     try readConsistency(query, settings)
     if discoveryMaxStale > .zero, consistency == .leaseBased, !query.has("leader") {
       consistency = .stale
@@ -28,7 +29,7 @@ extension QueryOptions {
     try readWaiting(query, settings)
   }
 
-  private mutating func readConsistency(_ query: QueryParameters, _ settings: HTTPSettings) throws(HTTPError) {
+  private mutating func readConsistency(_ query: QueryParameters, _ settings: SharedHTTPSettings) throws(HTTPError) {
     var stale = query.has("stale")
     if let text = query["max_stale"], !text.isEmpty {
       guard let limit = GoDuration(text) else {
@@ -51,7 +52,7 @@ extension QueryOptions {
     }
   }
 
-  private mutating func readWaiting(_ query: QueryParameters, _ settings: HTTPSettings) throws(HTTPError) {
+  private mutating func readWaiting(_ query: QueryParameters, _ settings: SharedHTTPSettings) throws(HTTPError) {
     if let text = query["index"], !text.isEmpty {
       guard text.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let index = UInt64(text) else {
         throw .badRequest("?index is not an unsigned integer; pass the X-Consul-Index of the previous response")

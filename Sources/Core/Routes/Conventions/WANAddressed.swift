@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulKernel
+import Model
+import ProconsulKernel
 
 /// A value whose addresses can be replaced by their `wan` tagged addresses (`translate_wan_addrs`).
 package protocol WANAddressed {

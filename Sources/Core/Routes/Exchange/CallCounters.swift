@@ -1,5 +1,5 @@
 import ProconsulHTTPServer
-package import ProconsulTelemetry
+import ProconsulTelemetry
 
 /// Counts the requests to one endpoint: received, succeeded and failed.
 package struct CallCounters: Sendable {

@@ -1,4 +1,4 @@
-package import NIOCore
+import NIOCore
 
 extension Exchange {
   /// Responds with an empty body, or with the error.

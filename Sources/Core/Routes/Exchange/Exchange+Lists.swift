@@ -1,7 +1,7 @@
-package import Model
+import Model
 import NIOCore
 import ProconsulHTTPServer
-package import ProconsulKernel
+import ProconsulKernel
 import ProconsulStore
 
 /// List responses. Long ones are encoded and sent one chunk per turn of the event loop.

@@ -1,8 +1,8 @@
-package import Model
+import Model
 import NIOCore
 import ProconsulAuthorization
 import ProconsulHTTPServer
-package import ProconsulKernel
+import ProconsulKernel
 import ProconsulTelemetry
 
 /// RPCs to the servers on behalf of a request.

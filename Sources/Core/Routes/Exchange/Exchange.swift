@@ -1,10 +1,10 @@
 import Logging
-package import Model
-package import NIOCore
-package import ProconsulAuthorization
-package import ProconsulHTTPServer
-package import ProconsulKernel
-package import ProconsulTelemetry
+import Model
+import NIOCore
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulTelemetry
 
 /// What the headers of a response say about the agent's cache.
 enum CacheNote: Equatable {
@@ -61,6 +61,8 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   package private(set) var resolvedToken: ResolvedToken?
   /// Whether the handler returned without responding. A later response is authorized again.
   private var hasReturned = false
+  /// Whether its token is checked periodically.
+  private var isRechecked = false
   /// Whether the request was ended because its token no longer allows it.
   private var isRevoked = false
   private var streamed: Stream?
@@ -135,7 +137,9 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     if authorizesInHandler, !isLong { permissionsWereChecked = false }
     // In a dry run, record each denial only once.
     if api.dryRun != nil { resolvedToken = nil }
-    if resolvedToken != nil { resources.watch(self) }
+    guard case .some = resolvedToken else { return }
+    isRechecked = true
+    resources.watch(self)
   }
 
   /// False for a blocking query beyond the agent's limit.
@@ -278,7 +282,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   /// - Returns: the nanoseconds that it took.
   @discardableResult
   private func end() -> Int64 {
-    resources.unwatch(self)
+    if isRechecked { resources.unwatch(self) }
     response = nil
     if isWatch { api.overload?.watchEnded() }
     let time = Int64(clamping: MetricClock.now &- start)

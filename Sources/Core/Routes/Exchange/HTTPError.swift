@@ -1,7 +1,7 @@
 import Model
-package import ProconsulAuthorization
-package import ProconsulHTTPServer
-package import ProconsulKernel
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulKernel
 
 /// An error response: a status and a message.
 package struct HTTPError: Error, Equatable {

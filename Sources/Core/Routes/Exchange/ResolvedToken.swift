@@ -1,6 +1,6 @@
-package import Model
+import Model
 import NIOCore
-package import ProconsulAuthorization
+import ProconsulAuthorization
 
 /// A request's token and the permission it needs. A blocking query or stream can outlive its token, so this is checked
 /// before every deferred response and periodically in between.

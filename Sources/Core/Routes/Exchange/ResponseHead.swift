@@ -1,4 +1,4 @@
-package import ProconsulHTTPServer
+import ProconsulHTTPServer
 
 /// Query metadata, sent in the `X-Consul-…` headers.
 package struct QueryMeta: Equatable {
@@ -44,7 +44,7 @@ package struct ResponseHead {
     self.meta = meta
   }
 
-  package func write(to out: inout HeadWriter, _ settings: HTTPSettings, isCompressed: Bool = false) {
+  package func write(to out: inout HeadWriter, _ settings: SharedHTTPSettings, isCompressed: Bool = false) {
     switch contentType {
     case .none: break
     case .json: out.write("Content-Type: application/json\r\n")

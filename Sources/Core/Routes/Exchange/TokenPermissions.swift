@@ -1,5 +1,5 @@
-package import Model
-package import ProconsulAuthorization
+import Model
+import ProconsulAuthorization
 
 /// What the token of a request may do.
 package struct TokenPermissions {

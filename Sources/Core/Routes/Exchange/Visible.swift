@@ -1,4 +1,4 @@
-package import ProconsulAuthorization
+import ProconsulAuthorization
 
 /// The elements that the token may read.
 package struct Visible<Element> {

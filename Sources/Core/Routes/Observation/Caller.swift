@@ -1,4 +1,4 @@
-package import ProconsulHTTPServer
+import ProconsulHTTPServer
 
 /// One client's use of one route: what is counted, and what gets a fair share under overload. Programs on the agent's own machine
 /// share an address, so the token and the route tell them apart.

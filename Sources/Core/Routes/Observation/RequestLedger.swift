@@ -1,9 +1,9 @@
 import Basics
 import Model
-package import NIOCore
+import NIOCore
 import ProconsulAuthorization
 import ProconsulHTTPServer
-package import ProconsulKernel
+import ProconsulKernel
 import ProconsulTelemetry
 import Synchronization
 

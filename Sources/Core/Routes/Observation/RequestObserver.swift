@@ -1,9 +1,9 @@
 import Basics
 import Model
 import NIOCore
-package import ProconsulHTTPServer
-package import ProconsulKernel
-package import ProconsulTelemetry
+import ProconsulHTTPServer
+import ProconsulKernel
+import ProconsulTelemetry
 
 /// Observes one request for the audit log and tracing. It is attached to the response, so that it also sees requests
 /// that never reach a handler.

@@ -1,7 +1,7 @@
-package import Model
-package import NIOCore
-package import ProconsulHTTPServer
-package import ProconsulKernel
+import Model
+import NIOCore
+import ProconsulHTTPServer
+import ProconsulKernel
 
 /// A complete request. Handlers get it `inout` and cannot retain it: they copy what a deferred response needs, so that
 /// a blocked connection does not pin the request's bytes.

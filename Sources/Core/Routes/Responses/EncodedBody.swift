@@ -1,5 +1,5 @@
-package import NIOCore
-package import ProconsulKernel
+import NIOCore
+import ProconsulKernel
 
 /// How rows are encoded.
 package struct BodyFormat {

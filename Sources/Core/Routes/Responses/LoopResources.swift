@@ -1,7 +1,7 @@
-package import Model
-package import NIOCore
+import Model
+import NIOCore
 import ProconsulHTTPServer
-package import ProconsulKernel
+import ProconsulKernel
 
 /// What all requests of one event loop share: buffers to encode responses in, and the bodies that are encoded already.
 ///

@@ -1,5 +1,5 @@
-package import NIOCore
-package import ProconsulKernel
+import NIOCore
+import ProconsulKernel
 import Synchronization
 
 /// The encoded bodies of a server, keyed by their rows and shared by its event loops. Many clients query the same few services,

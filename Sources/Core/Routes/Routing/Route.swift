@@ -1,6 +1,6 @@
-package import ProconsulAuthorization
-package import ProconsulHTTPServer
-package import ProconsulTelemetry
+import ProconsulAuthorization
+import ProconsulHTTPServer
+import ProconsulTelemetry
 
 /// What an endpoint does for one method. A class, like `Endpoint`, because every request refers to one.
 package final class Route: Sendable {

@@ -1,9 +1,9 @@
-package import Model
-package import ProconsulHTTPServer
-package import ProconsulKernel
+import Model
+import ProconsulHTTPServer
+import ProconsulKernel
 
 /// What the agent's configuration says about the HTTP API.
-package struct HTTPSettings: Sendable {
+@usableFromInline package struct HTTPSettings: Sendable {
   /// Indents JSON even without `?pretty`, as in development mode.
   package var prettyByDefault = false
   /// Headers that go with every response (`http_config.response_headers`).

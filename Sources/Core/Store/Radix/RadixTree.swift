@@ -1,3 +1,5 @@
+import ProconsulCodec
+
 /// A persistent ordered map from byte strings to objects: copying the struct takes a snapshot in constant time.
 ///
 /// An adaptive radix tree (Leis, Kemper, Neumann: "The Adaptive Radix Tree", 2013) with path compression. Writes copy the nodes
@@ -35,6 +37,16 @@
     // A closure that returned the value would look up the type `Value?` at run time.
     defer { withExtendedLifetime(root) {} }
     guard let node = Self.find(RadixNode(root), key), let value = node.value else { return nil }
+    return Unmanaged<Value>.fromOpaque(value).takeUnretainedValue()
+  }
+
+  /// The value whose key consists of the wire bytes of `text`.
+  @usableFromInline package func value(exact text: String) -> Value? {
+    guard let root else { return nil }
+    defer { withExtendedLifetime(root) {} }
+    // A closure that captured the tree would copy it.
+    let top = RadixNode(root)
+    guard let value = text.withWireBytes({ Self.find(top, $0)?.value }) else { return nil }
     return Unmanaged<Value>.fromOpaque(value).takeUnretainedValue()
   }
 

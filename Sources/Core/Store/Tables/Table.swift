@@ -1,5 +1,3 @@
-public import ProconsulCodec
-
 /// Defines the primary key and the secondary indexes of a table.
 package final class TableSchema<Element: AnyObject & Sendable>: Sendable {
   package struct Index: Sendable {
@@ -43,9 +41,7 @@ package final class TableSchema<Element: AnyObject & Sendable>: Sendable {
   @inlinable package subscript(key: [UInt8]) -> Element? { rows.value(key) }
 
   /// The row whose primary key consists of exactly the bytes of this string.
-  @inlinable package subscript(exact text: String) -> Element? {
-    text.withWireBytes { rows.value($0) }
-  }
+  @inlinable package subscript(exact text: String) -> Element? { rows.value(exact: text) }
 
   /// A secondary index by its position in the schema.
   package func index(_ place: Int) -> RadixTree<Element> { indexes[place] }

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// The tables of all namespaces but the default one of the default partition.
 struct NamespaceTableSets: Sendable {

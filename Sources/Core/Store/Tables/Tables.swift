@@ -1,4 +1,4 @@
-package import Model
+import Model
 import Synchronization
 
 /// All tables of the state. Copying takes a snapshot.
@@ -73,7 +73,10 @@ import Synchronization
   }
 
   /// The same in that of the default partition.
-  package func sharedIndex(of name: String) -> UInt64 { (defaultIndex ?? index)[exact: name]?.value ?? 0 }
+  package func sharedIndex(of name: String) -> UInt64 {
+    guard let defaultIndex else { return index(of: name) }
+    return defaultIndex[exact: name]?.value ?? 0
+  }
 }
 
 extension [AnySlot?] {
@@ -91,7 +94,9 @@ extension [AnySlot?] {
       let shared = slot(key)
       self[key.position] = Slot(shared.value, countRows: shared.countRows)
     }
-    return slot(key)
+    let unique = slot(key)
+    unique.forgetRowCount()
+    return unique
   }
 
   var rowCount: Int { reduce(0) { $0 + ($1?.rowCount ?? 0) } }
@@ -124,9 +129,19 @@ extension StateKey {
 
 /// Unchecked: a slot is changed only while it is uniquely referenced.
 @usableFromInline package class AnySlot: @unchecked Sendable {
-  @inlinable init() {}
+  @usableFromInline init() {}
 
-  @usableFromInline var rowCount: Int { 0 }
+  /// Negative until it is needed. Each write adds up all tables, and has changed few of them.
+  private let knownRowCount = Atomic(-1)
+
+  @usableFromInline var currentRowCount: Int { 0 }
+
+  final var rowCount: Int {
+    if knownRowCount.load(ordering: .relaxed) < 0 { knownRowCount.store(currentRowCount, ordering: .relaxed) }
+    return knownRowCount.load(ordering: .relaxed)
+  }
+
+  @usableFromInline final func forgetRowCount() { knownRowCount.store(-1, ordering: .relaxed) }
 }
 
 /// Unchecked: see `AnySlot`.
@@ -140,7 +155,7 @@ extension StateKey {
     self.countRows = countRows
   }
 
-  @usableFromInline override var rowCount: Int { countRows(value) }
+  @usableFromInline override var currentRowCount: Int { countRows(value) }
 }
 
 /// The keys of all tables, in an extension for each subject. Nested enumerations give the positions of secondary indexes.

@@ -1,4 +1,4 @@
-package import Model
+import Model
 
 /// A part of the state that can be watched. Subjects add theirs as static members that return `part`, `path` or `pathPrefix`.
 package enum WatchPoint: Hashable, Sendable {

@@ -11,11 +11,12 @@ package struct RPCArgument: Sendable {
   /// Set if the call has anything to do with namespaces. It becomes part of the method's name (`ScopedMethod`).
   private(set) var scope: Scope?
 
-  /// - Parameter own: the datacenter to use if the request names none.
-  package init<Request: RPCRequest>(_ request: Request, in own: String) {
-    var request = request
+  /// - Parameters:
+  ///   - own: the datacenter to use if the request names none.
+  ///   - omitsUnsetFields: see `MessagePackWriter.omitsUnsetFields`.
+  package init<Request: RPCRequest>(_ request: consuming Request, in own: String, omitsUnsetFields: Bool = false) {
     request.complete(in: own)
-    let encoded = ByteBuffer.encoding(request)
+    let encoded = ByteBuffer.encoding(request, omitsUnsetFields: omitsUnsetFields)
     body = encoded.bytes
     scope = encoded.hasOptInField ? .default : nil
   }
@@ -39,15 +40,6 @@ package struct RPCArgument: Sendable {
 extension ClusterBackend {
   /// The argument for another server. A request without a datacenter is for this one.
   func argument(_ request: some RPCRequest) -> RPCArgument { RPCArgument(request, in: datacenter) }
-
-  /// Makes the argument of a blocking query with another wait.
-  func shortening(_ request: some RPCReadRequest, in scope: Scope?) -> @Sendable (GoDuration) -> RPCArgument {
-    { [self] wait in
-      var request = request
-      request.options.maxTime = wait
-      return argument(request).keeping(scope)
-    }
-  }
 
   /// The argument for forwarding a received request: the received bytes, unless the request `isChanged`. Also sets the
   /// datacenter of `request` if it is missing.

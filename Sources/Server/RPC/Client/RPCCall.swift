@@ -5,6 +5,11 @@ import Synchronization
 
 /// A pending RPC. Completed once, or cancelled.
 final class RPCCall: PendingQuery {
+  /// A bare closure in a generic container would be wrapped in another one whenever it is stored or read.
+  private struct Completion {
+    let call: @Sendable (Result<ByteBuffer, RPCError>) -> Void
+  }
+
   let method: String
   let body: ByteBuffer
   let deadline: NIODeadline
@@ -12,7 +17,7 @@ final class RPCCall: PendingQuery {
   /// The loop for the completion.
   private let loop: any EventLoop
   private let connection: RPCConnection
-  private let completion: Mutex<(@Sendable (Result<ByteBuffer, RPCError>) -> Void)?>
+  private let completion: Mutex<Completion?>
   /// 0 while it has none: no stream of yamux has that id.
   private let streamID = Atomic<UInt32>(0)
 
@@ -35,27 +40,19 @@ final class RPCCall: PendingQuery {
     deadline = .now() + timeout
     self.loop = loop
     self.connection = connection
-    self.completion = Mutex(completion)
+    self.completion = Mutex(Completion(call: completion))
   }
 
   /// Whether the call is completed or cancelled.
   var isOver: Bool { completion.withLock { $0 == nil } }
 
   func finish(_ result: Result<ByteBuffer, RPCError>) {
-    let completion = completion.withLock { completion in
-      defer { completion = nil }
-      return completion
-    }
-    guard let completion else { return }
+    guard let completion = completion.withLock({ $0.take() })?.call else { return }
     span?.end(with: result)
     if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
   }
 
   func cancel() {
-    let wasWaiting = completion.withLock { completion in
-      defer { completion = nil }
-      return completion != nil
-    }
-    if wasWaiting { connection.cancel(self) }
+    if completion.withLock({ $0.take() }) != nil { connection.cancel(self) }
   }
 }

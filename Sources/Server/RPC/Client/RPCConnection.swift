@@ -106,11 +106,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     sequence += 1
     call.stream = id
     streams[id]?.call = call
-    var bytes = ByteBuffer()
     var header = RPCRequestHeader(sequence: sequence, method: call.method)
     header.traceParent = call.span?.context.traceParent ?? ""
-    bytes.writeRPCMessage(header, body: call.body)
-    handler.write(bytes, to: id)
+    handler.write(header, body: call.body, to: id)
   }
 
   private func open(_ handler: YamuxHandler) -> UInt32? {
@@ -135,7 +133,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   }
 
   private func sendWaiting() {
-    guard case .connected(let handler, _) = state else { return }
+    guard !waiting.isEmpty, case .connected(let handler, _) = state else { return }
     while !waiting.isEmpty, !idle.isEmpty || handler.mayOpen {
       let call = waiting.removeFirst()
       if !call.isOver { send(call, handler) }

@@ -10,7 +10,7 @@ package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
   /// No response in time. The request may or may not have been executed.
   case timeout
   /// The error returned by the other server.
-  case remote(RemoteError)
+  indirect case remote(RemoteError)
   /// The response could not be decoded.
   case malformed(String)
   /// `limits.rpc_rate` is exceeded; nothing was sent.

@@ -1,4 +1,5 @@
 import Basics
+import Model
 import NIOCore
 import ProconsulRPCFraming
 
@@ -55,8 +56,12 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
     return session.open(now: MonotonicClock.now())
   }
 
-  func write(_ bytes: ByteBuffer, to stream: UInt32) {
-    session.write(bytes, to: stream)
+  /// Sends a message of net/rpc.
+  func write(_ header: some Record, body: ByteBuffer, to stream: UInt32) {
+    var writer = MessagePackWriter()
+    writer.reserve(96)
+    header.encode(&writer)
+    session.write(body, after: writer.bytes, to: stream)
     unflushedMessages += 1
     if unflushedMessages < Self.batchMax { scheduleFlush() } else { flush() }
   }

@@ -6,7 +6,7 @@ import ProconsulRPCFraming
 /// Decodes the results of reads on the agent that asked (wire/rpc.md, section 7.5).
 struct ReplyDecoder: Sendable {
   /// What a request tells the server. It keeps the content until the response, even if another call replaces that meanwhile.
-  final class Offer: Sendable {
+  struct Offer: Sendable {
     fileprivate let slot: HeldReply
     let held: HeldReply.Content?
 
@@ -30,23 +30,26 @@ struct ReplyDecoder: Sendable {
     }
     guard let meta = Query.meta(of: response) else { return .success(Answer(value: Query.reply(response), index: 1)) }
     if meta.notModified {
-      guard let content = offer?.held, let held = content.reply as? Query.Reply else {
+      guard let held = offer?.held?.answer.typed(as: Query.Reply.self) else {
         return .failure(ServerError(RPCError.malformed("the server confirmed a result that this agent does not hold")))
       }
-      return .success(Answer(held, meta))
+      return .success(held.with(meta: meta))
     }
-    let reply = Query.sharingRows(Query.reply(response), in: rows, on: loop)
-    if !meta.digest.isEmptyValue { offer?.slot.content = (meta.digest, reply) }
-    return .success(Answer(reply, meta))
+    let answer = Answer(value: Query.sharingRows(Query.reply(response), in: rows, on: loop), index: 1)
+    if !meta.digest.isEmptyValue { offer?.slot.content = (meta.digest, answer.untyped) }
+    return .success(answer.with(meta: meta))
   }
 }
 
 extension Answer {
-  fileprivate init(_ reply: Reply, _ meta: RPCQueryMeta) {
-    self.init(value: reply, index: max(meta.index, 1))
-    knownLeader = meta.knownLeader
-    isFiltered = meta.isFiltered
-    accessIndex = meta.accessIndex
-    lastContactMilliseconds = UInt64(clamping: meta.lastContact.nanoseconds / 1_000_000)
+  @inline(__always)
+  fileprivate func with(meta: RPCQueryMeta) -> Answer {
+    var answer = self
+    answer.index = max(meta.index, 1)
+    answer.knownLeader = meta.knownLeader
+    answer.isFiltered = meta.isFiltered
+    answer.accessIndex = meta.accessIndex
+    answer.lastContactMilliseconds = UInt64(clamping: meta.lastContact.nanoseconds / 1_000_000)
+    return answer
   }
 }

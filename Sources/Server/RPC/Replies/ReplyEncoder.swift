@@ -36,11 +36,11 @@ final class ReplyEncoder: Sendable {
     _ answer: Answer<Query.Reply>, of query: Query.Type, _ options: RPCQueryOptions, on loop: any EventLoop,
     _ done: @escaping RPCMethods.LocalCompletion
   ) {
-    let key = Query.key(of: answer.value)
+    let reply = answer.value
+    let key = Query.key(of: reply)
     let known = key.flatMap { recent(options).find($0) as? Encoded }
     let meta = RPCQueryMeta(answer)
     if let known, let body = Self.response(known, meta, options) { return done(.success(body)) }
-    let reply = answer.value
     guard Query.isLong(reply) else { return done(encodeAnew(reply, of: query, meta, options, key, known, on: loop)) }
     LongReplies.work(
       isLong: true, on: loop, { self.encodeAnew(reply, of: query, meta, options, key, known, on: loop) }, done)
@@ -73,7 +73,7 @@ final class ReplyEncoder: Sendable {
       guard let digest = known.digest else { return nil }
       if digest == options.heldDigest {
         meta.notModified = true
-        return .messagePack(meta)
+        return ByteBuffer.encoding(meta, omitsUnsetFields: true).bytes
       }
       meta.digest = digest
     }

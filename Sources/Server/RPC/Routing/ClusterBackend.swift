@@ -131,54 +131,18 @@ package final class ClusterBackend: Sendable {
 
   /// Executes a request on this server or another. `completion` runs on `loop`.
   func route<Value: Sendable>(
-    _ requirements: RouteRequirements, on loop: any EventLoop, _ completion: @escaping RoutedCall<Value>.Completion,
-    local: @escaping RoutedCall<Value>.Local, remote: @escaping RoutedCall<Value>.Remote
+    _ requirements: RouteRequirements, on loop: any EventLoop, _ completion: @escaping CustomCall<Value>.Completion,
+    local: @escaping CustomCall<Value>.Local, remote: @escaping CustomCall<Value>.Remote
   ) -> (any PendingQuery)? {
-    let destination = destination(of: requirements)
-    guard destination == .local else {
-      // Requests executed here are subject to the limits of `ServerNode`.
-      if let server, !server.limiter.allows(requirements.isRead ? .read : .write, requirements.method) {
-        completion(.failure(.local(.rateLimited(elsewhere: true))))
-        return nil
-      }
-      if isForOtherDatacenter(requirements), requirements.isRead {
-        ServerMetrics.crossDatacenter.increment(requirements.datacenter)
-      }
-      let call = RoutedCall(requirements, self, on: loop, completion, local: local, remote: remote)
-      call.start()
-      return call
-    }
-    // Fast path on a leader. Only a loss of leadership requires a `RoutedCall`.
-    let isClient = server == nil
-    return local { result in
-      let result = result.mapError { RouteError.local($0) }
-      if case .failure(let error) = result, error.allowsRetry(of: requirements, byClient: isClient) {
-        RoutedCall(requirements, self, on: loop, completion, local: local, remote: remote).resume(
-          after: error, at: destination)
-      } else {
-        completion(result)
-      }
-    }
+    CustomCall(requirements, self, on: loop, completion, local: local, remote: remote).start()
   }
 
   /// Executes a received request. `argument` is sent if the request has to be forwarded (see `forwarded`).
-  ///
-  /// - Parameter shortened: the argument of a blocking query with another wait, for when part of it has passed.
   func route(
-    _ requirements: RouteRequirements, _ argument: RPCArgument,
-    shortened: (@Sendable (GoDuration) -> RPCArgument)? = nil, on loop: any EventLoop,
-    _ completion: @escaping RPCMethods.Completion,
-    local: @escaping RoutedCall<ByteBuffer>.Local
+    _ requirements: RouteRequirements, _ argument: RPCArgument, on loop: any EventLoop,
+    _ completion: @escaping RPCMethods.Completion, local: @escaping ReceivedOperation.Local
   ) -> (any PendingQuery)? {
-    route(requirements, on: loop, { completion($0.mapError(\.failure)) }, local: local) { [self] address, done in
-      let argument = requirements.remainingWait.flatMap { shortened?($0) } ?? argument
-      return client.call(requirements.method, argument, to: address, timeout: timeout(of: requirements), on: loop, done)
-    }
-  }
-
-  /// Timeout of a forwarded request; nil for the default.
-  private func timeout(of requirements: RouteRequirements) -> TimeAmount? {
-    requirements.blockingTime.map { $0 + holdTimeout }
+    ReceivedOperation(requirements, argument, self, on: loop, completion, local: local).start()
   }
 }
 
@@ -215,178 +179,61 @@ extension ClusterBackend: Backend {
     return readAsRequested(query, options, on: loop, completion)
   }
 
-  /// Not inlined, like `routed`: each generic type in a function costs a lookup at its start, also on paths that do not use it.
+  /// Not inlined, like `readOverGRPC`: each generic type in a function costs a lookup at its start, also on paths that do not use it.
   @inline(never)
   private func readInSecondary<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    guard let (redirected, remoteOptions) = forPrimary(query, options) else {
-      return readAsRequested(query, options, on: loop, completion)
-    }
-    return routed(redirected, RouteRequirements(Query.method, remoteOptions), remoteOptions, on: loop, completion)
+    let (query, options) = forPrimary(query, options) ?? (query, options)
+    return readAsRequested(query, options, on: loop, completion)
   }
 
   private func readAsRequested<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    let requirements = RouteRequirements(Query.method, options)
-    // Fast path for requests that this server can answer.
-    if let server, case .local = destination(of: requirements) {
-      return server.query(query, options, on: loop) { [self] result in
-        guard case .failure(.noLeader) = result else { return completion(result) }
-        _ = routed(query, requirements, options, on: loop, completion)
-      }
-    }
-    return routed(query, requirements, options, on: loop, completion)
+    if Query.usesGRPC { return readOverGRPC(query, options, on: loop, completion) }
+    return RoutedRead(query, options, self, on: loop, completion).start()
   }
 
   @inline(never)
-  private func routed<Query: ReadQuery>(
-    _ query: Query, _ requirements: RouteRequirements, _ options: QueryOptions, on loop: any EventLoop,
+  private func readOverGRPC<Query: ReadQuery>(
+    _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    if Query.usesGRPC, let query = query as? any GRPCQuery {
-      return routed(overGRPC: query, requirements.continuing(options), on: loop) { completion($0.flatMap(Self.typed)) }
-    }
-    let offer = options.held.flatMap { knowsOwnFields(options.datacenter) ? ReplyDecoder.Offer($0) : nil }
-    return route(
-      requirements, on: loop,
-      { [replies] (result: Result<ReadOutcome, RouteError>) in
-        Self.complete(Query.self, result, replies, offer, on: loop, completion)
-      },
-      local: { [server] done in
-        guard let server else {
-          done(.failure(.noServers))
-          return nil
-        }
-        return server.query(query, requirements.continuing(options), on: loop) { done($0.map { .evaluated($0) }) }
-      },
-      remote: { [self] address, done in
-        client.call(
-          requirements.method, argument(of: query, requirements.continuing(options), offer), to: address,
-          timeout: timeout(of: requirements), on: loop
-        ) { result in
-          // Some results are sent as errors.
-          if case .failure(.remote(let error)) = result, let answer = Self.answer(to: Query.self, error: error.text) {
-            return done(.success(.evaluated(answer)))
-          }
-          done(result.map { .received($0) })
-        }
-      })
-  }
-
-  /// Consul's servers are sent no field that they do not know.
-  private func knowsOwnFields(_ datacenter: String) -> Bool { !servers.includesConsul && isOwn(datacenter) }
-
-  /// The result of a routed read. It is not generic, so that routing needs no type metadata at run time.
-  private enum ReadOutcome: Sendable {
-    case received(ByteBuffer)
-    /// An `Answer` to the query.
-    case evaluated(any Sendable)
-  }
-
-  private func argument<Query: ReadQuery>(
-    of query: Query, _ options: QueryOptions, _ offer: ReplyDecoder.Offer?
-  ) -> RPCArgument {
-    var request = query.request
-    var sent = RPCQueryOptions(options)
-    sent.filter = request.options.filter
-    sent.wantsDigest = offer != nil
-    if let held = offer?.held { sent.heldDigest = held.digest }
-    if let held = options.heldAccessIndex, knowsOwnFields(options.datacenter) {
-      sent.wantsAccessIndex = true
-      sent.heldAccessIndex = held
-    }
-    if request.datacenter.isEmpty || !isOwn(options.datacenter) { request.datacenter = options.datacenter }
-    if !isOwn(request.datacenter) { sent.token = tokenForOtherDatacenter(options.token) }
-    sent.knowsNamespaces = client.settings.hasTenancy && !servers.includesConsul
-    request.options = sent
-    return argument(request).in(options.scope)
-  }
-
-  @inline(never)
-  private static func answer<Query: ReadQuery>(to query: Query.Type, error: String) -> (any Sendable)? {
-    Query.reply(error: ErrorChain(error)).map { Answer(value: $0, index: .max) }
-  }
-
-  private static func complete<Query: ReadQuery>(
-    _ query: Query.Type, _ result: Result<ReadOutcome, RouteError>, _ replies: ReplyDecoder,
-    _ offer: ReplyDecoder.Offer?,
-    on loop: any EventLoop, _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
-  ) {
-    switch result {
-    case .failure(let error): completion(.failure(error.serverError))
-    case .success(.evaluated(let answer)):
-      guard let answer = answer as? Answer<Query.Reply> else { preconditionFailure("an answer to another query") }
-      completion(.success(answer))
-    case .success(.received(let body)) where body.readableBytes <= LongReplies.bytes:
-      completion(replies.answer(to: query, body, offer, on: loop))
-    case .success(.received(let body)):
-      LongReplies.work(isLong: true, on: loop, { replies.answer(to: query, body, offer, on: loop) }, completion)
-    }
+    guard let query = query as? any GRPCQuery else { preconditionFailure("\(Query.method) is no gRPC method") }
+    return routed(overGRPC: query, options, on: loop) { completion($0.flatMap(Self.typed)) }
   }
 
   package func write<Request: WriteRequest>(
     _ request: Request, in scope: Scope, datacenter: String, token: String, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
   ) {
-    let requirements = RouteRequirements(
-      write: Request.method, datacenter: executingDatacenter(of: request, in: scope, datacenter))
-    guard let server, case .local = destination(of: requirements) else {
-      return routed(request, in: scope, requirements, token: token, on: loop, completion)
-    }
-    server.write(request, in: scope, datacenter: "", token: token, on: loop) { [self] result in
-      guard case .failure(.noLeader) = result else { return completion(result) }
-      routed(request, in: scope, requirements, token: token, on: loop, completion)
-    }
-  }
-
-  private func routed<Request: WriteRequest>(
-    _ request: Request, in scope: Scope, _ requirements: RouteRequirements, token: String, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Request.Reply, ServerError>) -> Void
-  ) {
     if Request.usesGRPC, let request = request as? any GRPCWrite {
       return routed(overGRPC: request, in: scope, token: token, on: loop) { completion($0.flatMap(Self.typed)) }
     }
-    let datacenter = requirements.datacenter
-    _ = route(
-      requirements, on: loop,
-      { (result: Result<Request.Reply, RouteError>) in completion(result.mapError(\.serverError)) },
-      local: { [server] done in
-        guard let server else {
-          done(.failure(.noServers))
-          return nil
-        }
-        server.write(request, in: scope, datacenter: "", token: token, on: loop, done)
-        return nil
-      },
-      remote: { [self] address, done in
-        var arguments = request.request
-        arguments.datacenter = datacenter
-        arguments.token = isOwn(datacenter) ? token : tokenForOtherDatacenter(token)
-        return client.call(Request.method, argument(arguments).in(scope), to: address, on: loop) { result in
-          done(result.flatMap { Self.reply(to: request, $0) })
-        }
-      })
+    let datacenter = executingDatacenter(of: request, in: scope, datacenter)
+    RoutedWrite(request, in: scope, datacenter: datacenter, token: token, self, on: loop, completion).start()
   }
 
   private static func typed<Value>(_ value: any Sendable) -> Result<Value, ServerError> {
     (value as? Value).map { .success($0) } ?? .failure(.rejected("the server has answered another request"))
   }
-
-  private static func reply<Request: WriteRequest>(
-    to request: Request, _ body: ByteBuffer
-  ) -> Result<Request.Reply, RPCError> {
-    do throws(MessagePackError) {
-      return .success(request.reply(try Request.Response(decoding: body)))
-    } catch {
-      return .failure(.malformed("\(error)"))
-    }
-  }
 }
 
 extension ClusterBackend {
   package var hasTenancy: Bool { client.settings.hasTenancy }
+}
+
+extension AgentCache {
+  /// The cache of an agent. The reads that its own server answers pass it by.
+  package convenience init(over cluster: ClusterBackend, streams: (any EventStreams)?, lastGood: (any LastGoodAnswers)?)
+  {
+    self.init(
+      backend: cluster, streams: streams, lastGood: lastGood,
+      isRemote: { [server = cluster.server] options in
+        server.map { options.consistency != .stale && !$0.isLeader } ?? true
+      })
+  }
 }

@@ -32,13 +32,18 @@ package final class RPCMethods: Sendable {
   typealias NamespacedMethod =
     @Sendable (Scope?, ByteBuffer, any EventLoop, @escaping Completion) -> (any PendingQuery)?
 
+  /// A registered method.
+  struct Entry {
+    let perform: NamespacedMethod
+    /// Whether it is a read that may be refused under overload.
+    var isDispensable = false
+  }
+
   let settings: Settings
   let backend: ClusterBackend
-  private let methods: [String: NamespacedMethod]
+  private let methods: [String: Entry]
   private let services: Set<String>
   let reads: Set<String>
-  /// The reads that may be refused under overload.
-  let dispensable: Set<String>
 
   package init(_ backend: ClusterBackend, server: ServerNode, settings: Settings = Settings()) {
     self.settings = settings
@@ -48,8 +53,6 @@ package final class RPCMethods: Sendable {
     if let vitals = settings.vitals { table.registerVitals(vitals) }
     if let authorities = settings.authorities { table.registerAuthorities(authorities) }
     reads = table.reads
-    // Client agents that cannot resolve tokens would deny every request.
-    dispensable = table.reads.filter { !$0.hasPrefix("ACL.") }
     methods = table.methods
     services = Set(table.methods.keys.compactMap { $0.split(separator: ".").first.map(String.init) })
   }
@@ -68,7 +71,6 @@ package final class RPCMethods: Sendable {
     methods = table.methods
     services = []
     reads = []
-    dispensable = []
   }
 
   /// The names of all methods.
@@ -76,13 +78,15 @@ package final class RPCMethods: Sendable {
 
   func has(_ name: String) -> Bool { methods[name] != nil }
 
+  func isDispensable(_ name: String) -> Bool { methods[name]?.isDispensable ?? false }
+
   /// Executes a call. `completion` runs on `loop`, once.
   /// - Returns: the pending query of a blocking call.
   func perform(
     _ name: String, in scope: Scope? = nil, _ body: ByteBuffer, on loop: any EventLoop,
     _ completion: @escaping Completion
   ) -> (any PendingQuery)? {
-    if let method = methods[name] { return method(scope, body, loop, completion) }
+    if let method = methods[name] { return method.perform(scope, body, loop, completion) }
     let parts = name.split(separator: ".", omittingEmptySubsequences: false)
     if parts.count != 2 {
       completion(.failure(.illFormed(name)))
@@ -100,7 +104,7 @@ typealias RPCAnswer<Reply> = @Sendable (Result<Reply, ServerError>) -> Void
 struct RPCMethodTable {
   let backend: ClusterBackend
   let server: ServerNode
-  private(set) var methods: [String: RPCMethods.NamespacedMethod] = [:]
+  private(set) var methods: [String: RPCMethods.Entry] = [:]
   private(set) var reads: Set<String> = []
   private let replies = ReplyEncoder()
 
@@ -119,7 +123,8 @@ struct RPCMethodTable {
 
   private mutating func register(namespaced name: String, _ method: @escaping RPCMethods.NamespacedMethod) {
     precondition(methods[name] == nil, "\(name) is registered twice")
-    methods[name] = method
+    // Client agents that cannot resolve tokens would deny every request.
+    methods[name] = RPCMethods.Entry(perform: method, isDispensable: reads.contains(name) && !name.hasPrefix("ACL."))
   }
 
   // MARK: Kinds of methods
@@ -130,47 +135,12 @@ struct RPCMethodTable {
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func read<Query: ReadQuery>(_ query: Query.Type) {
     reads.insert(Query.method)
-    register(namespaced: Query.method) { [backend, server, replies] scope, body, loop, completion in
-      var request: Query.Request
+    register(namespaced: Query.method) { [backend, replies] scope, body, loop, completion in
       do throws(MessagePackError) {
-        request = try Query.Request(decoding: body)
+        return try ReceivedRead<Query>(body, in: scope, backend, replies, on: loop, completion).start()
       } catch {
         completion(.failure(.undecodable(error)))
         return nil
-      }
-      let isChanged = backend.redirect(Query.self, &request, in: scope ?? .default)
-      let forwarded = backend.forwarded(&request, body, isChanged: isChanged).keeping(scope)
-      let received = request.options
-      let options = received.queryOptions(in: scope ?? .default, datacenter: request.datacenter)
-      let requirements = RouteRequirements(Query.method, options)
-      let shortened = options.minIndex == 0 ? nil : backend.shortening(request, in: scope)
-      return backend.route(requirements, forwarded, shortened: shortened, on: loop, completion) { [request] done in
-        do throws(ServerError) {
-          return server.query(try Query(request: request), requirements.continuing(options), on: loop) { result in
-            switch result {
-            case .failure(let error): done(.failure(error))
-            case .success(let answer) where received.filter.isEmpty:
-              replies.encode(answer, of: Query.self, received, on: loop, done)
-            case .success(let answer): Self.filter(answer, of: Query.self, received, server, on: loop, done)
-            }
-          }
-        } catch {
-          done(.failure(error))
-          return nil
-        }
-      }
-    }
-  }
-
-  /// Applies the caller's filter expression off the event loop.
-  @inline(never)
-  private static func filter<Query: ReadQuery>(
-    _ answer: Answer<Query.Reply>, of query: Query.Type, _ options: RPCQueryOptions, _ server: ServerNode,
-    on loop: any EventLoop, _ done: @escaping RPCMethods.LocalCompletion
-  ) {
-    FilterThreads.run(for: [options.token, Query.method], server.settings.overload, on: loop, then: done) {
-      Result { () throws(ServerError) in
-        try ReplyEncoder.encode(answer.value, of: query, RPCQueryMeta(answer), for: options)
       }
     }
   }

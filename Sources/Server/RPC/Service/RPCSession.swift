@@ -20,8 +20,8 @@ final class RPCSession {
   /// The caller's IP address.
   private let peer: String
   private let load: LoopLoad?
-  /// Sends bytes to the caller.
-  private let send: (ByteBuffer) -> Void
+  /// Sends a response to the caller.
+  private let send: (RPCResponseHeader, _ body: ByteBuffer) -> Void
   /// Ends the session.
   private let end: () -> Void
   /// Acknowledges received bytes.
@@ -36,6 +36,9 @@ final class RPCSession {
   private var isDraining = false
   /// That of the current or the last request.
   private var methodName = ""
+  /// The header of the response to the current request, if it succeeds.
+  private var responseHeader = RPCResponseHeader()
+  private var observer: CallObserver?
   /// Runs while a request is partly received.
   private var deadline: Scheduled<Void>?
   /// Bytes that arrived since the deadline was set.
@@ -47,7 +50,7 @@ final class RPCSession {
   private static let progressMin = 64 << 10
 
   init(
-    _ methods: RPCMethods, on channel: any Channel, send: @escaping (ByteBuffer) -> Void,
+    _ methods: RPCMethods, on channel: any Channel, send: @escaping (RPCResponseHeader, _ body: ByteBuffer) -> Void,
     consume: @escaping (Int) -> Void, violation: @escaping (String) -> Void, end: @escaping () -> Void
   ) {
     self.methods = methods
@@ -144,28 +147,21 @@ final class RPCSession {
   }
 
   private func handle(_ header: RPCRequestHeader, _ body: ByteBuffer) {
+    responseHeader = RPCResponseHeader(sequence: header.sequence, method: header.method)
     // The one error after which the agents of every release repeat a write.
-    if isDraining { return answer(header, .failure(RPCFailure(.noLeader))) }
+    if isDraining { return answer(.failure(RPCFailure(.noLeader))) }
     let method = ScopedMethod(received: header.method)
     methodName = method.name
-    let observer = CallObserver(header, method.name, body, from: peer, methods)
-    let done: RPCMethods.Completion = loop.confined { [self] result in
-      if case .failure(let failure) = result {
-        observer?.ended(failure)
-      } else {
-        observer?.ended(nil)
-      }
-      answer(header, result)
-    }
+    observer = CallObserver(header, method.name, body, from: peer, methods)
     let server = methods.backend.server
     if let server, server.callers.isDue() { sample(method.name, body, at: server) }
     switch server?.throttles.admit(address: peer, to: method.name) ?? .now {
-    case .now: perform(method, body, observer, done)
+    case .now: perform(method, body)
     case .after(let wait):
       loop.assumeIsolated().scheduleTask(in: wait) { [self] in
-        if case .busy = state { perform(method, body, observer, done) }
+        if case .busy = state { perform(method, body) }
       }
-    case .refused: done(.failure(RPCFailure(.throttled)))
+    case .refused: finish(.failure(RPCFailure(.throttled)))
     }
   }
 
@@ -176,35 +172,42 @@ final class RPCSession {
     server.callers.add(address: peer, token: token, operation: method)
   }
 
-  private func perform(
-    _ method: ScopedMethod, _ body: ByteBuffer, _ observer: CallObserver?, _ done: @escaping RPCMethods.Completion
-  ) {
+  private func perform(_ method: ScopedMethod, _ body: ByteBuffer) {
     func run() {
-      let pending = (observer?.span).asParent { methods.perform(method.name, in: method.scope, body, on: loop, done) }
+      let session = NIOLoopBound(self, eventLoop: loop)
+      let pending = (observer?.span).asParent {
+        methods.perform(method.name, in: method.scope, body, on: loop) { session.value.finish($0) }
+      }
       if case .busy = state { state = .busy(waiting: pending) }
     }
-    guard let load, methods.dispensable.contains(method.name) else { return run() }
-    if !load.run(for: [peer, method.text].hashValue, run) { done(.failure(RPCFailure(.overloaded(elsewhere: true)))) }
+    guard let load, methods.isDispensable(method.name) else { return run() }
+    if !load.run(for: [peer, method.text].hashValue, run) {
+      finish(.failure(RPCFailure(.overloaded(elsewhere: true))))
+    }
   }
 
-  private func answer(_ header: RPCRequestHeader, _ result: Result<ByteBuffer, RPCFailure>) {
+  private func finish(_ result: Result<ByteBuffer, RPCFailure>) {
+    if let observer = observer.take() {
+      if case .failure(let failure) = result { observer.ended(failure) } else { observer.ended(nil) }
+    }
+    answer(result)
+  }
+
+  private func answer(_ result: Result<ByteBuffer, RPCFailure>) {
     guard case .busy = state else { return }
-    var response = RPCResponseHeader(sequence: header.sequence, method: header.method)
-    var bytes = ByteBuffer()
     switch result {
     case .success(let body):
       state = .idle
-      bytes.writeRPCMessage(response, body: body)
+      send(responseHeader, body)
     case .failure(let failure):
       ServerMetrics.requestError.increment()
-      response.error = failure.text
-      bytes.writeRPCMessage(response, body: failure.coded?.messagePack ?? RPCBody.empty)
+      var header = responseHeader
+      header.error = failure.text
       state = failure.endsSession ? .over : .idle
+      send(header, ByteBuffer(bytes: failure.coded?.messagePack ?? RPCBody.empty))
     }
-    send(bytes)
     if case .over = state { return end() }
-    consume(unconsumed)
-    unconsumed = 0
+    if unconsumed > 0 { consume(exchange(&unconsumed, with: 0)) }
     handleNext()
   }
 }

@@ -19,7 +19,12 @@ final class RPCSessionHandler: ChannelInboundHandler {
   func handlerAdded(context: ChannelHandlerContext) {
     let channel = context.channel
     session = RPCSession(
-      methods, on: channel, send: { channel.writeAndFlush($0, promise: nil) },
+      methods, on: channel,
+      send: { header, body in
+        var message = ByteBuffer()
+        message.writeRPCMessage(header, body: body)
+        channel.writeAndFlush(message, promise: nil)
+      },
       consume: { [unowned self] in count($0, taken: true, channel) },
       violation: { channel.pipeline.fireUserInboundEventTriggered(ProtocolViolation(reason: $0)) },
       end: { channel.closeLingering() })
@@ -70,7 +75,7 @@ final class RPCStreams: YamuxDelegate {
     switch event {
     case .opened(let stream):
       sessions[stream] = RPCSession(
-        methods, on: channel, send: { handler.write($0, to: stream) },
+        methods, on: channel, send: { handler.write($0, body: $1, to: stream) },
         consume: { handler.consume($0, of: stream) },
         violation: { [channel] in channel.pipeline.fireUserInboundEventTriggered(ProtocolViolation(reason: $0)) },
         end: { handler.close(stream) })

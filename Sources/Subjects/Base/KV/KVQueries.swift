@@ -110,7 +110,7 @@ extension Reader {
   }
 
   package var keyVisibility: KeyVisibility {
-    KeyVisibility(allows: { allows(.keyRead($0)) }, allowsAll: { allowsReadingKeys(under: $0) })
+    KeyVisibility(allows: { self.allows(.keyRead($0)) }, allowsAll: { self.allowsReadingKeys(under: $0) })
   }
 }
 

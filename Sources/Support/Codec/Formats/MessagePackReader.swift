@@ -66,6 +66,7 @@ public struct MessagePackReader {
     try read(&self)
   }
 
+  @inline(__always)
   private func peek() throws(MessagePackError) -> UInt8 {
     guard offset < bytes.count else { throw .incomplete }
     return bytes[offset]
@@ -152,7 +153,19 @@ public struct MessagePackReader {
     try raw(allowsBinary: true)
   }
 
+  /// All names of fields and most strings have their length in their first byte.
+  @inline(__always)
   private mutating func raw(allowsBinary: Bool) throws(MessagePackError) -> UnsafeRawBufferPointer {
+    let byte = try peek()
+    let count = Int(byte & 0x1F)
+    guard byte & 0xE0 == 0xA0, count < bytes.count - offset else {
+      return try rawOfAnyFormat(allowsBinary: allowsBinary)
+    }
+    defer { offset += 1 + count }
+    return UnsafeRawBufferPointer(start: bytes.baseAddress?.advanced(by: offset + 1), count: count)
+  }
+
+  private mutating func rawOfAnyFormat(allowsBinary: Bool) throws(MessagePackError) -> UnsafeRawBufferPointer {
     let start = offset
     let byte = try peek()
     offset += 1

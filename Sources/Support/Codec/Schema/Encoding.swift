@@ -16,7 +16,10 @@ extension EncodingPlan {
   /// Writes the record as a MessagePack map, keys in ascending byte order (wire/messagepack.md, "Structs").
   func encode(_ record: UnsafeRawPointer, _ writer: inout MessagePackWriter) {
     var count = count
-    if hasOmissions { forEach { if $0.pointee.isOmittedOnWire(record) { count -= 1 } } }
+    let omitsUnset = writer.omitsUnsetFields
+    if hasOmissions || omitsUnset {
+      forEach { if $0.pointee.isOmittedOnWire(record, omitsUnset: omitsUnset) { count -= 1 } }
+    }
     writer.mapHeader(count)
     forEach { $0.pointee.encode(record, &writer) }
   }

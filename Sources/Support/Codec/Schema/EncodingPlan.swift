@@ -11,23 +11,53 @@ struct EncodingPlan: @unchecked Sendable {
   /// Whether any field may be left out of MessagePack.
   let hasOmissions: Bool
 
+  /// The types of most fields, which a step handles without a call through `FieldOperations`.
+  enum ScalarType {
+    case bool, int, uint64, duration, string
+
+    init?(_ operations: FieldOperations.Type) {
+      switch ObjectIdentifier(operations) {
+      case ObjectIdentifier(TypedOperations<Bool>.self): self = .bool
+      case ObjectIdentifier(TypedOperations<Int>.self): self = .int
+      case ObjectIdentifier(TypedOperations<UInt64>.self): self = .uint64
+      case ObjectIdentifier(TypedOperations<GoDuration>.self): self = .duration
+      case ObjectIdentifier(TypedOperations<String>.self): self = .string
+      default: return nil
+      }
+    }
+  }
+
   struct Step {
     let offset: Int
     let options: FieldOptions
     /// The name as the format writes it.
     let key: UnsafeRawBufferPointer
     private let operations: FieldOperations.Type
+    private let scalar: ScalarType?
+    /// Whether a reader that does not find the field takes its zero value.
+    private let isZeroWhenAbsent: Bool
 
-    init(_ field: Field, key: [UInt8]) {
+    /// - Parameter unset: a record in which nothing is set.
+    init(_ field: Field, key: [UInt8], unset: UnsafeRawPointer) {
       offset = field.offset
       options = field.options
       self.key = .permanent(key)
       operations = field.operations
+      scalar = ScalarType(field.operations)
+      isZeroWhenAbsent = scalar != nil && field.isEmpty(unset)
     }
 
     @inline(__always)
     func isEmpty(_ record: UnsafeRawPointer) -> Bool {
-      operations.isEmpty(record + offset)
+      let place = record + offset
+      return switch scalar {
+      case .bool: !place.load(as: Bool.self)
+      case .int: place.load(as: Int.self) == 0
+      case .uint64: place.load(as: UInt64.self) == 0
+      case .duration: place.load(as: GoDuration.self).isEmptyValue
+      case .string: place.assumingMemoryBound(to: String.self).pointee.isEmpty
+      case nil: operations.isEmpty(place)
+      }
     }
 
     @inline(__always)
@@ -41,24 +71,40 @@ struct EncodingPlan: @unchecked Sendable {
     }
 
     @inline(__always)
-    func isOmittedOnWire(_ record: UnsafeRawPointer) -> Bool {
-      options.contains(.omitEmptyOnWire) && isEmpty(record)
+    func isOmittedOnWire(_ record: UnsafeRawPointer, omitsUnset: Bool) -> Bool {
+      (options.contains(.omitEmptyOnWire) || (omitsUnset && isZeroWhenAbsent)) && isEmpty(record)
     }
 
     @inline(__always)
     func encode(_ record: UnsafeRawPointer, _ writer: inout MessagePackWriter) {
-      if isOmittedOnWire(record) { return }
+      if isOmittedOnWire(record, omitsUnset: writer.omitsUnsetFields) { return }
       if options.contains(.optIn) { writer.hasOptInField = true }
       writer.raw(key)
       if options.contains(.neverNil), isEmpty(record) {
         return operations.encodeEmpty(&writer)
       }
-      operations.encode(record + offset, &writer)
+      let place = record + offset
+      switch scalar {
+      case .bool: writer.bool(place.load(as: Bool.self))
+      case .int: writer.integer(place.load(as: Int.self))
+      case .uint64: writer.integer(place.load(as: UInt64.self))
+      case .duration: place.load(as: GoDuration.self).encode(&writer)
+      case .string: writer.string(place.assumingMemoryBound(to: String.self).pointee)
+      case nil: operations.encode(place, &writer)
+      }
     }
 
     @inline(__always)
     func decode(_ record: UnsafeMutableRawPointer, _ reader: inout MessagePackReader) throws(MessagePackError) {
-      try operations.decode(record + offset, &reader)
+      let place = record + offset
+      switch scalar {
+      case .bool: place.assumingMemoryBound(to: Bool.self).pointee = try reader.bool()
+      case .int: place.assumingMemoryBound(to: Int.self).pointee = try reader.integer()
+      case .uint64: place.assumingMemoryBound(to: UInt64.self).pointee = try reader.integer()
+      case .duration: place.assumingMemoryBound(to: GoDuration.self).pointee = try GoDuration(from: &reader)
+      case .string: place.assumingMemoryBound(to: String.self).pointee = try reader.string()
+      case nil: try operations.decode(place, &reader)
+      }
     }
 
     /// Whether `name` is this field's name in MessagePack: `key` ends with it, after a header of at most three bytes.
@@ -89,6 +135,7 @@ struct EncodingPlan: @unchecked Sendable {
   func isEmpty(_ record: UnsafeRawPointer) -> Bool { (0..<count).allSatisfy { first[$0].isEmpty(record) } }
 
   /// The position of the field with this name in MessagePack. The search begins at `start` and wraps around.
+  @inline(__always)
   func place(ofWireName name: UnsafeRawBufferPointer, from start: Int) -> Int? {
     (start..<count).first { first[$0].hasWireName(name) } ?? (0..<start).first { first[$0].hasWireName(name) }
   }

@@ -16,9 +16,10 @@ struct RecordPlans {
     self.table = table
     let fields = table.pointee.fields
     let onWire = fields.filter { !$0.options.contains(.notOnWire) }.sorted { bytewiseLess($0.name, $1.name) }
-    json = EncodingPlan(fields.filter { !$0.options.contains(.hiddenInJSON) }.map { .init($0, key: $0.jsonKey) })
-    wire = EncodingPlan(onWire.map { .init($0, key: $0.wireKey) })
-    all = EncodingPlan(fields.map { .init($0, key: []) })
+    json = EncodingPlan(
+      fields.filter { !$0.options.contains(.hiddenInJSON) }.map { .init($0, key: $0.jsonKey, unset: unset) })
+    wire = EncodingPlan(onWire.map { .init($0, key: $0.wireKey, unset: unset) })
+    all = EncodingPlan(fields.map { .init($0, key: [], unset: unset) })
     var text = JSONWriter()
     json.encodeJSON(unset, &text)
     unsetJSON = .permanent(text.finish())

@@ -50,22 +50,22 @@ public enum Base64 {
   /// Encodes `bytes` into `out`, which must hold four bytes per three of input, and returns the length.
   static func encode(_ bytes: UnsafeRawBufferPointer, into out: UnsafeMutablePointer<UInt8>) -> Int {
     alphabet.withUnsafeBufferPointer { alphabet in
-      var index = 0
-      var written = 0
-      while index < bytes.count {
-        let left = bytes.count - index
-        let first = UInt32(bytes[index])
-        let second = left > 1 ? UInt32(bytes[index + 1]) : 0
-        let third = left > 2 ? UInt32(bytes[index + 2]) : 0
-        let group = first << 16 | second << 8 | third
-        out[written] = alphabet[Int(group >> 18)]
-        out[written + 1] = alphabet[Int(group >> 12 & 63)]
-        out[written + 2] = left > 1 ? alphabet[Int(group >> 6 & 63)] : UInt8(ascii: "=")
-        out[written + 3] = left > 2 ? alphabet[Int(group & 63)] : UInt8(ascii: "=")
-        index += 3
-        written += 4
+      var next = out
+      @inline(__always) func write(_ first: UInt8, _ second: UInt8, _ third: UInt8) {
+        let group = Int(first) << 16 | Int(second) << 8 | Int(third)
+        next[0] = alphabet[group >> 18]
+        next[1] = alphabet[group >> 12 & 63]
+        next[2] = alphabet[group >> 6 & 63]
+        next[3] = alphabet[group & 63]
+        next += 4
       }
-      return written
+      let (groups, rest) = bytes.count.quotientAndRemainder(dividingBy: 3)
+      for group in 0..<groups { write(bytes[3 &* group], bytes[3 &* group &+ 1], bytes[3 &* group &+ 2]) }
+      if rest > 0 {
+        write(bytes[3 * groups], rest > 1 ? bytes[3 * groups + 1] : 0, 0)
+        (next - (3 - rest)).update(repeating: UInt8(ascii: "="), count: 3 - rest)
+      }
+      return next - out
     }
   }
 

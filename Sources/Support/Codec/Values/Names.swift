@@ -1,7 +1,8 @@
 extension String {
   /// The case-folded form, used in comparisons, keys and index names.
   public var folded: String {
-    utf8.contains { $0 >= 0x80 || ($0 >= 0x41 && $0 <= 0x5A) } ? lowercased() : self
+    let mayChange = utf8.withContiguousStorageIfAvailable { $0.contains { $0 >= 0x80 || ($0 >= 0x41 && $0 <= 0x5A) } }
+    return mayChange ?? true ? lowercased() : self
   }
 
   /// Whether two names are the same without regard to case.

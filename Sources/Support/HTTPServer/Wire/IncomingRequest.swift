@@ -59,6 +59,9 @@ package struct IncomingRequest: Sendable {
 enum AcceptEncoding {
   /// Whether the list names `gzip` with a weight above 0.
   static func allowsGzip(_ list: UnsafeRawBufferPointer) -> Bool {
+    // What Go's and Python's standard libraries send.
+    if list.matches("gzip") { return true }
+    if list.matches("identity") { return false }
     for item in list.split(separator: UInt8(ascii: ",")) {
       let parts = item.split(separator: UInt8(ascii: ";"))
       guard let coding = parts.first, UnsafeRawBufferPointer(rebasing: coding).trimmed.matches("gzip") else { continue }

@@ -10,7 +10,7 @@ import Testing
   @Test func newRulesCountFromTheNextRequestOnOnOpenConnections() throws {
     let client = try Client()
     #expect(try client.call("PUT /v1/kv/a", body: "x").status == 200)
-    var settings = client.gate.api.settings
+    var settings = client.gate.api.settings.values
     settings.blockedEndpoints = ["/v1/session"]
     settings.responseHeaders = [("X-Custom", "yes")]
     settings.allowWriteFrom = [CIDR("10.0.0.0/8")].compactMap { $0 }

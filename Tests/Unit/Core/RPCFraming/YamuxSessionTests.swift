@@ -58,6 +58,21 @@ extension YamuxSession {
       ])
   }
 
+  @Test(arguments: [0, 10, 5000, Int(YamuxSettings.initialWindow) - 1])
+  func aPrefixArrivesFirstAndCountsTowardsTheWindow(size: Int) throws {
+    var sender = YamuxSession(.dialler, now: 0)
+    var receiver = YamuxSession(.acceptor, now: 0)
+    let body = [UInt8](repeating: 9, count: size)
+    let id = try open(&sender, now: 0)
+    sender.write(ByteBuffer(bytes: body), after: [1, 2], to: id)
+    var arrived: [UInt8] = []
+    for case .data(_, let bytes) in try receiver.receive(ByteBuffer(bytes: sender.output()), now: 0) {
+      arrived += bytes.readableBytesView
+    }
+    #expect(arrived == Array(([1, 2] + body).prefix(Int(YamuxSettings.initialWindow))))
+    #expect(sender.unsentBytes(id) == size + 2 - arrived.count)
+  }
+
   @Test func incomingStreamsAreAcceptedImmediately() throws {
     var session = YamuxSession(.acceptor, now: 0)
     #expect(try session.receive(frame(.windowUpdate, .syn, stream: 1), now: 0) == [.opened(1)])

@@ -38,8 +38,36 @@ private struct Leaflet: Record {
   }
 }
 
+/// Has defaults other than zero.
+private struct Reservation: Record {
+  var days = 14
+  var isRenewable = true
+  var note = ""
+  var book = Book()
+
+  static let schema = Schema<Reservation>("Reservation") {
+    $0.field("Days", \.days)
+    $0.field("Renewable", \.isRenewable)
+    $0.field("Note", \.note)
+    $0.field("Book", \.book)
+  }
+}
+
 /// How records use one another's fields.
 @Suite struct SchemaTests {
+  @Test func `A zero is left out only where the reader would take zero`() throws {
+    let reservation = Reservation(days: 0, isRenewable: false, book: Book(pages: 3))
+    var writer = MessagePackWriter()
+    writer.omitsUnsetFields = true
+    reservation.encode(&writer)
+    let written = try writer.bytes.withUnsafeBytes { bytes in
+      var reader = MessagePackReader(bytes)
+      return try reader.dynamic()
+    }
+    #expect(written.json == #"{"Book":{"Pages":3},"Days":0,"Renewable":false}"#)
+    #expect(try Reservation(messagePack: writer.bytes) == reservation)
+  }
+
   @Test("a view lists some fields of a record in its own way and takes the rest")
   func view() throws {
     var loan = Loan()

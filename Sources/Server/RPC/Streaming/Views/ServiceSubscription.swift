@@ -125,7 +125,7 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
     // A server that knows nothing of peers streams its local instances.
     let isImported = subscription.request.namedSubject?.peerName.isEmpty == false
     let instances = isImported ? view.instances.filter { !$0.node.value.peerName.isEmpty } : view.instances
-    var answer = UntypedAnswer(value: instances, at: view.position)
+    var answer = Answer(value: instances, at: view.position).untyped
     answer.isStreamed = true
     answer.isFiltered = view.isFiltered
     return answer

@@ -6,6 +6,7 @@ extension ServiceSummary: CacheableElement {
 }
 
 extension ServiceInstance: CacheableElement {
+  @inline(__always)
   package func appendRows(to rows: inout [ObjectIdentifier]) {
     rows.append(ObjectIdentifier(node))
     rows.append(ObjectIdentifier(service))

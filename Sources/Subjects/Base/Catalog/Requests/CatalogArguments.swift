@@ -110,6 +110,7 @@ package struct ServiceSpecificRequest: SelectiveRequest {
 }
 
 extension ServiceSpecificRequest {
+  @inline(__always)
   init(_ service: String, tags: [String] = [], selection: NodeSelection = NodeSelection()) {
     self.init(selection)
     serviceName = service

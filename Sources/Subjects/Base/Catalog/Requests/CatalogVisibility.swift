@@ -39,21 +39,21 @@ extension ServiceInstance: Guarded {
   package static func areVisible(_ list: [ServiceInstance], to reader: Reader) -> Bool {
     guard let first = list.first else { return true }
     guard first.isVisible(to: reader) else { return false }
-    let isInOwnScope = first.service.value.scope == reader.scope
+    let name = first.service.value.service
+    let peer = first.service.value.peerName
+    let scope = reader.scope
+    // Rules compare bytes. A string that is equal to an ASCII string of its length has the same bytes.
+    let isCheckedOnce = first.service.value.scope == scope && name.utf8.allSatisfy { $0 < 0x80 }
     return list.withUnsafeBufferPointer { instances in
       instances.indices.dropFirst().allSatisfy { place in
-        guard isInOwnScope, instances[place].isOfSameService(as: first) else {
-          return instances[place].isVisible(to: reader)
-        }
-        return reader.allows(.nodeRead(instances[place].node.value.node), at: instances[place].node.value.peerName)
+        let service = instances[place].service
+        guard isCheckedOnce, service.value.service == name, service.value.service.utf8.count == name.utf8.count,
+          service.value.scope == scope, service.value.peerName == peer
+        else { return instances[place].isVisible(to: reader) }
+        let node = instances[place].node
+        return reader.allows(.nodeRead(node.value.node), at: node.value.peerName)
       }
     }
-  }
-
-  private func isOfSameService(as other: ServiceInstance) -> Bool {
-    service.value.service.utf8.elementsEqual(other.service.value.service.utf8)
-      && service.value.scope == other.service.value.scope && service.value.peerName == other.service.value.peerName
-
   }
 }
 

@@ -48,6 +48,7 @@ package protocol SelectiveRequest: RPCSourcedRequest {
 }
 
 extension SelectiveRequest {
+  @inline(__always)
   init(_ selection: NodeSelection) {
     self.init()
     nodeMetaFilters = selection.nodeMeta

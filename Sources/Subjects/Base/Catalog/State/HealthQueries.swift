@@ -14,9 +14,11 @@ extension StateSnapshot {
     if connect { return connectNodes(service, checks: true) }
     let index = IndexName.service(service)
     let find = { complete(instances(of: service, Schemas.ServiceIndex.name), checks: true) }
-    let all = tables.index[exact: index]?.cached(find) ?? find()
+    let row = tables.index[exact: index]
+    let all = row?.cached(find) ?? find()
+    let ownIndex = all.isEmpty ? 0 : row?.value ?? 0
     return QueryResult(
-      index: serviceIndex(service, exists: !all.isEmpty, checks: true),
+      index: ownIndex > 0 ? ownIndex : serviceIndex(service, exists: !all.isEmpty, checks: true),
       value: tags.isEmpty ? all : all.filter { $0.service.value.has(tags: tags) }, watch: [.index(index)])
   }
 

@@ -85,7 +85,7 @@ final class MemoryBackend: Backend, Sendable {
       var found = try query.answer(store.current, for: try access?.reader())
       found.result.value = try query.refine(found.result.value, in: store.current)
       guard options.minIndex > 0, max(found.result.index, 1) <= options.minIndex else {
-        completion(.success(Answer(found, of: store.current, isFollowed: false)))
+        completion(.success(Answer(found)))
         return nil
       }
     } catch {
@@ -222,7 +222,7 @@ private final class Waiter: PendingQuery, Sendable {
   ) {
     let timeout = loop.scheduleTask(in: .nanoseconds(options.maxTime.nanoseconds)) { [self] in
       let result = evaluate(query, backend.store.current)
-      if end() { completion(result.map { Answer($0, of: backend.store.current, isFollowed: false) }) }
+      if end() { completion(result.map { Answer($0) }) }
     }
     state.withLock { $0.timeout = timeout }
     look(query, options, on: loop, completion)
@@ -237,7 +237,7 @@ private final class Waiter: PendingQuery, Sendable {
     switch evaluate(query, seen) {
     case .success(let result) where max(result.result.index, 1) <= options.minIndex: found = result
     case let result:
-      if end() { completion(result.map { Answer($0, of: seen, isFollowed: false) }) }
+      if end() { completion(result.map { Answer($0) }) }
       return
     }
     let watch = backend.store.register(found.result.watch, seen: seen) { [self] _ in

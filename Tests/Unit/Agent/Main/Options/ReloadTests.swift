@@ -147,7 +147,7 @@ extension RunningAgent {
     case .logging: "\(sink.level)"
     case .telemetry: "\(agent.state.withLock { $0.metrics }?.plan.withLock { $0 } as Any)"
     case .dns: "\(agent.dns?.settings as Any)"
-    case .http: "\(agent.httpAPI?.settings as Any)"
+    case .http: "\(agent.httpAPI?.settings.values as Any)"
     case .checks: "\(agent.local.discardsCheckOutput)"
     case .cache: "\(agent.cache.fetchRate)"
     case .lastGoodAnswers: "\(agent.lastGood?.settings as Any)"

@@ -1,0 +1,44 @@
+import NIOCore
+
+/// The lookups of one query that the catalog did not answer immediately, with their answers once they have arrived.
+final class PendingLookups {
+  private final class Slot {
+    var answer: CatalogAnswer?
+  }
+
+  private let loop: any EventLoop
+  private var slots: [CatalogLookup: Slot] = [:]
+  private var missing = 0
+  private var whenComplete: (() -> Void)?
+
+  init(on loop: any EventLoop) { self.loop = loop }
+
+  /// Nil if the answer is yet to come.
+  ///
+  /// - Parameter ask: begins the lookup, unless that has been done.
+  func answer(to lookup: CatalogLookup, ask: (@escaping @Sendable (CatalogAnswer) -> Void) -> Void) -> CatalogAnswer? {
+    if let slot = slots[lookup] { return slot.answer }
+    let slot = Slot()
+    missing += 1
+    let bound = NIOLoopBound((lookups: self, slot: slot), eventLoop: loop)
+    ask { answer in
+      let (lookups, slot) = bound.value
+      lookups.fill(slot, with: answer)
+    }
+    if let answer = slot.answer { return answer }
+    slots[lookup] = slot
+    return nil
+  }
+
+  func whenAllAreAnswered(_ body: @escaping () -> Void) {
+    if missing == 0 { body() } else { whenComplete = body }
+  }
+
+  private func fill(_ slot: Slot, with answer: CatalogAnswer) {
+    slot.answer = answer
+    missing -= 1
+    guard missing == 0, let body = whenComplete else { return }
+    whenComplete = nil
+    body()
+  }
+}

@@ -1,0 +1,102 @@
+import Model
+import NIOCore
+import ProconsulKernel
+import ProconsulRPCFraming
+import ProconsulServer
+
+/// A read of this agent.
+///
+/// Unchecked: see `RoutedCall`.
+final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
+  typealias Completion = @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
+
+  private let options: QueryOptions
+  private var completion: Completion?
+  /// What the latest attempt has told its server about the reply that this agent holds.
+  private var offer: ReplyDecoder.Offer?
+  private let query: Query
+
+  init(
+    _ query: Query, _ options: QueryOptions, _ backend: ClusterBackend, on loop: any EventLoop,
+    _ completion: @escaping Completion
+  ) {
+    self.query = query
+    self.options = options
+    self.completion = completion
+    super.init(RouteRequirements(Query.method, options), backend, on: loop)
+  }
+
+  override func execute(on server: ServerNode, attempt: Int) -> (any PendingQuery)? {
+    server.query(query, requirements.continuing(options), on: loop) { [self] result in
+      if case .failure(let error) = result { return attemptFailed(attempt, with: .local(error)) }
+      if finishes(with: attempt) { takeCompletion()?(result) }
+    }
+  }
+
+  override func send(to address: String, attempt: Int) -> (any PendingQuery)? {
+    backend.client.call(requirements.method, makeArgument(), to: address, timeout: timeout, on: loop) { [self] result in
+      switch result {
+      case .success(let body): if finishes(with: attempt) { decode(body) }
+      case .failure(let error): received(error, attempt: attempt)
+      }
+    }
+  }
+
+  override func abandon(with error: RouteError?) {
+    if let completion = takeCompletion(), let error { completion(.failure(error.serverError)) }
+  }
+
+  private func takeCompletion() -> Completion? {
+    defer { completion = nil }
+    return completion
+  }
+
+  private func makeArgument() -> RPCArgument {
+    let isOwnDatacenter = backend.isOwn(options.datacenter)
+    let includesConsul = backend.servers.includesConsul
+    // Consul's servers are sent the fields that they know, and all of them.
+    let isForProconsul = isOwnDatacenter && !includesConsul
+    offer = isForProconsul ? options.held.map { ReplyDecoder.Offer($0) } : nil
+
+    var request = query.request
+    if !isOwnDatacenter { request.datacenter = options.datacenter }
+    var sent = RPCQueryOptions(options)
+    sent.maxTime = requirements.remainingWait ?? options.maxTime
+    sent.filter = request.options.filter
+    sent.wantsDigest = offer != nil
+    if let held = offer?.held { sent.heldDigest = held.digest }
+    if let held = options.heldAccessIndex, isForProconsul {
+      sent.wantsAccessIndex = true
+      sent.heldAccessIndex = held
+    }
+    let staysInDatacenter = backend.isOwn(request.datacenter)
+    if !staysInDatacenter { sent.token = backend.tokenForOtherDatacenter(options.token) }
+    sent.knowsNamespaces = backend.hasTenancy && !includesConsul
+    request.options = sent
+    return RPCArgument(consume request, in: backend.datacenter, omitsUnsetFields: isForProconsul && staysInDatacenter)
+      .in(options.scope)
+  }
+
+  private func decode(_ body: ByteBuffer) {
+    guard let completion = takeCompletion() else { return }
+    guard body.readableBytes <= LongReplies.bytes else { return decodeOffLoop(body, completion) }
+    completion(backend.replies.answer(to: Query.self, body, offer, on: loop))
+  }
+
+  /// Not inlined, like `received`: each generic type in a function costs a lookup at its start, also on paths that do not use it.
+  @inline(never)
+  private func decodeOffLoop(_ body: ByteBuffer, _ completion: @escaping Completion) {
+    LongReplies.work(
+      isLong: true, on: loop,
+      { [backend, offer, loop] in backend.replies.answer(to: Query.self, body, offer, on: loop) }, completion)
+  }
+
+  /// Some results are sent as errors.
+  @inline(never)
+  private func received(_ error: RPCError, attempt: Int) {
+    guard case .remote(let remote) = error, let reply = Query.reply(error: ErrorChain(remote.text)) else {
+      return attemptFailed(attempt, with: .remote(error))
+    }
+    if finishes(with: attempt) { takeCompletion()?(.success(Answer(value: reply, index: .max))) }
+  }
+}
