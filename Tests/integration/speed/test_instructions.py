@@ -126,7 +126,10 @@ def count(operation, client, token, counters, idle, before):
 def recorded(measured, pytestconfig):
     architectures = json.loads(RECORDED.read_text())
     if pytestconfig.getoption("record_instructions"):
-        architectures[platform.machine()] = measured
+        before = architectures.get(platform.machine(), {})
+        architectures[platform.machine()] = {
+            operation: {role: min(now, before.get(operation, roles)[role]) for role, now in roles.items()}
+            for operation, roles in measured.items()}
         RECORDED.write_text(json.dumps(architectures, indent=2) + "\n")
     if platform.machine() not in architectures:
         raise Missing(f"{RECORDED.name} has no figures for {platform.machine()}: pass --record-instructions")
@@ -142,5 +145,5 @@ def test_no_request_takes_a_tenth_more_instructions_than_recorded(measured, reco
             print(line)
             if now > before * TOLERANCE:
                 grown.append(line)
-    assert not grown, "If that is intended: make speed PYTEST_ARGUMENTS=--record-instructions\n" + "\n".join(grown)
+    assert not grown, "The recorded counts only go down, so these requests have to become cheaper again:\n" + "\n".join(grown)
     assert recorded.keys() == OPERATIONS.keys()
