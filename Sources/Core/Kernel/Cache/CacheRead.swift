@@ -48,6 +48,7 @@ final class CacheRead: PendingQuery {
     let isNew = read.phase == .deciding
     let contact = context.contact
     read.take(event)
+    read.dropOutdatedFailure(contact)
     let wantsLastGood = read.wantsLastGood(contact, isOwnDatacenter: entry.options.datacenter.isEmpty)
     let lastGood = wantsLastGood ? lastGood(for: read, contact) : nil
     if read.position.index > 0, read.fallback != .never, !contact.isLost { align(&read, contact) }

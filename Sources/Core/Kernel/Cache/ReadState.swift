@@ -33,6 +33,9 @@ struct ReadState: Sendable {
     case answerLastGood(UntypedResult)
   }
 
+  /// Bounds the work of a read whose calls keep finding no server although each survey finds one.
+  private static let repeatsMax = 4
+
   var policy: Policy
   let fallback: ReadFallback
   let mayStream: Bool
@@ -48,6 +51,7 @@ struct ReadState: Sendable {
   var result: UntypedResult?
   var isSatisfied = false
   var hasTimedOut = false
+  var repeats = 0
 
   mutating func take(_ event: Event) {
     switch (event, phase) {
@@ -67,6 +71,17 @@ struct ReadState: Sendable {
     guard position.index > 0, result == nil, shown >= heldIndex else { return }
     position.index = shown == heldIndex ? original : 0
     if position.index == 0, phase == .waitingForServer { phase = .deciding }
+  }
+
+  /// A call that finds no server is followed by a survey. If a server is back by then, there is no outage and so no last good
+  /// answer, and the read asks again instead of failing.
+  mutating func dropOutdatedFailure(_ contact: ServerContact) {
+    guard case .failure(.noServers)? = result, fallback == .inOutage, !contact.isLost, repeats < Self.repeatsMax else {
+      return
+    }
+    repeats += 1
+    result = nil
+    phase = .deciding
   }
 
   /// A stale read also takes it when it has tried all servers in vain, although one of them responds to surveys.

@@ -23,7 +23,7 @@ private struct GoWatcher {
       let read = pending ?? agent.read(tags: tags, after: index, configure)
       pending = read.count == 0 ? read : nil
       if pending != nil { return }
-      let answer = try #require(read.answer)
+      let answer = try #require(read.all.withLock { $0.first }).get()
       try #require(read.count == 1 && answer.index >= index)
       try #require(answer.index > index || answer.value.summary == belief, "a changed answer has a changed index")
       index = answer.index
@@ -64,6 +64,25 @@ extension [ServiceInstance] {
     agent.servers.become(.well)
     agent.pass(.milliseconds(500))
     #expect(read.answer != nil && read.answer?.lastGoodAge == nil)
+  }
+
+  @Test func aDefaultReadAsksAgainIfAServerIsBackBeforeTheSurvey() {
+    let agent = ClientAgent()
+    let blocked = agent.read(after: 2) { $0.consistency = .leaseBased }
+    agent.servers.become(.gone)
+    agent.servers.become(.well)
+    agent.pass(.seconds(1))
+    #expect(blocked.count == 0)
+    agent.servers.backend.change { $0 = [] }
+    #expect(blocked.answer?.value == [])
+  }
+
+  @Test func aDefaultReadFailsIfOnlySurveysFindAServer() {
+    let agent = ClientAgent()
+    agent.servers.backend.become(.gone)
+    let read = agent.read { $0.consistency = .leaseBased }
+    agent.pass(.seconds(1))
+    #expect(read.count == 1 && read.answer == nil)
   }
 
   @Test func aBlockingReadWaitsThroughAnOutageAndEndsWithItsWait() {
