@@ -75,8 +75,9 @@ package enum CurrentProcess {
     // M_TRIM_THRESHOLD and M_MMAP_THRESHOLD of <malloc.h>.
     let trimThreshold: Int32 = -1
     let mapThreshold: Int32 = -3
-    _ = setOption(trimThreshold, 2 << 20)
-    // Above the largest value of a key, so that ordinary requests cause no system calls.
+    // Each thread's heap comes to hold this much. A smaller figure would make buffers of ordinary size cause system calls.
+    _ = setOption(trimThreshold, 512 << 10)
+    // Above the largest value of a key.
     _ = setOption(mapThreshold, 1 << 20)
   }
 }
