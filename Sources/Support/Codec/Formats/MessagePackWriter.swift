@@ -78,7 +78,7 @@ public struct MessagePackWriter: Sendable {
     data.withUnsafeBytes { raw(header: $0.count, $0) }
   }
 
-  private mutating func raw(header count: Int, _ data: UnsafeRawBufferPointer) {
+  mutating func raw(header count: Int, _ data: UnsafeRawBufferPointer) {
     switch count {
     case 0..<32: bytes.append(0xA0 | UInt8(count))
     case 0..<0x1_0000:

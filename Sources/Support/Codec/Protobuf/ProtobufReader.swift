@@ -88,7 +88,8 @@ public struct ProtobufReader {
     try expect(.bytes)
     let start = offset
     let range = try range()
-    guard let text = String(validating: UnsafeRawBufferPointer(rebasing: bytes[range]), as: UTF8.self) else {
+    let utf8 = UnsafeRawBufferPointer(rebasing: bytes[range])
+    guard let text = WireText.ascii(utf8) ?? String(validating: utf8, as: UTF8.self) else {
       throw .badText(number: number, offset: start)
     }
     return text

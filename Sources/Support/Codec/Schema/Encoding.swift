@@ -21,7 +21,7 @@ extension EncodingPlan {
       forEach { if $0.pointee.isOmittedOnWire(record, omitsUnset: omitsUnset) { count -= 1 } }
     }
     writer.mapHeader(count)
-    forEach { $0.pointee.encode(record, &writer) }
+    MessagePackRun.write(to: &writer) { run, writer in forEach { $0.pointee.encode(record, &run, &writer) } }
   }
 }
 

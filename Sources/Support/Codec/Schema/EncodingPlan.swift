@@ -76,21 +76,24 @@ struct EncodingPlan: @unchecked Sendable {
     }
 
     @inline(__always)
-    func encode(_ record: UnsafeRawPointer, _ writer: inout MessagePackWriter) {
+    func encode(_ record: UnsafeRawPointer, _ run: inout MessagePackRun, _ writer: inout MessagePackWriter) {
       if isOmittedOnWire(record, omitsUnset: writer.omitsUnsetFields) { return }
       if options.contains(.optIn) { writer.hasOptInField = true }
-      writer.raw(key)
+      run.append(key, &writer)
       if options.contains(.neverNil), isEmpty(record) {
+        run.flush(to: &writer)
         return operations.encodeEmpty(&writer)
       }
       let place = record + offset
       switch scalar {
-      case .bool: writer.bool(place.load(as: Bool.self))
-      case .int: writer.integer(place.load(as: Int.self))
-      case .uint64: writer.integer(place.load(as: UInt64.self))
-      case .duration: place.load(as: GoDuration.self).encode(&writer)
-      case .string: writer.string(place.assumingMemoryBound(to: String.self).pointee)
-      case nil: operations.encode(place, &writer)
+      case .bool: run.bool(place.load(as: Bool.self), &writer)
+      case .int: run.integer(place.load(as: Int.self), &writer)
+      case .uint64: run.integer(place.load(as: UInt64.self), &writer)
+      case .duration: run.integer(place.load(as: GoDuration.self).nanoseconds, &writer)
+      case .string: run.string(place.assumingMemoryBound(to: String.self).pointee, &writer)
+      case nil:
+        run.flush(to: &writer)
+        operations.encode(place, &writer)
       }
     }
 

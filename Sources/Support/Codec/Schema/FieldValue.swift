@@ -181,7 +181,8 @@ extension Array: FieldValue where Element: FieldValue {
   public func encode(_ writer: inout MessagePackWriter) {
     if isEmpty { return writer.null() }
     writer.arrayHeader(count)
-    for element in self { element.encode(&writer) }
+    // An iterator would cost a lookup of its type, even for an empty list.
+    for place in 0..<count { self[place].encode(&writer) }
   }
   public static func encodeEmpty(_ writer: inout MessagePackWriter) { writer.arrayHeader(0) }
   public init(from reader: inout MessagePackReader) throws(MessagePackError) {

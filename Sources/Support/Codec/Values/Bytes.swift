@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// Opaque bytes, base64 in JSON.
 public struct Bytes: Sendable, Hashable, FieldValue {
   public var bytes: [UInt8]
@@ -6,6 +8,11 @@ public struct Bytes: Sendable, Hashable, FieldValue {
 
   public var count: Int { bytes.count }
   public var isEmptyValue: Bool { bytes.isEmpty }
+
+  /// An array would compare one byte at a time.
+  public static func == (a: Bytes, b: Bytes) -> Bool {
+    a.count == b.count && Platform.areEqual(a.bytes, b.bytes, count: a.count)
+  }
 
   /// Empty bytes are `null`: Consul keeps them as nil (wire/messagepack.md, "Structs").
   public func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions) {
@@ -41,6 +48,8 @@ public enum Base64 {
 
   private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
+  /// The two letters for each value of 12 bits.
+  private static let pairs = alphabet.flatMap { first in alphabet.map { (UInt16(first) << 8 | UInt16($0)).bigEndian } }
   private static let values: [UInt8] = {
     var table = [UInt8](repeating: 0xFF, count: 256)
     for (value, letter) in alphabet.enumerated() { table[Int(letter)] = UInt8(value) }
@@ -49,14 +58,12 @@ public enum Base64 {
 
   /// Encodes `bytes` into `out`, which must hold four bytes per three of input, and returns the length.
   static func encode(_ bytes: UnsafeRawBufferPointer, into out: UnsafeMutablePointer<UInt8>) -> Int {
-    alphabet.withUnsafeBufferPointer { alphabet in
+    pairs.withUnsafeBufferPointer { pairs in
       var next = out
       @inline(__always) func write(_ first: UInt8, _ second: UInt8, _ third: UInt8) {
         let group = Int(first) << 16 | Int(second) << 8 | Int(third)
-        next[0] = alphabet[group >> 18]
-        next[1] = alphabet[group >> 12 & 63]
-        next[2] = alphabet[group >> 6 & 63]
-        next[3] = alphabet[group & 63]
+        UnsafeMutableRawPointer(next).storeBytes(of: pairs[group >> 12], as: UInt16.self)
+        UnsafeMutableRawPointer(next + 2).storeBytes(of: pairs[group & 0xFFF], as: UInt16.self)
         next += 4
       }
       let (groups, rest) = bytes.count.quotientAndRemainder(dividingBy: 3)

@@ -33,10 +33,18 @@ enum WireText {
     utf8 += [lead, 0x8F, 0xBE | byte >> 6 & 1, 0x80 | byte & 0x3F]
   }
 
+  /// Nil unless all bytes are ASCII. Most strings are, and this is much faster than the generic validation.
+  static func ascii(_ bytes: UnsafeRawBufferPointer) -> String? {
+    guard bytes.reduce(0, |) < 0x80 else { return nil }
+    return String(unsafeUninitializedCapacity: bytes.count) { text in
+      UnsafeMutableRawBufferPointer(text).copyMemory(from: bytes)
+      return bytes.count
+    }
+  }
+
   /// Fast path for valid UTF-8 that needs no markers; nil otherwise.
   static func valid(_ bytes: UnsafeRawBufferPointer) -> String? {
-    // Most strings are ASCII, for which this is much faster than the generic validation.
-    if bytes.reduce(0, |) < 0x80 { return String(decoding: bytes, as: UTF8.self) }
+    if let text = ascii(bytes) { return text }
     return mayHoldMarks(bytes) ? nil : bytes.withMemoryRebound(to: UInt8.self) { String(validating: $0, as: UTF8.self) }
   }
 
