@@ -98,6 +98,8 @@ package protocol AdmittedQuery: Sendable {
 package protocol ReusedQuery: QueryDefinition {
   /// The query itself if it is a `KeptQuery`, which is cheaper to ask than a cast.
   var cacheQuestion: (any CacheQuestion)? { get }
+  /// Whether both queries have the same request. Only a `KeptQuery` can tell.
+  func isKnownToEqual(_ other: Self) -> Bool
   /// Whether the result is expensive to encode.
   static func isLong(_ reply: Reply) -> Bool
   /// Under which a server keeps the encoding of a result; nil if it keeps none.
@@ -148,6 +150,7 @@ extension ReadQuery {
   package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
   package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}
   package var cacheQuestion: (any CacheQuestion)? { nil }
+  package func isKnownToEqual(_ other: Self) -> Bool { false }
   package static func key(of reply: Reply) -> RecentResults.Key? { nil }
   package static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply { reply }
 }

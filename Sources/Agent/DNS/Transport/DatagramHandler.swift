@@ -53,6 +53,7 @@ final class DatagramHandler: ChannelInboundHandler {
   /// Servers answer many queries at once, so late responses are batched, too.
   private func sendSoon(_ context: ChannelHandlerContext) {
     guard !isSendScheduled else { return }
+    if engine.waitingCount == 0 { return send(context) }
     isSendScheduled = true
     context.eventLoop.assumeIsolated().execute { [self] in
       isSendScheduled = false

@@ -7,7 +7,9 @@ final class PendingLookups {
   }
 
   private let loop: any EventLoop
-  private var slots: [CatalogLookup: Slot] = [:]
+  /// Most queries have only one lookup, which is then never hashed.
+  private var first: (lookup: CatalogLookup, slot: Slot)?
+  private var others: [CatalogLookup: Slot] = [:]
   private var missing = 0
   private var whenComplete: (() -> Void)?
 
@@ -17,7 +19,8 @@ final class PendingLookups {
   ///
   /// - Parameter ask: begins the lookup, unless that has been done.
   func answer(to lookup: CatalogLookup, ask: (@escaping @Sendable (CatalogAnswer) -> Void) -> Void) -> CatalogAnswer? {
-    if let slot = slots[lookup] { return slot.answer }
+    if let first, first.lookup == lookup { return first.slot.answer }
+    if let slot = others[lookup] { return slot.answer }
     let slot = Slot()
     missing += 1
     let bound = NIOLoopBound((lookups: self, slot: slot), eventLoop: loop)
@@ -26,7 +29,7 @@ final class PendingLookups {
       lookups.fill(slot, with: answer)
     }
     if let answer = slot.answer { return answer }
-    slots[lookup] = slot
+    if first == nil { first = (lookup, slot) } else { others[lookup] = slot }
     return nil
   }
 

@@ -53,7 +53,7 @@ final class QueryEngine {
   private var random = LoopRandom()
   private var draft = AnswerDraft()
   private var order: [Int] = []
-  private var waitingCount = 0
+  private(set) var waitingCount = 0
 
   init(loop: any EventLoop, environment: EngineEnvironment) {
     self.loop = loop

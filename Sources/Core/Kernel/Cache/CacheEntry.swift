@@ -283,18 +283,3 @@ package final class CacheEntry: SweptEntry {
 
   package func end() { stopUpdater(forGood: true) }
 }
-
-/// The last reply that a server has sent for an entry. A server that would send the same again only confirms its digest (wire/rpc.md,
-/// section 7.5).
-package final class HeldReply: Sendable, Equatable {
-  package typealias Content = (digest: Bytes, answer: UntypedAnswer)
-
-  private let state = Mutex<Content?>(nil)
-
-  package var content: Content? {
-    get { state.withLock { $0 } }
-    set { state.withLock { $0 = newValue } }
-  }
-
-  package static func == (a: HeldReply, b: HeldReply) -> Bool { a === b }
-}

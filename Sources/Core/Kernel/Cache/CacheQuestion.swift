@@ -108,6 +108,7 @@ package protocol CacheableQuery: KeptQuery {}
 
 extension KeptQuery {
   package var cacheQuestion: (any CacheQuestion)? { self }
+  package func isKnownToEqual(_ other: Self) -> Bool { self == other }
 
   package func fetch(
     from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,

@@ -17,7 +17,9 @@ package struct RaftConfiguration: Sendable, Equatable {
     header.id.isEmpty ? servers.first { $0.address == header.address } : server(header.id)
   }
 
-  package func isVoter(_ id: ServerID) -> Bool { server(id)?.suffrage == .voter }
+  package func isVoter(_ id: ServerID) -> Bool {
+    servers.indices.contains { servers[$0].id == id && servers[$0].suffrage == .voter }
+  }
 }
 
 /// One member.

@@ -28,6 +28,8 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
   private static let writeTimeout = TimeAmount.seconds(10)
   /// The most messages that leave together. With larger batches, each side would idle while the other works on one.
   private static let batchMax = 16
+  /// In nanoseconds. A message that follows such a pause is unlikely to have company, so it leaves at once.
+  private static let quietTime: UInt64 = 1_000_000
 
   private var session: YamuxSession
   private var delegate: (any YamuxDelegate)?
@@ -36,6 +38,7 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
   private(set) var isDraining = false
   private var isFlushScheduled = false
   private var unflushedMessages = 0
+  private var lastMessageAt: UInt64 = 0
   private var timer: (deadline: UInt64, task: Scheduled<Void>)?
   private var writeDeadline: Scheduled<Void>?
   private var writtenBytes = 0
@@ -63,7 +66,9 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
     header.encode(&writer)
     session.write(body, after: writer.bytes, to: stream)
     unflushedMessages += 1
-    if unflushedMessages < Self.batchMax { scheduleFlush() } else { flush() }
+    let now = MonotonicClock.now()
+    let isAlone = now &- exchange(&lastMessageAt, with: now) > Self.quietTime && !isReading
+    if isAlone || unflushedMessages >= Self.batchMax { flush() } else { scheduleFlush() }
   }
 
   func consume(_ count: Int, of stream: UInt32) {

@@ -94,6 +94,27 @@ import Testing
     }
   }
 
+  @Test func `An encoded request is sent again only for the same query with the same options`() async throws {
+    try await withServer("127.87.21.6") { server, client in
+      try await register("db", port: 5432, at: server)
+      let agent = ClusterBackend(datacenter: "dc1", servers: ServerList([server.address]), client: client)
+      agent.servers.includesConsul = false
+      let held = HeldReply()
+      var options = QueryOptions(in: .default)
+      options.held = held
+      for _ in 1...2 { _ = try await agent.query(query, options, on: server.loop) }
+      let first = try #require(held.lastRequest)
+      _ = try await agent.query(query, options, on: server.loop)
+      #expect(held.lastRequest.map { ObjectIdentifier($0) } == ObjectIdentifier(first))
+      options.consistency = .consistent
+      _ = try await agent.query(query, options, on: server.loop)
+      #expect(held.lastRequest.map { ObjectIdentifier($0) } != ObjectIdentifier(first))
+      let other = try await agent.query(HealthServiceNodes(service: "db"), options, on: server.loop)
+      #expect(other.value.map(\.service.value.port) == [5432])
+      withExtendedLifetime(first) {}
+    }
+  }
+
   @Test func `A node is held once for all of its services`() async throws {
     try await withServer("127.87.21.5") { server, client in
       try await register("db", port: 5432, at: server)

@@ -10,6 +10,18 @@ import ProconsulServer
 final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
   typealias Completion = @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
 
+  private final class EncodedRequest: Sendable {
+    let options: RPCQueryOptions
+    let argument: RPCArgument
+    let query: Query
+
+    init(_ query: Query, _ options: RPCQueryOptions, _ argument: RPCArgument) {
+      self.query = query
+      self.options = options
+      self.argument = argument
+    }
+  }
+
   private let options: QueryOptions
   private var completion: Completion?
   /// What the latest attempt has told its server about the reply that this agent holds.
@@ -52,29 +64,48 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
   }
 
   private func makeArgument() -> RPCArgument {
-    let isOwnDatacenter = backend.isOwn(options.datacenter)
     let includesConsul = backend.servers.includesConsul
     // Consul's servers are sent the fields that they know, and all of them.
-    let isForProconsul = isOwnDatacenter && !includesConsul
+    let isForProconsul = backend.isOwn(options.datacenter) && !includesConsul
     offer = isForProconsul ? options.held.map { ReplyDecoder.Offer($0) } : nil
-
-    var request = query.request
-    if !isOwnDatacenter { request.datacenter = options.datacenter }
     var sent = RPCQueryOptions(options)
     sent.maxTime = requirements.remainingWait ?? options.maxTime
-    sent.filter = request.options.filter
     sent.wantsDigest = offer != nil
-    if let held = offer?.held { sent.heldDigest = held.digest }
     if let held = options.heldAccessIndex, isForProconsul {
       sent.wantsAccessIndex = true
       sent.heldAccessIndex = held
     }
+    sent.knowsNamespaces = backend.hasTenancy && !includesConsul
+    if let digest = offer?.held?.digest {
+      sent.heldDigest = digest
+      // Whether a server sends the token on to another datacenter depends on its state.
+      if let held = options.held, options.minIndex == 0, backend.server == nil {
+        return repeatedRequest(with: sent, in: held).in(options.scope)
+      }
+    }
+    return encodeRequest(with: sent, isForProconsul: isForProconsul).in(options.scope)
+  }
+
+  /// A request for a confirmation has the same bytes until the result changes.
+  @inline(never)
+  private func repeatedRequest(with sent: RPCQueryOptions, in held: HeldReply) -> RPCArgument {
+    if let last = held.lastRequest as? EncodedRequest, last.options == sent, last.query.isKnownToEqual(query) {
+      return last.argument
+    }
+    let argument = encodeRequest(with: sent, isForProconsul: true)
+    held.lastRequest = EncodedRequest(query, sent, argument)
+    return argument
+  }
+
+  @inline(never)
+  private func encodeRequest(with sent: consuming RPCQueryOptions, isForProconsul: Bool) -> RPCArgument {
+    var request = query.request
+    if !backend.isOwn(options.datacenter) { request.datacenter = options.datacenter }
+    sent.filter = request.options.filter
     let staysInDatacenter = backend.isOwn(request.datacenter)
     if !staysInDatacenter { sent.token = backend.tokenForOtherDatacenter(options.token) }
-    sent.knowsNamespaces = backend.hasTenancy && !includesConsul
     request.options = sent
     return RPCArgument(consume request, in: backend.datacenter, omitsUnsetFields: isForProconsul && staysInDatacenter)
-      .in(options.scope)
   }
 
   private func decode(_ body: ByteBuffer) {

@@ -1,0 +1,24 @@
+import Model
+import Synchronization
+
+/// The last reply that a server has sent for an entry. A server that would send the same again only confirms its digest (wire/rpc.md,
+/// section 7.5).
+package final class HeldReply: Sendable, Equatable {
+  package typealias Content = (digest: Bytes, answer: UntypedAnswer)
+
+  private let state = Mutex<Content?>(nil)
+  private let request = Mutex<(any AnyObject & Sendable)?>(nil)
+
+  package var content: Content? {
+    get { state.withLock { $0 } }
+    set { state.withLock { $0 = newValue } }
+  }
+
+  /// The encoded request that has last asked for a confirmation. Only the transport knows its type.
+  package var lastRequest: (any AnyObject & Sendable)? {
+    get { request.withLock { $0 } }
+    set { request.withLock { $0 = newValue } }
+  }
+
+  package static func == (a: HeldReply, b: HeldReply) -> Bool { a === b }
+}
