@@ -72,8 +72,12 @@ final class GRPCKeepalive: ChannelInboundHandler {
     case .ping(_, let isAnswer) where isAnswer:
       isWaitingForAnswer = false
       deadline = context.eventLoop.now + settings.pingInterval
-    case .ping where isServer:
-      if strikes.exceeds(now: .now()) { rejectFrequentPings(context) }
+    case .ping:
+      // The peer is alive, so one side's pings serve both. The margin lets its next ping arrive before this side's is due.
+      if !isWaitingForAnswer {
+        deadline = context.eventLoop.now + settings.pingInterval + .nanoseconds(settings.pingInterval.nanoseconds / 16)
+      }
+      if isServer, strikes.exceeds(now: .now()) { rejectFrequentPings(context) }
     case .goAway: context.fireUserInboundEventTriggered(GRPCGoAway())
     default: break
     }

@@ -24,6 +24,9 @@ package struct SyncSchedule: Sendable {
   static let denialInterval: UInt64 = 1_000_000_000
   /// The time over which agents spread their full syncs after the servers become available.
   static let serversUpSpread: UInt64 = 3_000_000_000
+  /// The spread for each node, if that is longer. Agents that are in sync then cause at most 50 full syncs a second, and a third
+  /// of those need a new connection after a failover.
+  private static let spreadPerNode: UInt64 = 20_000_000
   /// Beyond this cluster size, intervals grow by one step with every doubling.
   static let clusterUnit = 128
 
@@ -98,7 +101,7 @@ package struct SyncSchedule: Sendable {
     case .started:
       isStarted = true
       wantsComparison = true
-    case .serversAvailable: serversAvailable(now: now, scale: scale, random: random)
+    case .serversAvailable: serversAvailable(now: now, clusterSize: clusterSize, random: random)
     case .reloaded: if wasDenied || denials > 0 { wantsComparison = true }
     case .changed: wantsSending = true
     case .denied:
@@ -119,11 +122,13 @@ package struct SyncSchedule: Sendable {
     return next() + (isStarted ? due.map { [.wake(at: $0)] } ?? [] : [])
   }
 
-  private mutating func serversAvailable(now: UInt64, scale: UInt64, random: (UInt64) -> UInt64) {
+  private mutating func serversAvailable(now: UInt64, clusterSize: Int, random: (UInt64) -> UInt64) {
     if !hasCompared {
       wantsComparison = true
     } else {
-      let soon = now &+ random(Self.serversUpSpread &* scale)
+      let shortest = Self.serversUpSpread &* Self.scale(clusterSize: clusterSize)
+      let paced = lastFailed ? 0 : Self.spreadPerNode &* UInt64(clamping: clusterSize)
+      let soon = now &+ random(max(shortest, paced))
       due = min(due ?? soon, soon)
     }
   }

@@ -85,12 +85,9 @@ extension Agent {
       registry.gauge("autopilot.healthy").set(state.isHealthy ? 1 : 0)
       registry.gauge("autopilot.failure_tolerance").set(Double(state.failureTolerance))
     }
-    let members = members(wan: false, in: configuration.scope) ?? []
     let datacenter = [MetricLabel("datacenter", configuration.datacenter)]
-    let servers = members.filter { $0.status == 1 && $0.tags["role"] == "consul" }.count
-    registry.gauge("members.servers", datacenter).set(Double(servers))
-    let clients = members.filter { $0.status == 1 && $0.tags["role"] == "node" }.count
-    registry.gauge("members.clients", datacenter).set(Double(clients))
+    registry.gauge("members.servers", datacenter).set(Double(members.aliveCount(role: "consul")))
+    registry.gauge("members.clients", datacenter).set(Double(members.aliveCount(role: "node")))
   }
 
   /// Prints the metrics of the last minute to standard error.

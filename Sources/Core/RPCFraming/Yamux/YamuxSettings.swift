@@ -3,7 +3,7 @@ package struct YamuxSettings: Sendable, Equatable {
   /// Initial send window of a stream in bytes, defined by the protocol.
   static let initialWindow: UInt32 = 256 << 10
 
-  /// Time between keepalive pings; 0: none.
+  /// Time between keepalive pings while nothing arrives on any stream; 0: none.
   package var keepAliveInterval: UInt64 = 30_000_000_000
   /// How long the response to a ping may take.
   package var keepAliveTimeout: UInt64 = 10_000_000_000

@@ -174,6 +174,9 @@ package final class MemberTable: Sendable {
   /// The number of members in the LAN pool, including those that have failed or left.
   package var count: Int { state.withLock { $0.lan.count } }
 
+  /// The number of members of the LAN pool that are alive and have this value of the tag `role`.
+  package func aliveCount(role: String) -> Int { state.withLock { $0.lan.aliveByRole[role] } ?? 0 }
+
   /// The number of agents that share the servers, in all partitions. The more there are, the less often each calls them.
   package var datacenterSize: Int {
     state.withLock { state in

@@ -9,6 +9,8 @@ struct Roster: Sendable {
   /// By exact name.
   private var serversByName: [String: ServerMember] = [:]
   private(set) var count = 0
+  /// The number of members that are alive, by their tag `role`.
+  private(set) var aliveByRole: [String: Int] = [:]
 
   var members: [ClusterMember] { claimants.values.flatMap { $0 } }
 
@@ -30,6 +32,13 @@ struct Roster: Sendable {
     }
   }
 
+  private mutating func countAlive(_ member: ClusterMember, by difference: Int) {
+    guard member.status == .alive, let role = member.tags["role"] else { return }
+    let count = aliveByRole[role, default: 0] + difference
+    assert(count >= 0)
+    aliveByRole[role] = count == 0 ? nil : count
+  }
+
   private mutating func replace(_ name: String, by member: ClusterMember?) -> Bool {
     var others = claimants(of: name)
     count -= others.count
@@ -38,11 +47,13 @@ struct Roster: Sendable {
     if let known = others.firstIndex(where: { $0.name == name }) {
       let before = others.remove(at: known)
       place = before.status == member?.status ? known : others.count
+      countAlive(before, by: -1)
       names[before.nodeID]?.remove(name)
       if names[before.nodeID]?.isEmpty == true { names[before.nodeID] = nil }
     }
     if let member {
       others.insert(member, at: place)
+      countAlive(member, by: 1)
       names[member.nodeID, default: []].insert(name)
     }
     count += others.count

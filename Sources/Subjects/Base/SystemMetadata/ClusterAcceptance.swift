@@ -40,7 +40,8 @@ struct ClusterAcceptance: DescribedWrite {
 
 extension StateSnapshot {
   package var clusterIdentity: ClusterIdentity {
-    let firstRegistration = serviceNodes("consul").value.map(\.service.value.createIndex).min()
+    // Each probe of a client asks for this, and the state remembers the result of this query.
+    let firstRegistration = healthServiceNodes("consul").value.lazy.map(\.service.value.createIndex).min()
     // A cluster that was upgraded gets its id later than its servers, and has not started empty then.
     let isAccepted =
       !hasNoRestore(since: 0) || firstRegistration ?? .max < historyBeginning

@@ -148,6 +148,17 @@ import Testing
     #expect(clock.step(.timer, after: 2) == [.compareAll(periodic: true)])
   }
 
+  @Test(
+    "thousands of agents spread their full syncs further, except those with unsent changes", arguments: [false, true])
+  func newLeaderOfManyAgents(hasFailed: Bool) {
+    var clock = Clock(clusterSize: 5000)
+    _ = clock.step(.started)
+    _ = clock.step(.finished(success: true))
+    #expect(clock.step(.timer, after: 1000) == [.compareAll(periodic: true)])
+    _ = clock.step(.finished(success: !hasFailed))
+    #expect(clock.step(.serversAvailable) == [.wake(at: clock.now + (hasFailed ? 21 : 100) * Self.second / 2)])
+  }
+
   @Test("nothing runs during a pause; pending work runs after the last one ends")
   func pauses() {
     var clock = Clock()

@@ -179,6 +179,16 @@ extension YamuxSession {
     #expect(throws: YamuxError.keepAliveTimeout) { try session.tick(now: 70 * second) }
   }
 
+  @Test func inputOnAStreamPutsOffTheNextPing() throws {
+    var session = YamuxSession(.acceptor, now: 0)
+    _ = try session.receive(frame(.windowUpdate, .syn, stream: 1), now: 20 * second)
+    _ = try session.headers()
+    _ = try session.tick(now: 49 * second)
+    #expect(try session.headers() == [])
+    _ = try session.tick(now: 50 * second)
+    #expect(try session.headers() == [YamuxHeader(.ping, .syn, stream: 0, length: 0)])
+  }
+
   @Test func aStreamThatIsNotAcceptedEndsTheSession() throws {
     var settings = YamuxSettings()
     settings.keepAliveInterval = 0

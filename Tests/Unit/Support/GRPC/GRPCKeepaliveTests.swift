@@ -13,12 +13,14 @@ import Testing
     var answers: [Int64]
     var pings: [Int64]
     var closed: Int64
+    var pingsOfPeer: [Int64] = []
   }
 
   @Test(arguments: [
     Case(interval: 30, timeout: 10, answers: [], pings: [30], closed: 40),
     Case(interval: 30, timeout: 10, answers: [31, 70], pings: [30, 61, 100], closed: 110),
     Case(interval: 5, timeout: 20, answers: [6, 29], pings: [5, 11, 34], closed: 54),
+    Case(interval: 32, timeout: 10, answers: [], pings: [97], closed: 107, pingsOfPeer: [30, 63, 100]),
   ])
   func aPingFollowsEachAnswerAfterTheIntervalAndSilenceClosesTheConnection(_ expected: Case) throws {
     var settings = GRPCSettings()
@@ -32,6 +34,9 @@ import Testing
       second += 1
       channel.embeddedEventLoop.advanceTime(by: .seconds(1))
       if try channel.readOutbound(as: HTTP2Frame.self) != nil { pings.append(second) }
+      if expected.pingsOfPeer.contains(second) {
+        try channel.writeInbound(HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: false)))
+      }
       guard expected.answers.contains(second) else { continue }
       try channel.writeInbound(HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: true)))
     }

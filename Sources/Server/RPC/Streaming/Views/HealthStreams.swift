@@ -13,11 +13,13 @@ package final class HealthStreams: EventStreams {
 
   /// How long streaming is not tried again after a server has turned out not to support it.
   private static let refusalTime = TimeAmount.minutes(1)
+  package static let usualStandbyDelay = TimeAmount.seconds(10)...(.seconds(60))
 
   let datacenter: String
   let servers: ServerList
   let connections: StreamConnections
   let rows: RowPool
+  let events: EventDecoder
   let loop: any EventLoop
   let open = Atomic(0)
   private let standbyDelay: ClosedRange<TimeAmount>
@@ -26,12 +28,16 @@ package final class HealthStreams: EventStreams {
 
   /// - Parameter standbyDelay: the time until a connection to a second server is opened. Agents that start together must not all do so
   ///   at once.
-  package init(_ backend: ClusterBackend, standbyDelay: ClosedRange<TimeAmount> = .seconds(10)...(.seconds(60))) {
+  package init(
+    _ backend: ClusterBackend, events: EventDecoder = EventDecoder(),
+    standbyDelay: ClosedRange<TimeAmount> = usualStandbyDelay
+  ) {
     datacenter = backend.datacenter
     servers = backend.servers
     connections = backend.streams
     rows = backend.replies.rows
     loop = backend.client.anyLoop
+    self.events = events
     self.standbyDelay = standbyDelay
   }
 

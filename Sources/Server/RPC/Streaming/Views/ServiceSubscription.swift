@@ -106,7 +106,7 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
   }
 
   func received(_ message: ByteBuffer) {
-    guard let event = try? StreamEvent(message) else {
+    guard let event = try? streams.events.decode(message) else {
       ifCurrent { $0.view.requireSnapshot() }
       return ended(GRPCStatus(.internal, "an event does not decode"))
     }

@@ -15,6 +15,7 @@ struct LargePoolTests {
     for number in 0..<100 { table.forget(.client("c\(number)")) }
     #expect(calls.load(ordering: .relaxed) == 1)
     #expect(table.count == 4901)
+    #expect(["consul", "node"].map(table.aliveCount) == [1, 4500])
 
     table.put(.server("s1", status: .failed))
     #expect(table.servers.map(\.status) == [.failed])
@@ -26,6 +27,7 @@ struct LargePoolTests {
     #expect(table.servers.isEmpty)
     #expect(calls.load(ordering: .relaxed) == 5)
     #expect(table.count == 4900)
+    #expect(["consul", "node"].map(table.aliveCount) == [0, 4501])
   }
 
   @Test func aNodeIDFollowsItsMember() {

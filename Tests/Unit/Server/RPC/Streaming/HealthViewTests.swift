@@ -1,4 +1,5 @@
 import Model
+import NIOCore
 import NIOHPACK
 import ProconsulGRPC
 import Testing
@@ -42,6 +43,16 @@ import Testing
 
   private var shown: [String] {
     view.instances.map { "\($0.node.value.node)/\($0.service.value.id)@\($0.service.value.modifyIndex)" }
+  }
+
+  @Test func equalEventsShareTheirRowsAndOthersOfTheSameLengthDoNot() throws {
+    let decoder = EventDecoder()
+    let nodes = try ["a", "a", "b"].map { name in
+      let message = ByteBuffer(bytes: Self.event(5, 0, name).protobuf())
+      return try #require(try decoder.decode(message).serviceHealth?.scopedInstance?.node)
+    }
+    #expect(nodes.map(\.value.node) == ["a", "a", "b"])
+    #expect(nodes[0] === nodes[1])
   }
 
   @Test func nothingIsShownBeforeTheFirstSnapshotIsWhole() {
