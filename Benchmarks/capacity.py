@@ -64,7 +64,8 @@ class Datacenter:
         self._check_catalog(version)
 
     def rest(self) -> None:
-        self.run.settle(3)
+        # Agents open their connections to a second server within their first minute, which belongs to their start.
+        self.run.settle(60)
         with self._measuring("idle"):
             time.sleep(self.run.seconds(10))
 

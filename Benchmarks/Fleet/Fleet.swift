@@ -3,6 +3,7 @@ import Glibc
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulRPC
 import ProconsulBaseSubjects
 import ProconsulLocalAgent
 
@@ -20,6 +21,8 @@ final class Fleet {
   private let gossip: NIOLoopBound<FleetGossip>
   private let gossipLoop: any EventLoop
   private let loops: [any EventLoop]
+  /// One for each loop. Real agents would all decode a change at the same time, each on its own machine.
+  private let decoders: [EventDecoder]
   private let running = RunningAgents()
   /// The version of its instances that each agent has registered last.
   private var versions: [Int]
@@ -43,6 +46,7 @@ final class Fleet {
   private init(_ environment: AgentEnvironment, key: String, loops: [any EventLoop], gossipLoop: any EventLoop) throws {
     self.environment = environment
     self.loops = loops
+    decoders = loops.map { _ in EventDecoder() }
     self.gossipLoop = gossipLoop
     settings = environment.settings
     layout = environment.layout
@@ -69,7 +73,7 @@ final class Fleet {
         return starting.count < limit
       }
       let loop = loops[number % loops.count]
-      let agent = try SimulatedAgent(number, version: version, environment, on: loop)
+      let agent = try SimulatedAgent(number, version: version, environment, decoders[number % loops.count], on: loop)
       versions[number] = version
       running[number] = agent
       starting.append(agent)

@@ -15,6 +15,8 @@ struct FleetSettings: Record {
   var pools: [PoolSettings] = []
   /// Whether watches use the gRPC stream, or else blocking queries.
   var streams = true
+  /// Whether agents open a connection to a second server, as real ones do.
+  var hasStandby = true
   /// Whether the service that all agents of a partition watch changes, too.
   var changesCommonService = true
   /// Whether the servers run Consul.
@@ -33,6 +35,7 @@ struct FleetSettings: Record {
     $0.field("KeyFile", \.keyFile)
     $0.field("Pools", \.pools)
     $0.field("Streams", \.streams)
+    $0.field("Standby", \.hasStandby)
     $0.field("Consul", \.isConsul)
     $0.field("ChangesCommonService", \.changesCommonService)
 

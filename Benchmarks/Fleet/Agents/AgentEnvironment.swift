@@ -17,7 +17,7 @@ final class AgentEnvironment: Sendable {
   let layout: Layout
   /// They have one certificate, but every connection has a full handshake.
   let security: OutgoingSecurity
-  let changes = ChangeTracker()
+  let changes: ChangeTracker
   /// What the servers last said in `MemberTable.sizeTag`.
   let announcedSize = Atomic(0)
   /// To standard error.
@@ -28,6 +28,7 @@ final class AgentEnvironment: Sendable {
     scope = Scope(partition: pool.partition)
     tokens = pool.tokens
     self.layout = layout
+    changes = ChangeTracker(agentCount: layout.agentCount)
     var tls = AgentTLSSettings()
     tls.internalRPC.authorityFile = settings.authorityFile
     tls.internalRPC.certificateFile = settings.certificateFile

@@ -8,7 +8,7 @@ import ProconsulLocalAgent
 import ProconsulRPC
 import Synchronization
 
-/// A client agent without listeners, files and a member list. Its registrations, anti-entropy, connections, failover and cache
+/// A client agent without listeners, files, a cache and a member list. Its registrations, anti-entropy, connections, failover and streams
 /// are the code of a real one.
 final class SimulatedAgent: Sendable {
   /// The defaults of `sync_coordinate_interval_min` in seconds, and of `sync_coordinate_rate_target`.
@@ -20,13 +20,15 @@ final class SimulatedAgent: Sendable {
   private let loop: any EventLoop
   private let token: String
   private let backend: ClusterBackend
-  private let cache: AgentCache
+  private let streams: HealthStreams?
   private let local: LocalAgent
   let watches: [ServiceWatch]
   private let isKilled = Atomic(false)
 
   /// - Parameter version: a tag of its instances.
-  init(_ number: Int, version: Int, _ environment: AgentEnvironment, on loop: any EventLoop) throws {
+  init(_ number: Int, version: Int, _ environment: AgentEnvironment, _ events: EventDecoder, on loop: any EventLoop)
+    throws
+  {
     let layout = environment.layout
     let datacenter = FleetSettings.datacenter
     self.number = number
@@ -40,13 +42,15 @@ final class SimulatedAgent: Sendable {
     servers.includesConsul = environment.settings.isConsul
     let client = RPCClient(group: loop, settings: calls, logger: environment.logger)
     let backend = ClusterBackend(datacenter: datacenter, servers: servers, client: client)
-    let streams = environment.settings.streams ? HealthStreams(backend) : nil
-    let cache = AgentCache(backend: backend, streams: streams, isRemote: { _ in true })
+    let standbyDelay = environment.settings.hasStandby ? HealthStreams.usualStandbyDelay : .hours(24)...(.hours(24))
+    let streams =
+      environment.settings.streams
+      ? HealthStreams(backend, events: events, standbyDelay: standbyDelay) : nil
     self.backend = backend
-    self.cache = cache
+    self.streams = streams
     watches = layout.services(watchedBy: number).map { service in
       ServiceWatch(
-        service, named: layout.name(ofService: service), cache,
+        service, named: layout.name(ofService: service), backend, streams,
         in: environment.scope, token: token, on: loop
       ) { [changes = environment.changes] in changes.received($0, ofService: service, by: number) }
     }
@@ -110,7 +114,7 @@ final class SimulatedAgent: Sendable {
     isKilled.store(true, ordering: .relaxed)
     local.stop()
     for watch in watches { watch.cancel() }
-    cache.shutdown()
+    streams?.shutdown()
     backend.client.shutdown()
   }
 
