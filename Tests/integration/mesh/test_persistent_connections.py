@@ -1,10 +1,13 @@
 """Two built-in proxies use one TLS connection for one TCP connection after the other. Programs must not notice."""
 import concurrent.futures
+import contextlib
 import random
 import socket
 import socketserver
 import struct
 import subprocess
+import threading
+import time
 
 import pytest
 from harness import program, wait_until
@@ -72,6 +75,47 @@ def test_connections_in_a_row_share_a_few_between_the_proxies(link):
         assert call(link.address)
         seen |= link.connections()
     assert 1 <= len(seen) <= 8
+
+
+def greet_and_reset(address):
+    with connect(address) as connection:
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        assert connection.recv(6, socket.MSG_WAITALL) == b"hello "
+
+
+def test_clients_that_reset_their_connections_cost_no_handshakes(link):
+    seen = set()
+    for _ in range(40):
+        greet_and_reset(link.address)
+        assert call(link.address)
+        seen |= link.connections()
+    assert 1 <= len(seen) <= 8
+
+
+@pytest.mark.duration(10)
+def test_a_service_that_sends_without_end_notices_that_its_client_is_gone(mesh):
+    has_noticed = threading.Event()
+
+    class Ticker(socketserver.BaseRequestHandler):
+        def handle(self):
+            if not self.request.recv(1):
+                return
+            with contextlib.suppress(OSError):
+                while True:
+                    self.request.sendall(b"tick")
+                    time.sleep(0.01)
+            has_noticed.set()
+
+    def gets_a_tick():
+        with contextlib.suppress(OSError), connect(mesh.at(9191)) as connection:
+            connection.sendall(b"?")
+            return connection.recv(4)
+
+    mesh.service("clock", 9090, handler=Ticker)
+    mesh.service("web", 8080, upstreams={"clock": 9191})
+    mesh.sidecars("clock", "web")
+    wait_until("web reaches the clock", gets_a_tick)
+    assert has_noticed.wait(30)
 
 
 @pytest.mark.duration(15)

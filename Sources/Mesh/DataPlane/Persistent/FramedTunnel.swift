@@ -10,13 +10,15 @@ final class FramedTunnel: TunnelEnd {
   /// Input that arrived while there was no delegate.
   private var unread: [ByteBuffer] = []
   private var hasOutputEnded = false
+  /// The program at this end is gone, so input is discarded until the other proxy ends the tunnel, too.
+  private var isAbandoned = false
   /// Once it is set, the connection may belong to another tunnel.
   private var isClosed = false
 
   init(on persistent: PersistentConnection) { self.persistent = persistent }
 
   var worker: Worker { persistent.connection.worker }
-  var isOpen: Bool { !isClosed && persistent.connection.isOpen }
+  var isOpen: Bool { !isClosed && !isAbandoned && persistent.connection.isOpen }
   var lastActivity: NIODeadline { persistent.connection.lastActivity }
 
   func setDelegate(_ next: (any ConnectionDelegate)?, unconsumed: ByteBuffer?) {
@@ -30,7 +32,7 @@ final class FramedTunnel: TunnelEnd {
   }
 
   func setPaused(_ shouldPause: Bool) {
-    if !isClosed { persistent.connection.setPaused(shouldPause) }
+    if !isClosed { persistent.connection.setPaused(shouldPause && !isAbandoned) }
   }
 
   func sendImmediately(_ bytes: ByteBuffer) {
@@ -44,10 +46,11 @@ final class FramedTunnel: TunnelEnd {
     completeIfEnded()
   }
 
-  /// The other proxy may send without end, so only a tunnel that both have ended leaves the connection open.
   func finish() {
+    isAbandoned = true
+    unread = []
+    setPaused(false)
     endOutput()
-    if !isClosed { persistent.end() }
   }
 
   func abort() {
@@ -57,6 +60,7 @@ final class FramedTunnel: TunnelEnd {
   // MARK: What the connection reports
 
   func received(_ bytes: ByteBuffer) {
+    if isAbandoned { return }
     if let delegate { return delegate.received(bytes) }
     unread.append(bytes)
     setPaused(true)
@@ -69,7 +73,12 @@ final class FramedTunnel: TunnelEnd {
   }
 
   func backPressureChanged(_ isCongested: Bool) { delegate?.backPressureChanged(isCongested) }
-  func tick(_ now: NIODeadline) { delegate?.tick(now) }
+
+  func tick(_ now: NIODeadline) {
+    // The other proxy may send without end, so an abandoned tunnel waits for it only until the next tick.
+    if isAbandoned, persistent.connection.isOpen { return persistent.end() }
+    delegate?.tick(now)
+  }
 
   func closed() {
     if isClosed { return }
