@@ -151,3 +151,11 @@ def test_a_parameter_that_consul_ignores_is_ignored(agents, path):
     for agent in agents:
         agent.put("/v1/kv/key", "")
         assert len(agent.get(f"/v1/{path}")) == len(agent.get(f"/v1/{path.split('?')[0]}?keys"))
+
+
+def test_a_recursive_deletion_with_a_filter_deletes_nothing(binary):
+    with Cluster(binary, servers=1, clients=1) as cluster:
+        for agent in cluster.agents:
+            agent.put("/v1/kv/folder/key", "")
+            assert agent.request("DELETE", "/v1/kv/folder/?recurse&filter=Key==other").status == 400
+            assert agent.get("/v1/kv/folder/?keys") == ["folder/key"]

@@ -1,9 +1,11 @@
+import ProconsulHTTPServer
 import Logging
 import ProconsulTelemetry
 import Synchronization
 
 /// The parameters that choose which data a request is about, on routes that do not read them. Consul ignores those, and programs
-/// send them. So they are refused only where the answer would pass for the data of a peer, or for the past of a key.
+/// send them. So they are refused only where the answer would pass for the data of a peer, or for the past of a key, and
+/// where a deletion would remove more than a filter selects.
 package final class SelectingParameters: Sendable {
   private static let ofPeers: Set = ["peer", "sameness-group"]
   private static let ofHistory: Set = ["at", "history"]
@@ -20,7 +22,8 @@ package final class SelectingParameters: Sendable {
   package func refusal(_ query: QueryParameters, on route: Route, at path: String) -> HTTPError? {
     for (name, value) in query.pairs where Self.names.contains(name) && Self.selects(name, value) {
       if route.documentation.parameters.contains(name) { continue }
-      if Self.ofPeers.contains(name) || (Self.ofHistory.contains(name) && path.hasPrefix("/v1/kv")) {
+      let wouldDeleteMore = name == "filter" && route.method == .delete && query.has("recurse")
+      if wouldDeleteMore || Self.ofPeers.contains(name) || (Self.ofHistory.contains(name) && path.hasPrefix("/v1/kv")) {
         return .badRequest("This route cannot select by ?\(name); remove it")
       }
       guard warned.withLock({ $0.insert([path, name]).inserted }) else { continue }
