@@ -31,6 +31,9 @@ EXACT_WAITS = {
     "Accepted": '"Reason": "Accepted"',
 }
 
+# A check first runs after a random part of its interval, as in Consul, and some recordings were made before that.
+EARLY_CHECK = "/Output: expected '', found 'dial tcp "
+
 pytestmark = pytest.mark.shared("the recorded exchanges with Consul (Tests/conformance.txt)")
 
 
@@ -101,6 +104,9 @@ def test_answers_are_those_of_consul(name, conform, binary, python_folder, tmp_p
     found = failures()
     if found and may_retry(name):
         record_retry(f"{name}, which sleeps for a fixed time: {found[0][:200]}")
+        found = failures()
+    elif found and all(EARLY_CHECK in failure for failure in found):
+        record_retry(f"{name}, in which a check has run sooner than in the recording: {found[0][:200]}")
         found = failures()
     if found:
         pytest.fail("\n".join(found), pytrace=False)
