@@ -1,5 +1,5 @@
-import ProconsulHTTPServer
 import Logging
+import ProconsulHTTPServer
 import ProconsulTelemetry
 import Synchronization
 
