@@ -22,7 +22,8 @@ done
 echo 'nameserver 127.0.0.1' > /run/resolv.conf
 mount --bind /run/resolv.conf /etc/resolv.conf
 hostname node
-ip link add pods type bridge
+# Without an address of its own, a bridge takes the lowest of its ports. If that pod ends, all others lose their gateway for seconds.
+ip link add pods address 02:00:0a:58:00:01 type bridge
 ip address add $address/24 dev pods
 ip link set pods up
 ip route add 10.96.0.0/24 dev pods

@@ -21,7 +21,7 @@ def create_networks() -> None:
     run("ip", "-batch", "-", stdin=f"""
         link set lo up
         link add cluster up type bridge
-        link add access up type bridge
+        link add access up address 02:00:00:00:ac:01 type bridge
         address add {RIG_ADDRESS}/24 dev access
         route add local {INSTANCES}.0.0/16 dev lo
     """)
