@@ -92,6 +92,7 @@ extension CatalogChange: LoggedChange {
   /// How much larger than its encoding a proxy's configuration is in memory.
   private static let decodedFactor = 2
 
+  package static var hasKeysOfUsers: Bool { false }
   package static let history = StateKey(initially: History<Self>())
   package static let bookmarkWatch = History<Self>.bookmarkWatch()
   package static let frameSchema = HistoryFrame<Self>.describe()

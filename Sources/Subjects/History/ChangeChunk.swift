@@ -13,11 +13,18 @@ final class ChangeChunk<Change: LoggedChange>: Sendable {
   let lastIndex: UInt64
   /// Positions in `changes`, in the byte order of their keys.
   private let byKey: [UInt8]
+  /// For each change, its size and those of all earlier ones, in bytes.
+  private let ends: [Int]
 
   init(_ changes: [Row<Change>]) {
     precondition((1...Self.capacity).contains(changes.count), "a position fits into one byte")
     self.changes = changes
-    size = changes.reduce(0) { $0 + $1.value.size }
+    var sum = 0
+    ends = changes.map { row in
+      sum += row.value.size
+      return sum
+    }
+    size = sum
     lastIndex = changes.last?.value.index ?? 0
     byKey = Self.order(of: changes)
   }
@@ -37,6 +44,9 @@ final class ChangeChunk<Change: LoggedChange>: Sendable {
       }.map { UInt8($0) }
     }
   }
+
+  /// - Parameter offset: less than `size`.
+  func change(atByte offset: Int) -> Row<Change> { changes[ends.partitionPoint { $0 > offset }] }
 
   /// The changes of the selected keys, in the order of the log.
   func changes(of keys: KeySelection) -> [Row<Change>] {

@@ -1,14 +1,18 @@
 package import Model
 import ProconsulBaseSubjects
 
-/// The recent changes below one prefix, without gaps. A value: every version of the state has its own.
+/// The recent changes below one prefix. A value: every version of the state has its own.
 package struct ChangeLog<Change: LoggedChange>: Sendable {
+  /// Every read looks at all of them.
+  private static var gapsMax: Int { 256 }
+
   package private(set) var rule: RetentionRule
   let keys: KeySelection
-  /// Every change after this index is kept. Those up to it are never shown, although the first chunk may still hold some.
+  /// Every change after this index is kept, except in `gaps`. Those up to it are never shown, although the first chunk may still hold some.
   package private(set) var oldestIndex: UInt64
   /// In bytes.
   private(set) var size = 0
+  var gaps: [HistoryGap] = []
   private var chunks: [ChangeChunk<Change>] = []
   /// The changes after the last chunk.
   private var tail: [Row<Change>] = []
@@ -19,6 +23,9 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     keys = KeySelection(rule.prefix, isPrefix: true)
     self.oldestIndex = oldestIndex
   }
+
+  /// The bytes of the latest changes that are kept, whichever keys they are of.
+  var assuredSize: Int { gaps.isEmpty ? rule.sizeLimit : rule.sizeLimit / (2 * HeaviestKeys.share) }
 
   // MARK: Adding and dropping
 
@@ -48,14 +55,70 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
 
   private mutating func enforceSizeLimit() { shrink(to: rule.sizeLimit) }
 
+  /// Whoever uses most gives way first. If nobody stands out, the oldest changes do.
   mutating func shrink(to limit: Int) {
     while size > limit, let index = chunks.first?.lastIndex ?? tail.last?.value.index {
-      drop(through: index)
+      if !dropOldestOfHeaviest() { drop(through: index) }
     }
+  }
+
+  /// Frees about half of what makes a key heavy, so its latest changes stay.
+  ///
+  /// - Returns: whether anything was dropped.
+  private mutating func dropOldestOfHeaviest() -> Bool {
+    guard Change.hasKeysOfUsers, let heavy = HeaviestKeys.find(in: samples, below: rule.prefix) else { return false }
+    let known = gaps.firstIndex { $0.isPrefix == heavy.isPrefix && $0.name.utf8.elementsEqual(heavy.name.utf8) }
+    guard known != nil || gaps.count < Self.gapsMax else { return false }
+    var gap = HistoryGap(name: heavy.name, isPrefix: heavy.isPrefix, through: known.map { gaps[$0].through } ?? 0)
+    let first = chunks.partitionPoint { $0.lastIndex >= gap.through }
+    let wanted = size / (2 * HeaviestKeys.share)
+    var freed = 0
+    var thinned = Array(chunks[..<first])
+    for chunk in chunks[first...] {
+      let dropped = freed > wanted ? [] : chunk.changes(of: heavy)
+      guard let last = dropped.last else {
+        thinned.append(chunk)
+        continue
+      }
+      gap.through = max(gap.through, last.value.index)
+      freed += dropped.reduce(0) { $0 + $1.value.size }
+      if dropped.count < chunk.changes.count {
+        append(chunk.changes.filter { !heavy.contains($0.value.key) }, to: &thinned)
+      }
+    }
+    guard freed > 0 else { return false }
+    chunks = thinned
+    size -= freed
+    if let known { gaps[known] = gap } else { gaps.append(gap) }
+    return true
+  }
+
+  /// Joins what is left of a chunk to the previous one, so that small chunks do not pile up.
+  private func append(_ rows: [Row<Change>], to chunks: inout [ChangeChunk<Change>]) {
+    guard let last = chunks.last, last.changes.count + rows.count <= ChangeChunk<Change>.capacity,
+      last.size < rule.sizeLimit / 32
+    else { return chunks.append(ChangeChunk(rows)) }
+    chunks[chunks.count - 1] = ChangeChunk(last.changes + rows)
+  }
+
+  /// The keys of the changes at evenly spaced bytes of the chunks.
+  private var samples: [String] {
+    let step = max((size - tailSize) / HeaviestKeys.sampleCount, 1)
+    var keys: [String] = []
+    var offset = step / 2
+    for chunk in chunks {
+      while offset < chunk.size {
+        keys.append(chunk.change(atByte: offset).value.key)
+        offset += step
+      }
+      offset -= chunk.size
+    }
+    return keys
   }
 
   mutating func drop(through index: UInt64) {
     oldestIndex = max(oldestIndex, index)
+    if !gaps.isEmpty { gaps.removeAll { $0.through <= index } }
     let dropped = chunks.prefix { $0.lastIndex <= index }
     size -= dropped.reduce(0) { $0 + $1.size }
     chunks.removeFirst(dropped.count)
@@ -76,6 +139,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
       log.rule = rule
       log.enforceSizeLimit()
     } else {
+      log.gaps = gaps.filter { $0.overlaps(log.keys) }
       forEachChange(of: log.keys, after: oldestIndex) {
         log.append($0)
         return true
@@ -96,6 +160,18 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
   }
 
   // MARK: Reading
+
+  /// The index after which every change of these keys is kept.
+  func oldestIndex(of keys: KeySelection) -> UInt64 {
+    gaps.reduce(oldestIndex) { $1.through > $0 && $1.overlaps(keys) ? $1.through : $0 }
+  }
+
+  /// The part of the log that has no gap for these keys.
+  func complete(for keys: KeySelection) -> ChangeLog {
+    var log = self
+    log.oldestIndex = oldestIndex(of: keys)
+    return log
+  }
 
   /// The index of the last change before the first one that is younger than `age`; `oldestIndex` if there is none.
   func lastIndex(olderThan age: GoDuration, now: Timestamp) -> UInt64 {

@@ -16,6 +16,8 @@ package protocol LoggedChange: Record {
   /// What it counts against the size of a page, in bytes.
   var shownSize: Int { get }
 
+  /// Whether `key` tells apart what different programs write, so that a busy one can give way to the others.
+  static var hasKeysOfUsers: Bool { get }
   static var history: StateKey<History<Self>> { get }
   /// `History.bookmarkWatch()`, created once.
   static var bookmarkWatch: WatchPoint { get }
@@ -66,10 +68,13 @@ package struct History<Change: LoggedChange>: Sendable {
     .part(WatchTopic { old, new, _, _ in old[Change.history].bookmark != new[Change.history].bookmark })
   }
 
-  /// The log that reaches back furthest for these keys.
-  func log(for keys: KeySelection) -> ChangeLog<Change> {
+  /// The changes of these keys, as far back as they are kept without a gap.
+  func log(for keys: KeySelection) -> ChangeLog<Change> { longestLog(for: keys).complete(for: keys) }
+
+  /// The log that reaches back furthest for these keys. It may have gaps before that.
+  func longestLog(for keys: KeySelection) -> ChangeLog<Change> {
     let covering = logs.filter { keys.bytes.starts(with: $0.keys.bytes) }
-    return covering.min { $0.oldestIndex < $1.oldestIndex } ?? logs[0]
+    return covering.min { $0.oldestIndex(of: keys) < $1.oldestIndex(of: keys) } ?? logs[0]
   }
 
   func hasChange(of keys: KeySelection) -> Bool {
@@ -87,7 +92,12 @@ package struct History<Change: LoggedChange>: Sendable {
   ///
   /// - Parameter rules: the first one is for all keys.
   fileprivate mutating func follow(_ rules: [RetentionRule]) {
-    logs = rules.map { log(for: KeySelection($0.prefix, isPrefix: true)).following($0) }
+    logs = rules.map { rule in
+      let keys = KeySelection(rule.prefix, isPrefix: true)
+      // For the keys outside its gaps, a log may reach back further than the longest one.
+      let thinned = logs.first { $0.keys.bytes == keys.bytes && !$0.gaps.isEmpty }
+      return (thinned ?? longestLog(for: keys)).following(rule)
+    }
   }
 
   /// - Returns: whether the bookmark has moved.
@@ -98,7 +108,7 @@ package struct History<Change: LoggedChange>: Sendable {
       let kept = row ?? Row(change())
       row = kept
       logs[position].append(kept)
-      smallestLimit = min(smallestLimit, logs[position].rule.sizeLimit)
+      smallestLimit = min(smallestLimit, logs[position].assuredSize)
     }
     bytesSinceBookmark += row?.value.size ?? 0
     return bytesSinceBookmark > smallestLimit / 2 && moveBookmark(to: index)
@@ -110,15 +120,16 @@ package struct History<Change: LoggedChange>: Sendable {
     return index > bookmark
   }
 
-  /// Drops the oldest changes until at most this many bytes are left.
+  /// Drops the oldest changes until each log has at most its limit, in bytes.
   ///
   /// - Returns: whether the bookmark has moved.
-  fileprivate mutating func shrink(to limit: Int, newest index: UInt64) -> Bool {
-    let before = size
-    guard before > limit else { return false }
-    for position in logs.indices { logs[position].shrink(to: logs[position].size * limit / before) }
+  fileprivate mutating func shrink(to limits: [Int], newest index: UInt64) -> Bool {
+    guard exceeds(limits) else { return false }
+    for (position, limit) in zip(logs.indices, limits) { logs[position].shrink(to: limit) }
     return moveBookmark(to: index)
   }
+
+  func exceeds(_ limits: [Int]) -> Bool { zip(logs, limits).contains { $0.size > $1 } }
 
   /// Whether `expire` would change anything.
   package func hasExpiring(now: Timestamp) -> Bool {
@@ -170,11 +181,11 @@ extension StateTransaction {
     if tables[Change.history].record(key, at: index, change) { notifyWatchers(of: Change.bookmarkWatch) }
   }
 
-  /// Drops the changes that are older than their rule allows, and the oldest beyond `sizeLimit` bytes.
-  mutating func expireHistory<Change: LoggedChange>(of type: Change.Type, now: Timestamp, sizeLimit: Int = .max) {
+  /// Drops the changes that are older than their rule allows, and the oldest of each log beyond its entry in `sizeLimits`.
+  mutating func expireHistory<Change: LoggedChange>(of type: Change.Type, now: Timestamp, sizeLimits: [Int] = []) {
     let state = snapshot()
     let newest = state.tables[Change.history].newestIndex(in: state)
-    let hasShrunk = tables[Change.history].shrink(to: sizeLimit, newest: newest)
+    let hasShrunk = tables[Change.history].shrink(to: sizeLimits, newest: newest)
     if tables[Change.history].expire(now: now, newest: newest) || hasShrunk { notifyWatchers(of: Change.bookmarkWatch) }
   }
 }

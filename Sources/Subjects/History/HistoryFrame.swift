@@ -16,7 +16,11 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
   var log = 0
   var scope = Scope.default
   var prefix = ""
+  /// After all gaps, since release 0.4.0 knows none.
   var oldestIndex: UInt64 = 0
+  /// Where the log begins for the keys outside `gaps`. Both are only in the first frame of a log that has gaps.
+  var beginning: UInt64 = 0
+  var gaps: [HistoryGap] = []
   var changes: [Row<Change>] = []
   /// Of its namespace.
   var isLast = false
@@ -33,6 +37,8 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
       $0.scope(\.scope, .omitEmptyOnWire)
       $0.field("Prefix", \.prefix)
       $0.field("OldestIndex", \.oldestIndex)
+      $0.field("Beginning", \.beginning, .omitEmptyOnWire)
+      $0.field("Gaps", \.gaps, .omitEmptyOnWire)
       $0.field("Changes", \.changes)
       $0.field("Last", \.isLast)
     }
@@ -48,7 +54,9 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
       frame.log = position
       frame.scope = scope
       frame.prefix = log.rule.prefix
-      frame.oldestIndex = log.oldestIndex
+      frame.oldestIndex = log.oldestIndex(of: log.keys)
+      frame.beginning = log.gaps.isEmpty ? 0 : log.oldestIndex
+      frame.gaps = log.gaps
       var bytes = 0
       for row in log.changes {
         frame.changes.append(row)
@@ -56,6 +64,8 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
         guard bytes >= valueBytes || frame.changes.count == changesMax else { continue }
         try append(frame.framed)
         frame.changes = []
+        frame.beginning = 0
+        frame.gaps = []
         bytes = 0
       }
       frame.isLast = position == history.logs.count - 1
@@ -91,7 +101,10 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
       guard frame.through >= index else { return nil }
       if frame.log == logs.count {
         let rule = RetentionRule(prefix: frame.prefix, sizeLimit: .max)
-        logs.append(ChangeLog(rule, oldestIndex: min(frame.oldestIndex, index)))
+        var log = ChangeLog<Change>(
+          rule, oldestIndex: min(frame.gaps.isEmpty ? frame.oldestIndex : frame.beginning, index))
+        log.gaps = frame.gaps.map { HistoryGap(name: $0.name, isPrefix: $0.isPrefix, through: min($0.through, index)) }
+        logs.append(log)
       }
       guard frame.log == logs.indices.last else {
         throw StateMachineError("a frame is missing before byte \(offset)")

@@ -55,11 +55,11 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
 
   func expire(now: Timestamp) {
     let histories = NamespaceHistories<Change>(store.current.tables)
-    let fairLimit = histories.fairSizeLimit
+    let fairLimits = histories.fairSizeLimits
     for (scope, history) in histories.all {
-      let limit = scope.isDefault ? .max : fairLimit
-      guard history.size > limit || history.hasExpiring(now: now) else { continue }
-      store.write { $0.within(scope) { $0.expireHistory(of: Change.self, now: now, sizeLimit: limit) } }
+      let limits = scope.isDefault ? [] : fairLimits
+      guard history.exceeds(limits) || history.hasExpiring(now: now) else { continue }
+      store.write { $0.within(scope) { $0.expireHistory(of: Change.self, now: now, sizeLimits: limits) } }
     }
     if stored.withLock({ $0 })?.isDueForRewrite(NamespaceHistories<Change>(store.current.tables), now: now) == true,
       file?.exists == true

@@ -8,14 +8,16 @@ struct NamespaceHistories<Change: LoggedChange> {
   init(_ tables: Tables) { all = tables.allScopes.map { ($0, tables.in($0)[Change.history]) } }
 
   var size: Int { all.reduce(0) { $0 + $1.history.size } }
-  var oldestIndexes: [UInt64] { all.flatMap { $0.history.logs.map(\.oldestIndex) } }
+  var oldestIndexes: [UInt64] { all.flatMap { $0.history.logs.flatMap { [$0.oldestIndex] + $0.gaps.map(\.through) } } }
   var rules: [RetentionRule] { all[0].history.rules }
 
-  /// The bytes that one namespace other than the default may keep. Together they get as much as the default: small ones keep
-  /// everything, and the large ones share the rest equally.
-  var fairSizeLimit: Int {
-    var room = rules.reduce(0) { $0 + min($1.sizeLimit, .max / 128) }
-    let sizes = all.dropFirst().map(\.history.size).sorted()
+  /// For each rule, the bytes that one namespace other than the default may keep. Together they get as much as the default: small
+  /// ones keep everything, and the large ones share the rest equally.
+  var fairSizeLimits: [Int] { rules.indices.map(fairSizeLimit) }
+
+  private func fairSizeLimit(ofLog position: Int) -> Int {
+    var room = rules[position].sizeLimit
+    let sizes = all.dropFirst().compactMap { $0.history.logs.dropFirst(position).first?.size }.sorted()
     for (place, size) in sizes.enumerated() {
       let share = room / (sizes.count - place)
       if size > share { return share }

@@ -86,7 +86,9 @@ package struct KVListVersions: KeyPageQuery {
     var page = KeyPage(of: log, in: state)
     page.index = max(index, state.restoredAt)
     var room = PageRoom(count: count)
-    log.forEachChange(of: keys, before: before) { row in
+    // A folder also lists what is kept of its quiet keys from before `oldestIndex`.
+    let listed = isPrefix ? state.tables.keyHistory.longestLog(for: keys) : log
+    listed.forEachChange(of: keys, before: before) { row in
       let change = row.value.change
       guard page.admits(change, for: reader) else { return true }
       page.hasMore = room.isFull && change.index != page.changes.last?.index

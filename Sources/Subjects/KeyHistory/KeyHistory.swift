@@ -12,6 +12,7 @@ extension KeptChange: LoggedChange {
   package var time: Timestamp { change.time }
   package var shownSize: Int { change.entry?.value.value.count ?? 0 }
 
+  package static var hasKeysOfUsers: Bool { true }
   package static let history = StateKey(initially: KeyHistory())
   package static let bookmarkWatch = KeyHistory.bookmarkWatch()
   package static let frameSchema = HistoryFrame<Self>.describe()
