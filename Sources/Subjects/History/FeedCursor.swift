@@ -32,7 +32,9 @@ package struct FeedCursor: Sendable, Equatable {
   ) -> QueryResult<PendingPage<Page>> {
     let history = state.tables[Page.Kept.history]
     let newest = history.newestIndex(in: state)
-    let log = history.log(for: keys)
+    var log = history.log(for: keys)
+    // The feed has no deletions for what went with a namespace, so its readers have to list again.
+    if !state.tables.contains(state.scope) { log.drop(through: state.tables.removalIndex) }
     let after = after ?? log.oldestIndex
     if after < log.oldestIndex { return .immediate(.ready(Page(.tooOld(after, log)))) }
     if isFromAnotherCluster, after > newest {

@@ -15,7 +15,7 @@ extension AuditedCall: ObservationRecord {
     key(of: destination.scope) + Identifier.derived(from: destination.name) + "/"
   }
 
-  fileprivate static func key(of scope: Scope) -> String { "\(scope.partition)/\(scope.namespace)/" }
+  static func key(of scope: Scope) -> String { "\(scope.partition)/\(scope.namespace)/" }
 }
 
 extension AuditedCall: Guarded {
@@ -47,7 +47,8 @@ struct AuditedCallReport: DescribedWrite, NamespacedWrite {
     for call in calls { try context.require(.serviceWrite(call.destination.name)) }
     context.components[ReportHorizon.self]?.noteReport()
     return context.observe { [now = context.now] draft in
-      for var call in calls {
+      // A proxy may outlive its namespace.
+      for var call in calls where draft.state.tables.isWritable(call.destination.scope) {
         // A proxy's clock may be wrong. Too late a time only keeps the call in view.
         call.last = now
         call.first = min(call.first, now)

@@ -1,5 +1,9 @@
+import Model
+import ProconsulBaseSubjects
 package import ProconsulKernel
+import ProconsulMeshRules
 import ProconsulRoutes
+import ProconsulStore
 import ProconsulSubjectAPI
 
 /// What agents and proxies observe, so that operators can tighten permissions without guessing: the last use of each token, the
@@ -13,6 +17,20 @@ enum UsageSubject: Subject {
     AuditedCallAllow.self,
   ]
   static var endpoints: [Endpoint] { TokenUsageEndpoints.all + AuditEndpoints.all }
+
+  /// Servers may differ in their observations, so these do not count against the limit.
+  static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
+    let state = transaction.snapshot()
+    let scope = transaction.scope
+    let calls = state.observations(prefix: AuditedCall.keyPrefix).filter {
+      guard let call = AuditedCall(stored: $0.value) else { return false }
+      return call.destination.scope == scope || (call.source.scope == scope && call.sourcePeer.isEmpty)
+    }
+    let spots = Array(state.observations(prefix: AuditBlindSpot.keyPrefix + AuditedCall.key(of: scope)))
+    var removal = ObservationUpdate()
+    removal.values = StringMap((calls + spots).map { (key: $0.key, value: "") })
+    _ = transaction.within(.default) { removal.apply(to: &$0) }
+  }
 
   static func addLeaderTasks(to leader: inout LeaderContext) {
     leader.add(ObservationWriter(leader))
