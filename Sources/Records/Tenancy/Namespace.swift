@@ -65,12 +65,18 @@ public struct NamespaceUsage: Record {
   public var bytes = 0
   public var instances = 0
   public var sessions = 0
+  public var tokens = 0
+  /// Without those that the leader maintains.
+  public var configEntries = 0
 
   public init() {}
 
   /// Each count with its name in messages, flags and metrics.
   package static var counts: [(name: String, path: WritableKeyPath<NamespaceUsage, Int>)] {
-    [("keys", \.keys), ("bytes", \.bytes), ("instances", \.instances), ("sessions", \.sessions)]
+    [
+      ("keys", \.keys), ("bytes", \.bytes), ("instances", \.instances), ("sessions", \.sessions), ("tokens", \.tokens),
+      ("config entries", \.configEntries),
+    ]
   }
 
   public static let schema = Schema<NamespaceUsage>("NamespaceUsage") {
@@ -78,6 +84,8 @@ public struct NamespaceUsage: Record {
     $0.field("Bytes", \.bytes)
     $0.field("Instances", \.instances)
     $0.field("Sessions", \.sessions)
+    $0.field("Tokens", \.tokens, .omitEmptyOnWire)
+    $0.field("ConfigEntries", \.configEntries, .omitEmptyOnWire, aliases: ["config_entries"])
   }
 }
 

@@ -74,10 +74,10 @@ package struct NamespaceCommand: Record, RecordCommand {
   }
 
   package var requiredFeatures: [LogFeature] {
-    namespace.scope.isDefaultPartition ? [.namespaces] : [.namespaces, .partitions]
+    [.namespaces] + (namespace.scope.isDefaultPartition ? [] : [.partitions]) + namespace.features
   }
 
-  package static var contentFeatures: [LogFeature] { [.partitions] }
+  package static var contentFeatures: [LogFeature] { [.partitions, .furtherLimits] }
 
   /// Operators end an overload by giving a namespace a budget.
   package var isEssential: Bool { true }
@@ -122,4 +122,9 @@ extension StateTransaction {
     tables.namespaceRecords.remove(.exact(scope.description), owner: owner)
     bumpIndex(IndexName.namespaces)
   }
+}
+
+extension Namespace {
+  /// What a server must support to store this record, besides namespaces.
+  var features: [LogFeature] { budget?.features ?? [] }
 }

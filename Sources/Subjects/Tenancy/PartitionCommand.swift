@@ -59,6 +59,8 @@ package struct PartitionCommand: Record, RecordCommand {
     [RequiredPermission(.operatorWrite)]
   }
 
+  package var requiredFeatures: [LogFeature] { [.partitions] + partition.features }
+
   /// Operators end an overload by giving a partition a budget.
   package var isEssential: Bool { true }
 
@@ -94,4 +96,9 @@ extension StateTransaction {
     tables.partitionRecords.remove(.exact(partition.name), owner: owner)
     bumpIndex(IndexName.partitions)
   }
+}
+
+extension Partition {
+  /// What a server must support to store this record, besides partitions.
+  var features: [LogFeature] { budget?.features ?? [] }
 }

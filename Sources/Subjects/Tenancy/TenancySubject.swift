@@ -25,7 +25,9 @@ enum TenancySubject: Subject {
       try writer.add(rows: tables.partitionRecords.rows.values)
     } restore: { partition, transaction in
       transaction.store(partition)
-    }.withFeatures(ofRecord: { (_: Partition) in [] }, inState: { $0.partitionRecords.count > 0 ? [.partitions] : [] }),
+    }.withFeatures(
+      ofRecord: { (partition: Partition) in partition.features },
+      inState: { Set($0.partitionRecords.rows.values.flatMap { [.partitions] + $0.value.features }) }),
     SnapshotSection(
       NamespaceCommand.commandType.number, of: Namespace.self, feature: .namespaces, indexes: [IndexName.namespaces]
     ) { tables, writer in
@@ -33,7 +35,9 @@ enum TenancySubject: Subject {
     } restore: { namespace, transaction in
       transaction.store(namespace)
     }
-    .withFeatures(ofRecord: { (_: Namespace) in [] }, inState: { $0.namespaceRecords.count > 0 ? [.namespaces] : [] }),
+    .withFeatures(
+      ofRecord: { (namespace: Namespace) in namespace.features },
+      inState: { Set($0.namespaceRecords.rows.values.flatMap { [.namespaces] + $0.value.features }) }),
   ]
 
   static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] { [UsageMetrics(server.store)] }

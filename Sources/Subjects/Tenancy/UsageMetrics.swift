@@ -27,7 +27,8 @@ final class UsageMetrics: ServerTask {
         }
       let labels = [MetricLabel(kind, name)]
       let usage = tables.usage(of: tenant)
-      for (counted, count) in NamespaceUsage.counts {
+      for (title, count) in NamespaceUsage.counts {
+        let counted = title.replacing(" ", with: "_")
         registry.gauge("\(kind).usage.\(counted)", labels).set(Double(usage[keyPath: count]))
         registry.gauge("\(kind).budget.\(counted)", labels).set(Double(budget?.limits[keyPath: count] ?? 0))
       }

@@ -149,7 +149,7 @@ def test_a_deletion_outlasts_its_leader(binary):
         leader.kill()
         wait_until("a write is refused", lambda: status(other, "PUT /v1/kv/k?ns=a", "x") == 400)
         wait_until("it is gone", lambda: [it["Name"] for it in other.ask("/v1/namespaces") or []] == ["b", "default"])
-        assert other.put("/v1/namespace", {"Name": "a"})["Usage"] == {"Keys": 0, "Bytes": 0, "Instances": 0, "Sessions": 0}
+        assert other.put("/v1/namespace", {"Name": "a"})["Usage"] == {"Keys": 0, "Bytes": 0, "Instances": 0, "Sessions": 0, "Tokens": 0, "ConfigEntries": 0}
         assert other.get("/v1/catalog/services?ns=a") == {}
         assert [it["Session"] for it in other.get("/v1/kv/lock?recurse&ns=*")] == [session]
 

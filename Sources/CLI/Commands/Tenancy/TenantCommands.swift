@@ -10,7 +10,10 @@ enum TenantCommands {
 
   private static var limits: [(flag: Flag<Int>, path: WritableKeyPath<NamespaceUsage, Int>)] {
     NamespaceUsage.counts.map {
-      (Flag<Int>.int("max-\($0.name)", "Budget: \($0.name) that it may hold; 0 for no limit."), $0.path)
+      (
+        Flag<Int>.int(
+          "max-" + $0.name.replacing(" ", with: "-"), "Budget: \($0.name) that it may hold; 0 for no limit."), $0.path
+      )
     }
   }
 

@@ -48,6 +48,10 @@ package protocol LogCommand: Sendable, Equatable {
   static var alwaysDecodes: Bool { get }
   /// Whether operators need it to end an overload, so that it is never refused.
   var isEssential: Bool { get }
+  /// How it counts against the writes per second of its namespace, which `state` shows.
+  func rateClass(in state: StateSnapshot) -> RateClass
+  /// Whether it stores what another datacenter or a peer has accepted, so that no budget may refuse it.
+  var isReplicated: Bool { get }
   /// Its result if it would leave the state as it is, although Consul would assign a new index; otherwise nil.
   func resultWithoutChange(in state: StateSnapshot) -> CommandResult?
   /// Where the time to apply it is recorded.
@@ -63,6 +67,8 @@ extension LogCommand {
   package var otherScopes: [Scope] { [] }
   package static var alwaysDecodes: Bool { false }
   package var isEssential: Bool { false }
+  package func rateClass(in state: StateSnapshot) -> RateClass { .ordinary }
+  package var isReplicated: Bool { false }
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? { nil }
   package var applyMetric: MetricSample? { nil }
   package func log(_ result: CommandResult, index: UInt64, to logger: Logger) {}

@@ -31,12 +31,30 @@ extension WatchPoint {
 
 extension LogFeature {
   package static let namespaces = LogFeature(name: "a namespace", consul: nil, own: ReleaseNumber(0, 4))
+  package static let furtherLimits = ofTenants("a limit on tokens or config entries")
+
+  /// What release 0.4.1 has added to namespaces and partitions.
+  package static func ofTenants(_ name: String) -> LogFeature {
+    LogFeature(name: name, consul: nil, own: ReleaseNumber(0, 4, 1))
+  }
+}
+
+extension NamespaceBudget {
+  package var features: [LogFeature] { limits.tokens > 0 || limits.configEntries > 0 ? [.furtherLimits] : [] }
 }
 
 /// What has a budget, and can be deleted.
 package enum Tenant: Sendable, Hashable, CustomStringConvertible {
   case namespace(Scope)
   case partition(String)
+
+  /// For reports.
+  package var title: String {
+    switch self {
+    case .namespace(let scope): "namespace \(scope)"
+    case .partition(let name): "partition \(name)"
+    }
+  }
 
   /// What follows the phrase of a refusal, each of which ends with the word "namespace".
   package var description: String {
@@ -132,10 +150,11 @@ extension StateTransaction {
   /// Runs a command that writes into these namespaces. It changes nothing if it takes one of them past a limit.
   ///
   /// - Throws: `NamespaceRefusal`, or what `body` throws.
-  mutating func writing(into scopes: [Scope], _ body: (inout StateTransaction) throws -> CommandResult) throws
+  mutating func writing(into scopes: [Scope], isLimited: Bool, _ body: (inout StateTransaction) throws -> CommandResult)
+    throws
     -> CommandResult
   {
-    let limited = try tables.budgets(toWrite: scopes).filter { !$0.budget.limits.isEmptyValue }
+    let limited = try tables.budgets(toWrite: scopes).filter { isLimited && !$0.budget.limits.isEmptyValue }
     if limited.isEmpty { return try body(&self) }
     let before = limited.map { tables.usage(of: $0.tenant) }
     return try attempt { transaction in

@@ -110,6 +110,21 @@ package enum AccessControlCommand: LogCommand {
     }
   }
 
+  package func rateClass(in state: StateSnapshot) -> RateClass {
+    switch self {
+    case .setTokens(let request):
+      let stored = request.tokens.compactMap { state.aclToken(accessor: $0.accessorID).value }
+      guard stored.count == request.tokens.count else { return .ordinary }
+      return zip(stored, request.tokens).allSatisfy { !$0.isDisabled && $1.isDisabled } ? .relief : .permissions
+    case .deleteTokens, .deletePolicies, .deleteRoles, .deleteBindingRules, .deleteAuthMethods: return .relief
+    default: return .permissions
+    }
+  }
+
+  package var isReplicated: Bool {
+    if case .setTokens(let request) = self { request.fromReplication } else { false }
+  }
+
   package var applyMetric: MetricSample? {
     switch self {
     case .legacy(let request): OperationMetrics.sample("fsm.acl", request.op)

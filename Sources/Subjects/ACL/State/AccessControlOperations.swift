@@ -1,4 +1,5 @@
 package import Model
+import ProconsulKernel
 import ProconsulStore
 
 extension StateTransaction {
@@ -127,6 +128,7 @@ extension StateTransaction {
     if token.hash.bytes.isEmpty { token.hash = token.contentHash }
     let row = Row(token)
     let old = tables.aclTokens.put(row, owner: owner)
+    if old == nil { countUsage { $0.tokens += 1 } }
     if !scope.isDefault { tables.namespaceTokens.put(row, owner: owner) }
     accessChanged(IndexName.aclTokens, .aclToken(token.secretID))
     if let old { notifyWatchers(of: .aclToken(old.value.secretID)) }
@@ -134,6 +136,7 @@ extension StateTransaction {
 
   mutating func deleteToken(_ accessor: String) {
     guard let old = tables.aclTokens.remove(.of(accessor), owner: owner) else { return }
+    countUsage { $0.tokens -= 1 }
     if !scope.isDefault { tables.namespaceTokens.remove(row: old, owner: owner) }
     accessChanged(IndexName.aclTokens, .aclToken(old.value.secretID))
   }

@@ -13,6 +13,8 @@ const limits: [field: keyof NamespaceBudget, title: string][] = [
   ["Bytes", "Bytes of keys"],
   ["Instances", "Instances"],
   ["Sessions", "Sessions"],
+  ["Tokens", "Tokens"],
+  ["ConfigEntries", "Config entries"],
   ["WritesPerSecond", "Writes per second"],
 ];
 

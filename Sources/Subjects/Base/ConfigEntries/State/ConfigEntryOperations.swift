@@ -72,7 +72,8 @@ extension StateTransaction {
   }
 
   mutating func remove(_ entry: ConfigEntry) {
-    tables.configEntries.remove(.of(entry.kind.rawValue, entry.record.key), owner: owner)
+    let old = tables.configEntries.remove(.of(entry.kind.rawValue, entry.record.key), owner: owner)
+    if old != nil, entry.kind != .boundAPIGateway { countUsage { $0.configEntries -= 1 } }
     report(.configEntry(entry.kind, name: entry.record.key, existed: true, exists: false))
     updateMentions(from: entry, to: nil)
     updateLinks(from: entry, to: nil)
@@ -101,6 +102,7 @@ extension StateTransaction {
 
   private mutating func put(_ entry: ConfigEntry) {
     let old = tables.configEntries.put(ConfigEntryRow(entry), owner: owner)
+    if old == nil, entry.kind != .boundAPIGateway { countUsage { $0.configEntries += 1 } }
     report(.configEntry(entry.kind, name: entry.record.key, existed: old != nil, exists: true))
     updateMentions(from: old?.entry, to: entry)
     updateLinks(from: old?.entry, to: entry)
