@@ -27,6 +27,8 @@ public struct Namespace: Record {
   public var usage: NamespaceUsage?
   /// Set while its contents are being removed.
   public var deletedAt: Timestamp?
+  /// Whether a secondary datacenter keeps it although the primary does not have it. Ignored in writes.
+  public var isOrphaned = false
   /// Tells it from an earlier namespace of the same name. It is the same in all datacenters.
   package var id = ""
   public var createIndex: UInt64 = 0
@@ -51,6 +53,7 @@ public struct Namespace: Record {
     $0.field("Budget", \.budget, .omitEmpty)
     $0.field("Usage", \.usage, [.omitEmpty, .omitEmptyOnWire])
     $0.field("DeletedAt", \.deletedAt, .omitEmpty, aliases: ["deleted_at"])
+    $0.field("Orphaned", \.isOrphaned, [.omitEmpty, .omitEmptyOnWire])
     $0.partition(of: \.parent)
     $0.field("ID", \.id, .onlyOnWire)
     $0.field("CreateIndex", \.createIndex)

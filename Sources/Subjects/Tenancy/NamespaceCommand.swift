@@ -14,6 +14,8 @@ package struct NamespaceCommand: Record, RecordCommand {
     case delete
     /// Goes on emptying a marked namespace.
     case vacate
+    /// In a secondary datacenter: like `set`, but also replaces the id, and always counts as a change.
+    case adopt
   }
 
   package static let commandType = CommandType(60, feature: .namespaces)
@@ -25,6 +27,8 @@ package struct NamespaceCommand: Record, RecordCommand {
   package var namespace = Namespace()
   /// Stored in the namespace if it is new.
   var policy: ACLPolicy?
+  /// Whether `DeletedNamespaces` will list a deletion. Unset while a server does not know that.
+  var isRemembered = false
 
   package init() {}
 
@@ -35,13 +39,14 @@ package struct NamespaceCommand: Record, RecordCommand {
 
   package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
     let old = transaction.tables.record(of: namespace.scope)
-    if operation == .set {
+    if operation == .set || operation == .adopt {
       try set(replacing: old, &transaction)
     } else if var old, old.id == namespace.id, !old.scope.isDefaultNamespace {
       if operation == .delete, old.deletedAt == nil {
         old.deletedAt = namespace.deletedAt ?? Timestamp()
         old.modifyIndex = transaction.index
         transaction.store(old)
+        if isRemembered { transaction.rememberDeletion(of: [old.scope]) }
         transaction.permissionsOfAllTokensChanged(in: old.scope)
       }
       var limit = Self.removalsAtOnce
@@ -54,10 +59,10 @@ package struct NamespaceCommand: Record, RecordCommand {
     if old?.deletedAt != nil { throw NamespaceRefusal.beingDeleted(.namespace(namespace.scope)) }
     try transaction.tables.requireWritable(namespace.scope.defaultNamespace)
     var new = namespace
-    new.id = old?.id ?? new.id
+    if operation == .set { new.id = old?.id ?? new.id }
     new.createIndex = old?.createIndex ?? transaction.index
     new.modifyIndex = old?.modifyIndex ?? 0
-    if new == old { return }
+    if new == old, operation == .set { return }
     new.modifyIndex = transaction.index
     transaction.store(new)
     if new.defaults != old?.defaults ?? Namespace.Defaults() {
@@ -75,9 +80,10 @@ package struct NamespaceCommand: Record, RecordCommand {
 
   package var requiredFeatures: [LogFeature] {
     [.namespaces] + (namespace.scope.isDefaultPartition ? [] : [.partitions]) + namespace.features
+      + (isRemembered || operation == .adopt ? [.rememberedDeletions] : [])
   }
 
-  package static var contentFeatures: [LogFeature] { [.partitions, .furtherLimits] }
+  package static var contentFeatures: [LogFeature] { [.partitions, .furtherLimits, .rememberedDeletions] }
 
   /// Operators end an overload by giving a namespace a budget.
   package var isEssential: Bool { true }
@@ -92,6 +98,7 @@ package struct NamespaceCommand: Record, RecordCommand {
     $0.field("Op", \.operation)
     $0.field("Record", \.namespace)
     $0.field("Policy", \.policy, .omitEmptyOnWire)
+    $0.field("Remembered", \.isRemembered, .omitEmptyOnWire)
   }
 }
 
@@ -126,5 +133,5 @@ extension StateTransaction {
 
 extension Namespace {
   /// What a server must support to store this record, besides namespaces.
-  var features: [LogFeature] { budget?.features ?? [] }
+  var features: [LogFeature] { (budget?.features ?? []) + (isOrphaned ? [.rememberedDeletions] : []) }
 }

@@ -44,7 +44,7 @@ struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
   static let method = "Namespace.List"
   static var isReplicated: Bool { true }
 
-  /// Fails rather than leaving any out. A secondary datacenter would delete those, with all that they hold.
+  /// Fails rather than leaving any out. A secondary datacenter would take those for lost.
   var isComplete = false
   var parent = Scope.default
 

@@ -31,6 +31,6 @@ final class NamespaceRemover: LeaderTask {
     let operations =
       batch.commands(NamespaceCommand.self).map(\.command.operation)
       + batch.commands(PartitionCommand.self).map(\.command.operation)
-    if operations.contains(where: { $0 != .set }) { startLeading() }
+    if operations.contains(where: { $0 == .delete || $0 == .vacate }) { startLeading() }
   }
 }

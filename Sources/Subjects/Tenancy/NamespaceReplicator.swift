@@ -31,47 +31,41 @@ final class NamespaceReplicator: LeaderTask {
     let answer = try await CancellableCall<Answer<[Namespace]>>().result { [options] completion in
       secondary.query(NamespaceList(isComplete: true), options, on: leader.loop, completion)
     }
-    let local = leader.current().tables.namespaceRecords.rows.values.map(\.value)
-    let plan = Self.plan(local: local, primary: answer.value, now: leader.wallClock())
-    for command in plan.commands { _ = try await leader.proposals.commit(Command(command)) }
+    let tables = leader.current().tables
+    let local = tables.namespaceRecords.rows.values.map(\.value)
+    let absent = Set(local.map(\.id)).subtracting(answer.value.map(\.id))
+    let plan = NamespaceReplicationPlan(
+      local: local, restoredAt: tables.index(of: IndexName.restore), primary: answer.value,
+      deleted: try await deleted(among: absent, token: token), now: leader.wallClock())
+    let isUpgraded = leader.proposals.obstacle(to: .rememberedDeletions) == nil
+    for var command in plan.commands {
+      command.isRemembered = isUpgraded && command.operation == .delete
+      if command.operation == .adopt, !isUpgraded {
+        command.operation = .set
+        command.namespace.isOrphaned = false
+      }
+      _ = try await leader.proposals.commit(Command(command))
+      guard command.namespace.isOrphaned else { continue }
+      leader.logger.warning(
+        "keeping a namespace that the primary datacenter does not have; create it there again, or delete it here",
+        metadata: ["namespace": "\(command.namespace.name)"])
+    }
     return plan.isComplete ? answer.index : 0
   }
 
-  /// The commands that make the local namespaces those of the primary.
-  ///
-  /// - Returns: also whether they do; a namespace that was created again has to wait until the old one is gone.
-  static func plan(local: [Namespace], primary: [Namespace], now: Timestamp) -> (
-    commands: [NamespaceCommand], isComplete: Bool
-  ) {
-    var wanted = Dictionary(primary.filter { $0.deletedAt == nil }.map { ($0.name, $0) }) { $1 }
-    var commands: [NamespaceCommand] = []
-    var isComplete = true
-    for var old in local {
-      let new = wanted.removeValue(forKey: old.name)
-      if let new, old.scope.isDefault || (new.id == old.id && old.deletedAt == nil) {
-        if new.settings != old.settings { commands.append(NamespaceCommand(.set, new.settings)) }
-        continue
+  /// A primary of release 0.4.0 cannot tell, so nothing counts as deleted.
+  private func deleted(among ids: Set<String>, token: Secret) async throws(ServerError) -> Set<String> {
+    if ids.isEmpty { return [] }
+    var options = QueryOptions(in: .default)
+    options.token = token.revealed
+    do throws(ServerError) {
+      let answer = try await CancellableCall<Answer<[String]>>().result { [options] completion in
+        secondary.query(DeletedNamespaces(among: ids.sorted()), options, on: leader.loop, completion)
       }
-      if new != nil { isComplete = false }
-      guard old.deletedAt == nil else { continue }
-      old.deletedAt = now
-      commands.append(NamespaceCommand(.delete, old))
+      return Set(answer.value)
+    } catch {
+      guard ErrorChain(error.description).has(MatchedPhrase.unknownMethod) else { throw error }
+      return []
     }
-    // The default namespace has a record only once it was edited.
-    let missing = wanted.values.filter { $0.createIndex > 0 }.sorted { bytewiseLess($0.name, $1.name) }
-    return (commands + missing.map { NamespaceCommand(.set, $0.settings) }, isComplete)
-  }
-}
-
-extension Namespace {
-  /// What is the same in all datacenters.
-  fileprivate var settings: Namespace {
-    var settings = self
-    settings.usage = nil
-    // The primary has enforced this limit, and a replica must not lack an intention.
-    settings.budget?.limits.configEntries = 0
-    settings.createIndex = 0
-    settings.modifyIndex = 0
-    return settings
   }
 }

@@ -71,7 +71,9 @@ struct NamespaceDelete: DescribedWrite {
   var name = ""
   var parent = Scope.default
 
-  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+  func isForwardedToPrimary(_ here: ForwardingContext) -> Bool {
+    here.state.tables.record(of: parent.with(namespace: name))?.isOrphaned != true
+  }
 
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
     let scope = parent.with(namespace: name)
@@ -79,7 +81,9 @@ struct NamespaceDelete: DescribedWrite {
     if scope.isDefaultNamespace { throw .invalid("the default namespace cannot be deleted") }
     guard var namespace = context.state.tables.record(of: scope) else { return .immediate(()) }
     namespace.deletedAt = context.now
-    return .command(Command(NamespaceCommand(.delete, namespace))) { (result) throws(ServerError) in
+    var command = NamespaceCommand(.delete, namespace)
+    command.isRemembered = context.allServersKnow(.rememberedDeletions)
+    return .command(Command(command)) { (result) throws(ServerError) in
       _ = try result.success(prefix: "")
     }
   }

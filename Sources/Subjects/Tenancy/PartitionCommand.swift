@@ -14,6 +14,8 @@ package struct PartitionCommand: Record, RecordCommand {
   package var partition = Partition()
   /// Stored in the partition if it is new.
   var policy: ACLPolicy?
+  /// Whether `DeletedNamespaces` will list a deletion. Unset while a server does not know that.
+  var isRemembered = false
 
   package init() {}
 
@@ -31,6 +33,7 @@ package struct PartitionCommand: Record, RecordCommand {
         old.deletedAt = partition.deletedAt ?? Timestamp()
         old.modifyIndex = transaction.index
         transaction.store(old)
+        if isRemembered { transaction.rememberDeletion(of: transaction.tables.in(old.scope).scopes) }
         for scope in transaction.tables.in(old.scope).scopes { transaction.permissionsOfAllTokensChanged(in: scope) }
         transaction.bumpIndex(IndexName.partitionExports)
       }
@@ -59,7 +62,9 @@ package struct PartitionCommand: Record, RecordCommand {
     [RequiredPermission(.operatorWrite)]
   }
 
-  package var requiredFeatures: [LogFeature] { [.partitions] + partition.features }
+  package var requiredFeatures: [LogFeature] {
+    [.partitions] + partition.features + (isRemembered ? [.rememberedDeletions] : [])
+  }
 
   /// Operators end an overload by giving a partition a budget.
   package var isEssential: Bool { true }
@@ -74,6 +79,7 @@ package struct PartitionCommand: Record, RecordCommand {
     $0.field("Op", \.operation)
     $0.field("Record", \.partition)
     $0.field("Policy", \.policy, .omitEmptyOnWire)
+    $0.field("Remembered", \.isRemembered, .omitEmptyOnWire)
   }
 }
 

@@ -155,7 +155,9 @@ struct PartitionDelete: DescribedWrite {
     var partition = Partition(name: stored.name)
     partition.id = stored.id
     partition.deletedAt = context.now
-    return .command(Command(PartitionCommand(.delete, partition))) { (result) throws(ServerError) in
+    var command = PartitionCommand(.delete, partition)
+    command.isRemembered = context.allServersKnow(.rememberedDeletions)
+    return .command(Command(command)) { (result) throws(ServerError) in
       _ = try result.success(prefix: "")
     }
   }

@@ -12,6 +12,7 @@ enum TenancySubject: Subject {
   static let commands: [any LogCommand.Type] = [NamespaceCommand.self, PartitionCommand.self]
   static let queries: [any ReadQuery.Type] = [
     NamespaceRead.self, NamespaceList.self, PartitionRead.self, PartitionList.self, PartitionGossipKey.self,
+    DeletedNamespaces.self, NamespaceIdentity.self,
   ]
   static let writes: [any WriteRequest.Type] = [
     NamespaceWrite.self, NamespaceDelete.self, PartitionWrite.self, PartitionDelete.self,

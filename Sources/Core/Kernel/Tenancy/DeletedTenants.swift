@@ -1,0 +1,78 @@
+import Model
+import ProconsulStore
+
+// A namespace can be absent because somebody deleted it, or because the servers were restored to a time before it. Agents and
+// secondary datacenters give up their own part of it only in the first case, so the servers remember the ids of deleted ones.
+
+extension LogFeature {
+  package static let rememberedDeletions = ofTenants("telling a deleted namespace from a lost one")
+}
+
+extension IndexName {
+  /// Followed by an id. The value is the log index of the deletion.
+  fileprivate static let deletedTenant = "deleted-tenant/"
+}
+
+extension Tables {
+  /// Tells a namespace from others that have had its name. A default namespace has the id of its partition.
+  package func id(of scope: Scope) -> String {
+    (scope.isDefaultNamespace ? partition(of: scope)?.id : record(of: scope)?.id) ?? ""
+  }
+}
+
+extension StateTransaction {
+  /// Twice the namespaces and partitions that can exist at once.
+  private static let rememberedMax = 22_000
+
+  package mutating func rememberDeletion(of scopes: [Scope]) {
+    assert(scope.isDefault, "the rows must outlive each namespace")
+    for id in scopes.map(tables.id(of:)) where !id.isEmpty { setIndex(IndexName.deletedTenant + id, index) }
+    let rows = Array(tables.index.rows.values(prefix: .exact(IndexName.deletedTenant)))
+    guard rows.count > Self.rememberedMax else { return }
+    for row in rows.sorted(by: { $0.value < $1.value }).dropLast(Self.rememberedMax / 2) { removeIndex(row.name) }
+  }
+}
+
+/// Which of some namespaces were deleted. It needs no permission: their tokens went with them, and ids cannot be guessed.
+package struct DeletedNamespaces: DescribedQuery, IndexedQuery {
+  package static let method = "Namespace.Deleted"
+  package private(set) var ids: [String] = []
+
+  package init() {}
+  package init(among ids: [String]) { self.ids = ids }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<[String]> {
+    var result = QueryResult<[String]>(index: 0, value: [], watch: [])
+    for id in ids {
+      let deletion = state.result(id, following: IndexName.deletedTenant + id)
+      result.follow(deletion)
+      if deletion.index > 0 { result.value.append(id) }
+    }
+    return result
+  }
+
+  package func limit(_ reply: inout [String], to reader: Reader) -> Bool { false }
+
+  package typealias Value = [String]
+  package typealias Response = IndexedReply<Self>
+  package static let arguments = describe("DeletedNamespacesRequest") { $0.field("IDs", \.query.ids) }
+  package static let schema = describe("DeletedNamespacesResponse", "IDs")
+}
+
+/// The id of a namespace; "" if it takes no writes, or the token has no permission in it.
+package struct NamespaceIdentity: PlainQuery, IndexedQuery, NamespacedQuery {
+  package static let method = "Namespace.Identity"
+
+  package init() {}
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<String> {
+    .immediate(state.tables.isWritable(state.scope) ? state.tables.id(of: state.scope) : "")
+  }
+
+  package func limit(_ reply: inout String, to reader: Reader) -> Bool { false }
+
+  package typealias Reply = String
+  package typealias Response = IndexedReply<Self>
+  package static let empty = ""
+  package static let schema = describe("NamespaceIdentityResponse", "ID")
+}

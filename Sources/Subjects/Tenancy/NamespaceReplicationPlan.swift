@@ -1,0 +1,52 @@
+import Model
+
+/// The commands that make a secondary datacenter's namespaces those of the primary.
+///
+/// Keys, sessions and instances exist only here, so a namespace is deleted only if the primary says that it was. One that is
+/// merely absent there, or that an operator has restored here, stays as an orphan until the primary has its name again.
+struct NamespaceReplicationPlan {
+  private(set) var commands: [NamespaceCommand] = []
+  /// False while a namespace that was created again has to wait until the old one is gone.
+  private(set) var isComplete = true
+
+  /// - Parameters:
+  ///   - restoredAt: the log index of the last restore in this datacenter.
+  ///   - deleted: the ids of namespaces that the primary has deleted.
+  init(local: [Namespace], restoredAt: UInt64, primary: [Namespace], deleted: Set<String>, now: Timestamp) {
+    var wanted = Dictionary(primary.filter { $0.deletedAt == nil }.map { ($0.name, $0) }) { $1 }
+    let deleted = deleted.union(primary.filter { $0.deletedAt != nil }.map(\.id))
+    for var old in local {
+      let new = wanted.removeValue(forKey: old.name)
+      let isUnconfirmed = !old.scope.isDefault && (old.isOrphaned || old.modifyIndex <= restoredAt)
+      if old.deletedAt != nil || (deleted.contains(old.id) && !isUnconfirmed) {
+        if new != nil { isComplete = false }
+        guard old.deletedAt == nil else { continue }
+        old.deletedAt = now
+        commands.append(NamespaceCommand(.delete, old))
+      } else if let new, isUnconfirmed || new.id != old.id {
+        commands.append(NamespaceCommand(.adopt, new.settings))
+      } else if let new {
+        if new.settings != old.settings { commands.append(NamespaceCommand(.set, new.settings)) }
+      } else if !old.isOrphaned {
+        old.isOrphaned = true
+        commands.append(NamespaceCommand(.adopt, old.settings))
+      }
+    }
+    // The default namespace has a record only once it was edited.
+    let missing = wanted.values.filter { $0.createIndex > 0 }.sorted { bytewiseLess($0.name, $1.name) }
+    commands += missing.map { NamespaceCommand(.set, $0.settings) }
+  }
+}
+
+extension Namespace {
+  /// What is the same in all datacenters.
+  fileprivate var settings: Namespace {
+    var settings = self
+    settings.usage = nil
+    // The primary has enforced this limit, and a replica must not lack an intention.
+    settings.budget?.limits.configEntries = 0
+    settings.createIndex = 0
+    settings.modifyIndex = 0
+    return settings
+  }
+}
