@@ -102,6 +102,7 @@ extension LocalAgent {
           try replaceAll(with: plan)
         }
         updateExposedChecks()
+        loadNamespace()
         return .success(())
       } catch {
         return .failure(error)

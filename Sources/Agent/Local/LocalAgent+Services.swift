@@ -29,6 +29,15 @@ extension LocalAgent {
     _ completion: @escaping @Sendable (Result<Void, LocalAgentError>) -> Void
   ) {
     for warning in registration.warnings { logger.warning("\(warning)") }
+    confirmNamespaceBriefly(token: registration.token.isEmpty ? token : registration.token, on: loop) { [self] in
+      configureAndAdd(registration, token: token, replacesChecks: replacesChecks, on: loop, completion)
+    }
+  }
+
+  private func configureAndAdd(
+    _ registration: ServiceRegistration, token: String, replacesChecks: Bool, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Void, LocalAgentError>) -> Void
+  ) {
     // A proxy has no sidecar of its own.
     let proxy = registration.sidecar?.service ?? registration.service
     let own = registration.sidecar?.token ?? registration.token
@@ -156,7 +165,7 @@ extension LocalAgent {
     if let deadline = core.withLock({ $0.state.deadline(ofCheck: id, minimum: minimum) }) { wake(by: deadline) }
   }
 
-  private func remove(service id: String) throws(LocalAgentError) {
+  func remove(service id: String) throws(LocalAgentError) {
     let checks = core.withLock { $0.state.checks(of: id).map(\.check.checkID) }
     try forget(service: id)
     for check in checks { try forget(check: check) }

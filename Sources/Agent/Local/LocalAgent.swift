@@ -35,6 +35,7 @@ package final class LocalAgent: Sendable {
     var managed: Set<String> = []
     var managedObserver: (@Sendable () -> Void)?
     var lastNotice: UInt64 = 0
+    var namespace = KnownNamespace()
     /// The blocking queries for the central configuration of proxies and gateways, by service id.
     var configurations: [String: RepeatedQuery<ServiceConfigurationGet>] = [:]
     /// The single timer for delayed outputs and for services to reap.
@@ -181,6 +182,7 @@ package final class LocalAgent: Sendable {
     for runner in runners { runner.stop() }
     for waiter in waiters { waiter.cancel() }
     for followed in configurations { followed.cancel() }
+    core.withLock { $0.namespace.watch.take() }?.cancel()
     disk?.states.flush()
     if !wasStopped { disk?.writer.runAndWait { self.saveStatuses() } }
     parts.withLock { $0 = Parts() }
@@ -334,7 +336,11 @@ extension LocalAgent: SyncHost {
   var node: LocalNode { core.withLock { $0.state.node } }
   var tokens: AgentTokens { core.withLock { $0.tokens } }
   var pendingActions: [SyncAction] { core.withLock { $0.state.pendingActions() } }
-  func willCompare() { compareNamespaces() }
+  func prepareComparison(_ completion: @escaping @Sendable (Bool) -> Void) {
+    compareNamespaces()
+    confirmNamespace(completion)
+  }
+
   var isNodeInSync: Bool { core.withLock { $0.state.isNodeInSync } }
   var isNodeForeign: Bool { core.withLock { $0.state.isNodeForeign } }
 

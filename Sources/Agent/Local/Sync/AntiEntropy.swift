@@ -103,7 +103,12 @@ final class AntiEntropy: Sendable {
   }
 
   private func compareAll(periodic: Bool) {
-    host.willCompare()
+    host.prepareComparison { [self] isReady in
+      if isReady { compare(periodic: periodic) } else { signal(.finished(success: false)) }
+    }
+  }
+
+  private func compare(periodic: Bool) {
     let isUncertain = state.withLock { state in
       state.counters.comparisons += 1
       return exchange(&state.hasUncertainWrite, with: false)
@@ -320,8 +325,8 @@ protocol SyncHost: AnyObject, Sendable {
   /// Whether the catalog had another node with this one's name at the last full sync.
   var isNodeForeign: Bool { get }
   func changeState(_ body: (inout LocalState) -> Void)
-  /// A full sync begins.
-  func willCompare()
+  /// A full sync begins once `completion` is told true. It runs on the loop of the synchronisation.
+  func prepareComparison(_ completion: @escaping @Sendable (Bool) -> Void)
   /// The request for an action; nil if it is no longer needed.
   func write(for action: SyncAction) -> SyncWrite?
 }
