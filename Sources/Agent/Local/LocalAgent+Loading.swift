@@ -57,7 +57,13 @@ extension LocalAgent {
   ///
   /// - Throws: if a definition is invalid; nothing was changed then.
   package func load(services: [ServiceDefinition], checks: [CheckDefinition]) throws(LocalAgentError) {
-    guard settings.hasTenancy else { return try loadOwn(services: services, checks: checks) }
+    guard settings.hasTenancy else {
+      // With `auto_config`, the files were validated before the servers had sent their settings.
+      if let named = (services.map(\.scope) + checks.map(\.scope)).first(where: { !$0.isDefault }) {
+        throw .definition(what: "namespace \"\(named)\"", reason: "a namespace needs tenancy.enabled")
+      }
+      return try loadOwn(services: services, checks: checks)
+    }
     try Self.validate(services: services, checks: checks, node: nodeName)
     let services = Dictionary(grouping: services) { scope.with(namespace: $0.scope.namespace) }
     // The checks of the node are in the default namespace.

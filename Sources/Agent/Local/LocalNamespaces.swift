@@ -122,6 +122,11 @@ extension LocalAgent {
   /// This agent and, if it is that of the default namespace, those of all others.
   package var inAllNamespaces: [LocalAgent] { [self] + others }
 
+  /// Whether any namespace besides the default has a service here.
+  package var hasServicesInNamespaces: Bool {
+    others.contains { $0.core.withLock { !$0.state.presentServices.isEmpty } }
+  }
+
   var others: [LocalAgent] { scope.isDefaultNamespace && settings.hasTenancy ? namespaces.all : [] }
 
   /// The agent of a namespace, for reading and for changing what it has. It has nothing if `scope` is nil.

@@ -366,6 +366,9 @@ extension ServerNode: Backend {
     }
   }
 
+  /// The namespaces and partitions that were recently refused a write for their rate.
+  package var throttledTenants: [Tenant] { writeRates.withLock { $0.throttled(now: MonotonicClock.now()) } }
+
   /// Spares the log the commands that their namespace would refuse anyway, and holds it to its rate.
   private func refusal(of command: Command) -> NamespaceRefusal? {
     if command.writtenScopes.isEmpty { return nil }

@@ -92,6 +92,8 @@ package struct ServerStats: Record {
   package var certificateRefusal = ""
   /// On the leader, the nodes whose agents may not register something.
   package var blockedNodes: [String] = []
+  /// Nil while the datacenter has only the default namespace.
+  package var tenancy: TenancyStatus?
   package var rootExpiry = Timestamp()
   /// Unset until the renewal of the intermediate is overdue.
   package var signingExpiry = Timestamp()
@@ -130,6 +132,7 @@ package struct ServerStats: Record {
     $0.field("AgentAuthorityExpiry", \.agentAuthorityExpiry)
     $0.field("CertificateRefusal", \.certificateRefusal)
     $0.field("BlockedNodes", \.blockedNodes)
+    $0.field("Tenancy", \.tenancy, [.omitEmpty, .omitEmptyOnWire])
     $0.field("RootExpiry", \.rootExpiry)
     $0.field("SigningExpiry", \.signingExpiry)
     $0.field("RefusedRequests", \.refusedRequests)

@@ -47,7 +47,7 @@ struct RuntimeBuilder {
       disableRemoteExec: reader.bool("disable_remote_exec"), disableUpdateCheck: reader.bool("disable_update_check"),
       disableAnonymousSignature: reader.bool("disable_anonymous_signature"), enableDebug: reader.bool("enable_debug"),
       translateWANAddresses: reader.bool("translate_wan_addrs"), experiments: reader.strings("experiments"),
-      peeringEnabled: reader.bool("peering.enabled"), hasTenancy: reader.bool("tenancy.enabled"), scope: scope,
+      peeringEnabled: reader.bool("peering.enabled"), hasTenancy: reader.values.hasTenancy, scope: scope,
       claimsEnterprise: reader.bool("tenancy.claim_enterprise"),
       readReplica: reader.bool("read_replica"), ports: ports,
       addresses: addresses, unixSockets: .init(reader), join: .init(&reader), gossipLAN: .init(&reader, "gossip_lan"),
@@ -118,14 +118,16 @@ struct RuntimeBuilder {
     return result
   }
 
-  private var scope: Scope { Scope(partition: reader.bool("tenancy.enabled") ? reader.string("partition") : "") }
+  private var scope: Scope { Scope(partition: reader.values.hasTenancy ? reader.string("partition") : "") }
 
   private func validate(_ scope: Scope, of definition: String) throws(ConfigurationError) {
     if scope.isDefault { return }
     guard scope.isDefaultPartition || scope.isInSamePartition(as: self.scope) else {
       throw .invalid("\(definition): it names another partition than that of the agent; remove partition")
     }
-    guard reader.bool("tenancy.enabled") else { throw .invalid("\(definition): a namespace needs tenancy.enabled") }
+    guard reader.values.hasTenancy || reader.bool("auto_config.enabled") else {
+      throw .invalid("\(definition): a namespace needs tenancy.enabled")
+    }
     if let problem = scope.nameProblem { throw .invalid("\(definition): \(problem)") }
   }
 

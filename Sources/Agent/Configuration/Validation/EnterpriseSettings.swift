@@ -1,3 +1,5 @@
+import Model
+
 /// Options of Consul Enterprise: accepted, with a warning.
 enum EnterpriseSettings {
   /// The name in the warning and the paths that trigger it, in the order of the warnings.
@@ -18,6 +20,14 @@ enum EnterpriseSettings {
     // The audit log does work, given a sink.
     names.filter { $0.paths.contains { values[$0] != nil } && ($0.shown != "audit" || values["audit.sink"] == nil) }
       .map { "\"\($0.shown)\" is not supported and has no effect: remove it" }
-      + (values["partition"] != nil && !values.bool("tenancy.enabled") ? [ignoredPartition] : [])
+      + (values["partition"] != nil && !values.hasTenancy ? [ignoredPartition] : [])
+  }
+}
+
+extension SettingValues {
+  /// `auto_config` brings the setting, but an agent has to name its partition when it asks for that.
+  var hasTenancy: Bool {
+    bool("tenancy.enabled")
+      || (bool("auto_config.enabled") && !Scope(partition: self["partition"]?.string ?? "").isDefault)
   }
 }

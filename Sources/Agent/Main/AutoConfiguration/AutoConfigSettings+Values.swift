@@ -13,6 +13,7 @@ extension AutoConfigSettings {
     set("datacenter", datacenter)
     set("primary_datacenter", primaryDatacenter)
     set("node_name", nodeName)
+    if hasTenancy { values["tenancy.enabled"] = true }
     if let acl {
       values["acl.enabled"] = .bool(acl.enabled)
       set("acl.policy_ttl", acl.policyTTL)
@@ -64,6 +65,7 @@ extension AutoConfigSettings {
   init(_ configuration: RuntimeConfiguration, key: String?, servers: [String]) {
     self.init()
     primaryDatacenter = configuration.primaryDatacenter
+    hasTenancy = configuration.hasTenancy
     var acl = ACL()
     acl.enabled = configuration.acl.enabled
     acl.policyTTL = configuration.acl.policyTTL.description

@@ -39,6 +39,8 @@ package final class Agent: Sendable {
     var coordinates: Task<Void, Never>?
     /// Records when this server last ran.
     var lastSeen: Task<Void, Never>?
+    /// Runs `TenancyGuard`.
+    var tenancy: Task<Void, Never>?
     /// Sends metrics, once started.
     var metrics: MetricsDriver?
     /// Clients waiting until the agent has left; nil once it has.
@@ -95,6 +97,7 @@ package final class Agent: Sendable {
   let access: (any AgentAccess)?
   /// Nil on client agents and in development mode.
   private let lastSeen: LastSeenFile?
+  private let tenancy: TenancyGuard
   /// Nil without ACLs.
   let usage: UsageJournal?
   let auditedCalls = AuditJournal()
@@ -130,6 +133,7 @@ package final class Agent: Sendable {
     let dataDirectory = try DataDirectory.prepare(given)
     lastSeen = LastSeenFile(given, dataDirectory: dataDirectory)
     try lastSeen?.check()
+    tenancy = try TenancyGuard(given, dataDirectory: dataDirectory)
     tokenStore = AgentTokenStore(given, dataDirectory: dataDirectory)
     var configuration = given
     try tokenStore.load(into: &configuration.acl.tokens)
@@ -248,6 +252,8 @@ package final class Agent: Sendable {
       let task = Task { [logger] in await lastSeen.keepUpdating(logger) }
       state.withLock { $0.lastSeen = task }
     }
+    let guarding = Task { [tenancy, local, server, logger] in await tenancy.follow(local, server, logger) }
+    state.withLock { $0.tenancy = guarding }
     local.resumeSync()
     cacheRoots(configuration)
     startUsageReports(configuration)
@@ -315,6 +321,9 @@ package final class Agent: Sendable {
     leaves.shutdown()
     state.withLock { $0.coordinates }?.cancel()
     state.withLock { $0.lastSeen }?.cancel()
+    let guarding = state.withLock { $0.tenancy }
+    guarding?.cancel()
+    await guarding?.value
     await pools.stop()
     await cluster.stop()
     let local = local

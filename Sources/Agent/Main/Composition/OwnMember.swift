@@ -16,6 +16,7 @@ extension ClusterMember {
       "role": it.isServer ? "consul" : "node", "segment": "", "vsn": "2", "vsn_max": "3", "vsn_min": "2",
     ]
     if !it.scope.isDefault { tags["ap"] = it.scope.partition }
+    if it.hasTenancy { tags[Self.tenancyTag] = "1" }
     if usesTLS { tags["use_tls"] = "1" }
     if it.externalChecks.enabled { tags[Self.externalChecksTag] = "1" }
     if it.isServer { tags.merge(Self.serverTags(it)) { $1 } }

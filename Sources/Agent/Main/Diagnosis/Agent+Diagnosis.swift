@@ -25,7 +25,7 @@ extension Agent {
       let others = servers.filter {
         $0.id != nodeID && ($0.status == .alive || ($0.status != .left && !taken.contains($0.rpcAddress)))
       }
-      async let peerings = peerings(token: token, on: loop)
+      async let peerings = peerings(in: .default, token: token, on: loop)
       var reports = await withTaskGroup { group in
         for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
         return await group.reduce(into: []) { $0.append($1) }
@@ -34,6 +34,11 @@ extension Agent {
         ServerStats(server, security, dataDirectory: configuration.dataDirectory, members)
       }
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
+      let peered = Set(reports.flatMap { $0.vitals?.tenancy?.partitionsWithPeerings ?? [] })
+      let ofPartitions = await withTaskGroup { group in
+        for name in peered { group.addTask { await self.peerings(in: Scope(partition: name), token: token, on: loop) } }
+        return await group.reduce([], +).sorted { ($0.partition, $0.name) < ($1.partition, $1.name) }
+      }
       return Examination(
         reports: reports.sorted { $0.name < $1.name }, members: members.members(),
         partitions: Dictionary(
@@ -42,7 +47,7 @@ extension Agent {
           }),
         discoveries: pools.lanDiscovery.reports + pools.wanDiscovery.reports
           + (cluster.gateways?.discovery.reports ?? []), now: own.time, proxies: proxies,
-        peerings: await peerings,
+        peerings: await peerings + ofPartitions,
         remoteServers: members.members(of: .wan).filter { $0.datacenter != members.datacenter },
         gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status,
         dnsProblem: await dnsToken?.currentProblem
@@ -51,8 +56,8 @@ extension Agent {
   }
 
   /// Without a leader the query would be held, and the other findings matter more.
-  private func peerings(token: String, on loop: any EventLoop) async -> [Peering] {
-    var options = QueryOptions(in: configuration.scope)
+  private func peerings(in scope: Scope, token: String, on loop: any EventLoop) async -> [Peering] {
+    var options = QueryOptions(in: scope)
     options.token = token
     let answer = loop.makePromise(of: [Peering].self)
     let pending = cluster.backend.query(PeeringList(), options, on: loop) { result in
@@ -137,6 +142,7 @@ extension ServerStats {
       blockedNodes = server.blockedRegistrations.nodes(in: server.store.current)
       busiest = server.callers.busiest(accessor: server.accessor)
       throttles = server.throttles.all
+      tenancy = TenancyStatus(server.store.current.tables, throttled: server.throttledTenants)
     }
     time = WallClock.now()
   }

@@ -7,11 +7,16 @@ import ProconsulPeering
 extension Examination {
   var peeringFindings: [Finding] {
     if peerings.isEmpty { return [] }
-    return report("peerings", peerings.compactMap(problem), otherwise: "Active: \(list(peerings.map(\.name))).")
+    return report("peerings", peerings.compactMap(problem), otherwise: "Active: \(list(peerings.map(title))).")
+  }
+
+  private func title(_ peering: Peering) -> String {
+    Scope(partition: peering.partition).isDefault ? peering.name : "\(peering.name) of partition \(peering.partition)"
   }
 
   private func problem(of peering: Peering) -> Finding? {
-    let name = peering.name
+    let name = title(peering)
+    let flags = "-name \(peering.name)" + (name == peering.name ? "" : " -partition \(peering.partition)")
     let reason = peering.streamStatus?.problem ?? ""
     let renew =
       "Generate a token in the accepting cluster, and use it with `consul peering establish` in the dialing one."
@@ -25,12 +30,12 @@ extension Examination {
     case .terminated:
       return Finding(
         "peerings", .warning, "\(name) has deleted the peering.",
-        remedy: "Remove it with `consul peering delete -name \(name)`. Only then can it be made anew.")
+        remedy: "Remove it with `consul peering delete \(flags)`. Only then can it be made anew.")
     case .pending where peering.peerRoots.isEmpty && !peering.isDialer:
       return Finding(
         "peerings", .warning, "\(name) has not used its token yet.",
         remedy:
-          "Run `consul peering establish` there, or remove the peering with `consul peering delete -name \(name)`.")
+          "Run `consul peering establish` there, or remove the peering with `consul peering delete \(flags)`.")
     case .pending where peering.isDialer:
       return Finding("peerings", .warning, "The attempt to establish the peering with \(name) failed.", remedy: renew)
     case _ where !peering.isDialer:

@@ -44,7 +44,7 @@ struct Examination {
 
   var diagnosis: Diagnosis {
     Diagnosis(
-      consensus + lastGoodFindings + discovery + deadMembers + partitionFindings + versions + disks + clocks
+      consensus + lastGoodFindings + discovery + deadMembers + tenancyFindings + versions + disks + clocks
         + certificates + tokens + descriptors
         + load + callers + throttles
         + proxyFindings + peeringFindings + federationFindings)
@@ -70,21 +70,6 @@ struct Examination {
           "Start them again, or remove them with `consul force-leave -prune NAME`. If they are running, open their "
           + "gossip port (ports.serf_lan) for TCP and UDP.")
     ]
-  }
-
-  private var partitionFindings: [Finding] {
-    if partitions.isEmpty { return [] }
-    let problems = partitions.sorted { $0.key < $1.key }.compactMap { name, members -> Finding? in
-      let failed = members.filter { $0.status == .failed }.map(\.name)
-      if failed.isEmpty { return nil }
-      return Finding(
-        "partitions", .warning,
-        "In partition \(name), \(failed.count) of \(members.count) agents have failed: \(list(failed)).",
-        remedy:
-          "Start them again, or remove them with `consul force-leave -partition \(name) -prune NAME`. If they are running, "
-          + "open the gossip port between them and the servers.")
-    }
-    return report("partitions", problems, otherwise: "No agent has failed in \(list(Array(partitions.keys))).")
   }
 
   private var lastGoodFindings: [Finding] {

@@ -130,3 +130,14 @@ package struct ServerMember: Sendable, Equatable {
     return String(text)
   }
 }
+
+extension ClusterMember {
+  /// Marks the agents with `tenancy.enabled`.
+  package static let tenancyTag = "tenancy"
+
+  /// Whether it is known to have no namespaces. Release 0.4.0 has the setting, but not the tag.
+  package var lacksTenancy: Bool {
+    tags[Self.tenancyTag] == nil
+      && ServerSoftware(build: tags["build"] ?? "").map { $0.own != ReleaseNumber(0, 4) } == true
+  }
+}

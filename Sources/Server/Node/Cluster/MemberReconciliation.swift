@@ -24,7 +24,7 @@ struct MemberReconciliation: Sendable {
   func commands(for claimants: [ClusterMember], in state: StateSnapshot) -> [Command] {
     guard let member = owner(among: claimants.filter(isLocal), in: state) else { return [] }
     switch member.status {
-    case .alive: return registration(of: member, in: state)
+    case .alive: return registration(of: member, in: state) + abandonedInstances(of: member, in: state)
     case .failed: return failure(of: member, in: state)
     case .left: return removal(of: member, in: state)
     case .none, .leaving: return []
@@ -88,6 +88,22 @@ struct MemberReconciliation: Sendable {
     request.service = service
     request.checks = [Self.check(member.name, .passing, "Agent alive and reachable")]
     return (corrections.isEmpty ? [] : [transaction(corrections)]) + [Command(request).in(scope)]
+  }
+
+  /// An agent without namespaces neither checks nor removes what they have on its node, so those instances would pass for ever.
+  private func abandonedInstances(of member: ClusterMember, in state: StateSnapshot) -> [Command] {
+    guard state.tables.hasNamespaces, member.lacksTenancy else { return [] }
+    let node = NodeKey(member.name)
+    return state.tables.scopes(on: node).dropFirst().filter(state.tables.isWritable).flatMap { scope in
+      state.tables.in(scope).services.rows.values(prefix: node.prefix).map { instance in
+        var request = DeregisterRequest()
+        request.datacenter = datacenter
+        request.token = CommandAuthor(.gossip).logged
+        request.node = member.name
+        request.serviceID = instance.service.value.id
+        return Command(request).in(scope)
+      }
+    }
   }
 
   /// Sets the node's id and address to those of the member.

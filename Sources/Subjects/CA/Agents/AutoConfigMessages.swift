@@ -154,6 +154,8 @@ package struct AutoConfigSettings: ProtobufMessage, Record {
   package var acl: ACL?
   package var gossip: Gossip?
   package var tls: TLS?
+  /// `tenancy.enabled`. Consul has no such field, and skips its number.
+  package var hasTenancy = false
 
   package init() {}
 
@@ -166,6 +168,7 @@ package struct AutoConfigSettings: ProtobufMessage, Record {
     $0.field("ACL", \.acl, number: 5)
     $0.field("Gossip", \.gossip, number: 7)
     $0.field("TLS", \.tls, number: 8)
+    $0.field("Tenancy", \.hasTenancy, .omitEmpty, number: 1001)
   }
   package static let layout = schema.message
 }

@@ -1,4 +1,4 @@
-import Model
+package import Model
 package import ProconsulStore
 
 /// Says that a namespace other than the default has instances or sessions on a node.
@@ -31,7 +31,7 @@ extension Tables {
   }
 
   /// The namespaces of this partition that have anything on the node.
-  func scopes(on node: NodeKey) -> [Scope] {
+  package func scopes(on node: NodeKey) -> [Scope] {
     [scope.defaultNamespace] + self[ofPartition: Schemas.nodePresences].rows.values(prefix: node.prefix).map(\.scope)
   }
 }

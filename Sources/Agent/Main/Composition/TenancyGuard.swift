@@ -1,0 +1,57 @@
+import Logging
+import Model
+import ProconsulAgentConfiguration
+import ProconsulLocalAgent
+import ProconsulServer
+import ProconsulStore
+
+/// Keeps `tenancy.enabled` from being left out by accident. A file in the data directory says that the agent depends on it.
+struct TenancyGuard: Sendable {
+  private static let interval = Duration.seconds(1)
+
+  private let path: String?
+  private let isEnabled: Bool
+  private let isInPartition: Bool
+
+  /// - Throws: if the agent had namespaces or a partition when it last ran, and lacks the setting now.
+  init(_ configuration: RuntimeConfiguration, dataDirectory: String?) throws(AgentError) {
+    path = dataDirectory.map { "\($0)/tenancy-in-use" }
+    isEnabled = configuration.hasTenancy
+    isInPartition = !configuration.scope.isDefault
+    guard !isEnabled, let path, try SmallFile.read(path) != nil else { return }
+    throw .configuration(
+      "this agent has used namespaces or partitions, but tenancy.enabled is not set: set it again. "
+        + "To run without them on purpose, delete \(path)")
+  }
+
+  /// Keeps the file true until the task is cancelled, and once more then.
+  func follow(_ local: LocalAgent, _ server: ServerNode?, _ logger: Logger) async {
+    var recorded: Bool?
+    while true {
+      let isLastRound = Task.isCancelled
+      let isInUse = isInPartition || local.hasServicesInNamespaces || server?.store.current.tables.hasNamespaces == true
+      // A server without a leader may not have replayed its log yet.
+      if isInUse != recorded, isInUse || server?.answersStaleReads != false {
+        recorded = isInUse
+        await Agent.offLoops { record(isInUse, logger) }
+      }
+      if isLastRound || (!isEnabled && server == nil) { return }
+      try? await Task.sleep(for: Self.interval)
+    }
+  }
+
+  private func record(_ isInUse: Bool, _ logger: Logger) {
+    guard isEnabled else {
+      if isInUse {
+        logger.error(
+          "the datacenter has namespaces, but this server cannot serve them: set tenancy.enabled, and restart it")
+      }
+      return
+    }
+    guard let path else { return }
+    guard isInUse else { return SmallFile.remove(path) }
+    do { try SmallFile.replace(path, with: "This agent needs tenancy.enabled.\n") } catch {
+      logger.warning("cannot note that this agent uses namespaces", metadata: ["error": "\(error)"])
+    }
+  }
+}

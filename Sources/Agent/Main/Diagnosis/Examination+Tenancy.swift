@@ -1,0 +1,69 @@
+import ProconsulOperator
+import ProconsulServer
+
+// Namespaces and partitions. A datacenter without any has no such findings.
+extension Examination {
+  var tenancyFindings: [Finding] {
+    if statuses.isEmpty { return partitionFindings }
+    return partitionFindings
+      + report("namespaces", missingSettings + limits + orphans, otherwise: "No budget is used up.")
+  }
+
+  private var statuses: [TenancyStatus] { measured.compactMap(\.vitals.tenancy) }
+
+  private var missingSettings: [Finding] {
+    let lacking = members.filter { $0.status == .alive && $0.lacksTenancy }
+    if lacking.isEmpty { return [] }
+    return [
+      Finding(
+        "namespaces", lacking.allSatisfy { ServerMember($0) == nil } ? .warning : .critical,
+        "Namespaces are in use, but these agents know only the default one: \(list(lacking.map(\.name))).",
+        remedy: "Set tenancy.enabled on them, and restart them.")
+    ]
+  }
+
+  private var limits: [Finding] {
+    // Only the leader knows of refusals for the rate.
+    guard let reached = statuses.map(\.reachedLimits).max(by: { $0.count < $1.count }), !reached.isEmpty else {
+      return []
+    }
+    return [
+      Finding(
+        "namespaces", .warning, "These budgets are used up, or nearly: \(list(reached)).",
+        remedy:
+          "Remove what is not needed, or raise the limit with `consul namespace update` or `consul partition update`.")
+    ]
+  }
+
+  private var orphans: [Finding] {
+    let names = Set(statuses.flatMap(\.orphans))
+    if names.isEmpty { return [] }
+    return [
+      Finding(
+        "namespaces", .warning,
+        "The primary datacenter lacks these namespaces, whose keys and instances are kept here: \(list(Array(names))).",
+        remedy:
+          "Bring each back there with `consul namespace restore` or `consul namespace create`, or run `consul namespace delete NAME` here."
+      )
+    ]
+  }
+
+  private var partitionFindings: [Finding] {
+    if partitions.isEmpty {
+      let text = "The agents of other partitions are not examined. Only a server knows them."
+      return statuses.contains { $0.partitionCount > 0 } ? [Finding("partitions", .passing, text)] : []
+    }
+    let problems = partitions.sorted { $0.key < $1.key }.compactMap { name, members -> Finding? in
+      let failed = members.filter { $0.status == .failed }.map(\.name)
+      if failed.isEmpty { return nil }
+      return Finding(
+        "partitions", .warning,
+        "In partition \(name), \(failed.count) of \(members.count) agents have failed: \(list(failed)).",
+        remedy:
+          "Start them again, or remove them with `consul force-leave -partition \(name) -prune NAME`. If they are running, "
+          + "open the gossip port between them and the servers.")
+    }
+    return report("partitions", problems, otherwise: "No agent has failed in \(list(Array(partitions.keys))).")
+  }
+
+}
