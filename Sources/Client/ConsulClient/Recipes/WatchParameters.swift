@@ -31,13 +31,15 @@ extension Watch {
   /// Creates a watch from the parameters common to configuration files and the command line.
   ///
   /// - Parameters:
-  ///   - parameters: `type` and its parameters, `datacenter`, `token`, `stale`, `filter`.
+  ///   - parameters: `type` and its parameters, `datacenter`, `namespace`, `partition`, `token`, `stale`, `filter`.
   ///   - exempt: parameters handled by the caller, such as `args`.
   public init(parameters: DynamicObject, exempt: Set<String> = []) throws(WatchError) {
     var reader = ParameterReader(parameters)
     guard let type = try reader.string("type") else { throw .missingType }
     var options = QueryOptions()
     options.datacenter = try reader.string("datacenter")
+    options.namespace = try reader.string("namespace")
+    options.partition = try reader.string("partition")
     options.token = try reader.string("token")
     options.allowStale = try reader.flag("stale")
     let view: View

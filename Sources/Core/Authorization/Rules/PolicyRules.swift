@@ -74,6 +74,10 @@ package struct PolicyRules: Sendable, Equatable {
   package var warnings: [String] = []
   /// Each block, with its `policy` for the record of the namespace itself.
   package var blocks: [NamespaceBlock: AccessLevel?] = [:]
+  /// Without those that only stand for the rules directly in a partition block.
+  private var namespaceBlocks: Set<NamespaceBlock> = []
+  /// Whether `namespace "default"` has a rule about the whole partition, which release 0.4.0 cannot read.
+  package private(set) var hasWideRuleInBlock = false
 
   package init() {}
 
@@ -90,6 +94,8 @@ package struct PolicyRules: Sendable, Equatable {
     rules = parser.rules
     warnings = parser.warnings
     blocks = parser.blocks
+    namespaceBlocks = parser.namespaceBlocks
+    hasWideRuleInBlock = parser.hasWideRuleInBlock
   }
 
   /// - Throws: for the first rule or block with which a policy of this namespace would reach beyond it.
@@ -103,7 +109,7 @@ package struct PolicyRules: Sendable, Equatable {
       return
     }
     if let rule = rules.first(where: { !$0.fitsInNamespace }) { throw .beyondNamespace(rule) }
-    if let other = blocks.keys.first(where: { !$0.containsName(of: scope) }) {
+    if let other = namespaceBlocks.first(where: { !$0.containsName(of: scope) }) {
       throw .otherNamespace(other.name, own: scope)
     }
   }
@@ -112,6 +118,13 @@ package struct PolicyRules: Sendable, Equatable {
 extension Rule {
   /// Whether a `namespace` block, or a policy in another namespace than the default, may have it.
   var fitsInNamespace: Bool { resource.isNamespaced || (resource == .node && level != .write) }
+
+  /// Whether a policy of this namespace may have it. Its blocks must be those of `placed(in:from:)`.
+  func canBeStored(in scope: Scope) -> Bool {
+    if scope.isDefault { return true }
+    return partition == nil && !resource.isOfDatacenter
+      && (scope.isDefaultNamespace || (block == nil && fitsInNamespace))
+  }
 }
 
 extension String {

@@ -15,6 +15,9 @@ struct RuleParser {
   /// The line offset of wrapped rules in the whole text.
   private var lineOffset = 0
   private(set) var blocks: [NamespaceBlock: AccessLevel?] = [:]
+  /// The `namespace` blocks among them.
+  private(set) var namespaceBlocks: Set<NamespaceBlock> = []
+  private(set) var hasWideRuleInBlock = false
   private let readsBlocks: Bool
   private let readsGlobs: Bool
   private var globCount = 0
@@ -135,6 +138,7 @@ struct RuleParser {
     guard blocks.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
     if blocks[named] == nil { blocks[named] = .some(nil) }
     block = isPartition ? nil : named
+    if !isPartition { namespaceBlocks.insert(named) }
     for body in try objects(in: entry.value, of: kind) { try read(body) }
   }
 
@@ -264,10 +268,15 @@ struct RuleParser {
 
   private mutating func add(_ rule: Rule) throws(RuleError) {
     guard rules.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
-    if block != nil, !rule.fitsInNamespace { throw .beyondNamespace(rule) }
+    if let block, !rule.fitsInNamespace {
+      // The default namespace stands for its partition, as in the guides of Consul Enterprise.
+      guard block.name == Scope.defaultName, !block.isPrefix, rule.resource != .operator, rule.resource != .keyring
+      else { throw .beyondNamespace(rule) }
+      hasWideRuleInBlock = true
+    }
     if partition?.contains(.default) == false, rule.resource.isOfDatacenter { throw .beyondPartition(rule) }
     var rule = rule
-    rule.block = block
+    rule.block = rule.fitsInNamespace ? block : nil
     rule.partition = partition
     rules.append(rule)
   }

@@ -46,6 +46,8 @@ package struct LeastPolicy: Record {
       for (rule, uses) in Self.rules(for: uses, within: authorizer.rules(in: scope)) {
         var difference = Difference()
         let placed = rule.placed(in: scope, from: authorizer.ownScope)
+        // The token owes such a use to the defaults of its namespace or to the default policy, and those stay.
+        guard placed.canBeStored(in: authorizer.ownScope) else { continue }
         grants.append(placed)
         difference.rule = placed.textInBlocks
         rules += difference.rule + "\n"

@@ -124,8 +124,9 @@ package struct PolicySet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
     var policy = policy
     if policy.name.isEmpty { throw .invalid(MatchedPhrase.Recorded.policyNameRequired) }
     if policy.id.isEmpty { try begin(&policy, context.state) } else { try adopt(&policy, context.state) }
+    let rules: PolicyRules
     do throws(RuleError) {
-      let rules = try PolicyRules(
+      rules = try PolicyRules(
         policy.rules, readsBlocks: context.hasTenancy || context.state.usesNamespaces(policy.id))
       try rules.requireConfined(to: context.state.scope)
       policy.appliesNamespaceBlocks = !rules.blocks.isEmpty
@@ -136,7 +137,7 @@ package struct PolicySet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
     if policy.isTemplate, let problem = TemplateRules.problem(ofTemplate: policy) {
       throw .invalid("Invalid Policy: \(problem)")
     }
-    try context.requireAllAgents(toSupport: policy.features)
+    try context.requireAllAgents(toSupport: policy.features + (rules.hasWideRuleInBlock ? [.wideRulesInBlocks] : []))
     policy.hash = policy.contentHash
     let write = PreparedWrite.committing(
       .setPolicies(ACLPolicyBatchSetRequest([policy])), orFailWith: "the policy was not saved"

@@ -1,5 +1,5 @@
 import Model
-import ProconsulKernel
+package import ProconsulKernel
 
 /// What Consul and earlier releases would ignore, and so grant or deny other things than this one.
 extension LogFeature {
@@ -7,6 +7,7 @@ extension LogFeature {
   static let storedTemplates = addition("a policy template")
   static let disabledTokens = addition("a disabled token")
   static let recordedTokens = addition("recording a token")
+  static let wideRulesInBlocks = ofTenants("a rule about the whole partition in a namespace block")
 
   private static func addition(_ name: String) -> LogFeature {
     LogFeature(name: name, consul: nil, own: ReleaseNumber(0, 4))
@@ -23,7 +24,7 @@ extension ACLToken {
 
 extension WriteContext {
   /// Client agents decide about their own routes, and other datacenters by their copies of the policies.
-  func requireAllAgents(toSupport features: [LogFeature]) throws(ServerError) {
+  package func requireAllAgents(toSupport features: [LogFeature]) throws(ServerError) {
     for feature in features {
       guard let releases = components[AgentReleases.self] else { return }
       let outdated =

@@ -1,6 +1,7 @@
 package import Model
 package import ProconsulAuthorization
 package import ProconsulKernel
+import ProconsulMeshRules
 package import ProconsulStore
 
 /// The virtual IP of a mesh service; nil if it has none.
@@ -17,6 +18,10 @@ package struct VirtualIPForService: KeptQuery, NamespacedQuery {
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<String?> { state.virtualIP(of: service, peer: peer) }
+
+  package func isExported(to partition: String, by state: StateSnapshot) -> Bool? {
+    peer.isEmpty ? state.partitions(importing: service).contains(partition) : nil
+  }
 
   package func permission(_ reader: Reader) -> Permission? {
     if peer.isEmpty { return .serviceRead(service) }
