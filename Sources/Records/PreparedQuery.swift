@@ -88,16 +88,20 @@ public struct QueryFailoverOptions: Record {
   }
 }
 
-/// A datacenter or a peer.
+/// A datacenter, a peer, or another namespace or partition.
 public struct QueryFailoverTarget: Record, Hashable {
   public var peer = ""
   public var datacenter = ""
+  /// "" for that of the query's service, like the next.
+  public var namespace = ""
+  public var partition = ""
 
   public init() {}
 
   public static let schema = Schema<QueryFailoverTarget>("structs.QueryFailoverTarget") {
     $0.field("Peer", \.peer, aliases: ["PeerName"])
     $0.field("Datacenter", \.datacenter)
+    $0.reference(\.namespace, \.partition)
   }
 }
 

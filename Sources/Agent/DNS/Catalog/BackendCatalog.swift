@@ -231,10 +231,12 @@ package final class BackendCatalog: DNSCatalog {
 extension PreparedQueryAnswer {
   fileprivate init(_ found: PreparedQueryResult) {
     let ttl = found.query.dns.ttl
+    var place = CatalogPlace(datacenter: found.datacenter, peer: found.peer)
+    place.scope = found.query.service.scope
     self.init(
       instances: found.instances, service: found.query.service.service,
       ttl: ttl.isEmpty ? nil : GoDuration(ttl).map { .nanoseconds($0.nanoseconds) },
-      place: CatalogPlace(datacenter: found.datacenter, peer: found.peer))
+      place: place)
   }
 }
 

@@ -246,14 +246,14 @@ final class Gate: Sendable {
     let level = admitted.route.level
     if level == .datacenter { return }
     var named = admitted.askedScope
+    let path = router.endpoints[admitted.endpoint].path
     // The value of a key is no record, and each operation of a transaction names its own.
     if admitted.route.bodyLimit == .standard, admitted.request.body.readableBytes > 0,
       let body = try? admitted.request.json(), body.object != nil
     {
-      named = try Namespaces.asked(inBody: body).completed(by: named)
+      named = try Namespaces.asked(inBody: body, skipsExpressions: path.hasPrefix("/v1/query")).completed(by: named)
     }
     if level == .partition { named.namespace = Scope.defaultName }
-    let path = router.endpoints[admitted.endpoint].path
     // Servers configure the proxies of any partition that are registered in the catalog.
     let isOfCatalog = path == "/v1/agent/connect/proxy/" && admitted.request.query.has("node-name")
     if path.hasPrefix("/v1/agent/"), level != .partition, !isOfCatalog {

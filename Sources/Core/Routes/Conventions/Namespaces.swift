@@ -53,8 +53,9 @@ package enum Namespaces {
 
   /// What the records in a body name as their own.
   ///
+  /// - Parameter skipsExpressions: whether a name with `${…}` is left to the template that the body is.
   /// - Throws: 400 if they disagree.
-  package static func asked(inBody body: Dynamic) throws(HTTPError) -> AskedScope {
+  package static func asked(inBody body: Dynamic, skipsExpressions: Bool = false) throws(HTTPError) -> AskedScope {
     var found = AskedScope()
     for element in body.array ?? [] {
       var inner = try asked(inBody: element)
@@ -63,8 +64,10 @@ package enum Namespaces {
       try found.add(inner)
     }
     for (name, value) in body.object ?? DynamicObject() {
-      if ownParts.contains(where: { name.isSameName(as: $0) }) { try found.add(asked(inBody: value)) }
-      guard let text = value.string, !text.isEmpty else { continue }
+      if ownParts.contains(where: { name.isSameName(as: $0) }) {
+        try found.add(asked(inBody: value, skipsExpressions: skipsExpressions))
+      }
+      guard let text = value.string, !text.isEmpty, !(skipsExpressions && text.contains("${")) else { continue }
       if name.isSameName(as: "Namespace") { try found.add(AskedScope(namespace: text)) }
       if name.isSameName(as: "Partition") { try found.add(AskedScope(partition: text)) }
     }

@@ -132,7 +132,9 @@ enum PreparedQueries {
   ) {
     // The query belongs to the datacenter, and only its service to a namespace.
     var query = query
-    query.service.scope = exchange.scope
+    func expression(_ name: String) -> String { name.contains("${") ? name : "" }
+    query.service.scope = exchange.scope.changed(
+      namespace: expression(query.service.scope.namespace), partition: expression(query.service.scope.partition))
     exchange.write(PreparedQueryApply(op, query), in: .default, datacenter: datacenter, done)
   }
 

@@ -246,14 +246,26 @@ private struct ServiceSearch {
     var result = PreparedQueryResult(query: query)
     result.peer = query.service.peer
     if result.peer.isEmpty { result.datacenter = datacenter }
-    let found = local.healthServiceNodes(
-      query.service.service, peer: result.peer, connect: connect
-    ).value
+    let exporter = exporter(in: state)
+    let found = (exporter ?? local).healthServiceNodes(query.service.service, peer: result.peer, connect: connect).value
     let matching = found.filter { isHealthy($0) && hasMeta($0) && hasTags($0) }
-    let visible = matching.filter(isVisible)
+    let visible = exporter == nil ? matching.filter(isVisible) : matching
     result.isFiltered = visible.count < matching.count
     result.instances = visible.shuffled()
     return result
+  }
+
+  /// The namespace of the service, if that is exported to the reader's partition, and the reader may use imports.
+  private func exporter(in state: StateSnapshot) -> StateSnapshot? {
+    guard let reader, !reader.isUnlimited, !query.service.scope.isDefault || !reader.ownScope.isDefault else {
+      return nil
+    }
+    let source = state.in(query.service.scope)
+    let isExported =
+      query.service.peer.isEmpty
+      ? source.partitions(importing: query.service.service).contains(reader.ownScope.partition)
+      : reader.ownScope.isInSamePartition(as: source.scope)
+    return isExported && reader.mayImport(into: reader.ownScope) ? source : nil
   }
 
   /// The first member with a match answers.

@@ -119,6 +119,7 @@ private struct FailoverSearch: Sendable {
 
   func query(for target: QueryFailoverTarget) -> PreparedQueryExecuteRemote {
     var query = found.query
+    query.service.scope = query.service.scope.changed(namespace: target.namespace, partition: target.partition)
     query.service.peer = target.peer
     return PreparedQueryExecuteRemote(query, limit: limit, connect: connect)
   }
@@ -127,6 +128,7 @@ private struct FailoverSearch: Sendable {
     found.instances = other.value.instances
     found.datacenter = other.value.datacenter
     found.peer = other.value.peer
+    if !found.instances.isEmpty { found.query.service.scope = other.value.query.service.scope }
     response.isFiltered = response.isFiltered || other.isFiltered
   }
 }

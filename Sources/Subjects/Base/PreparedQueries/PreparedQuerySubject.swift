@@ -22,7 +22,9 @@ package enum PreparedQuerySubject: Subject {
       try writer.add(rows: tables.preparedQueries.rows.values.lazy.map(\.row))
     } restore: { query, transaction in
       try transaction.store(query)
-    }
+    }.withFeatures(
+      ofRecord: { (query: PreparedQuery) in query.features },
+      inState: { Set($0.preparedQueries.rows.values.flatMap(\.row.value.features)) })
   ]
 }
 
@@ -40,6 +42,8 @@ extension PreparedQueryRequest: RecordCommand {
     return affected.filter(\.hasName).map { RequiredPermission(.queryWrite($0.name)) }
   }
 
+  package var requiredFeatures: [LogFeature] { query.features }
+  package static var contentFeatures: [LogFeature] { [.queriesAcrossNamespaces] }
   package var applyMetric: MetricSample? { OperationMetrics.sample("fsm.prepared-query", op) }
 }
 

@@ -29,11 +29,12 @@ package struct PreparedQueryApply: WriteRequest {
     }
     // Authorize first, so that other errors reveal nothing to a caller without permission.
     if query.hasName { try context.require(.queryWrite(query.name)) }
-    if !query.service.scope.isDefault, !context.hasTenancy {
+    query.service.omitOwnScopeInTargets()
+    if !query.service.scope.isDefault || !query.features.isEmpty, !context.hasTenancy {
       throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers")
     }
     let group = query.service.samenessGroup
-    if op != .delete, !group.isEmpty, !group.contains("${"),
+    if op != .delete, !group.isEmpty, !group.contains("${"), query.service.scope.nameProblem == nil,
       context.state.in(query.service.scope, for: try context.reader()?.in(query.service.scope)).members(ofGroup: group)
         .isEmpty
     {
@@ -86,6 +87,25 @@ package struct PreparedQueryApply: WriteRequest {
 extension PreparedQuery {
   /// Whether rules about names apply to the query: it has one, or is a template, whose name may be "".
   package var hasName: Bool { !name.isEmpty || isTemplate }
+
+  var features: [LogFeature] {
+    let crosses = service.failover.targets.contains { !$0.namespace.isEmpty || !$0.partition.isEmpty }
+    return crosses || service.scope.nameProblem != nil ? [.queriesAcrossNamespaces] : []
+  }
+}
+
+extension LogFeature {
+  static let queriesAcrossNamespaces = ofTenants("a prepared query across namespaces")
+}
+
+extension ServiceQuery {
+  /// A query that only spells out its own namespace stays readable for every release.
+  fileprivate mutating func omitOwnScopeInTargets() {
+    for (place, target) in failover.targets.enumerated() {
+      if target.namespace.isSameName(as: scope.namespace) { failover.targets[place].namespace = "" }
+      if target.partition.isSameName(as: scope.partition) { failover.targets[place].partition = "" }
+    }
+  }
 }
 
 /// Validates a prepared query before it is committed.
@@ -107,7 +127,17 @@ package enum PreparedQueryRules {
     if query.token == PreparedQueryApply.hiddenToken {
       return "Token is the placeholder '\(query.token)': set the real token, or omit it"
     }
-    return problem(query.service) ?? problem(query.dns)
+    return scopeProblem(query) ?? problem(query.service) ?? problem(query.dns)
+  }
+
+  private static func scopeProblem(_ query: PreparedQuery) -> String? {
+    func fixed(_ name: String) -> String { query.isTemplate && name.contains("${") ? "" : name }
+    let targets = query.service.failover.targets
+    if targets.contains(where: { !$0.datacenter.isEmpty && !Scope(partition: $0.partition).isDefault }) {
+      return "a failover target has both Datacenter and Partition: keep one"
+    }
+    let scopes = [query.service.scope] + targets.map { Scope(namespace: $0.namespace, partition: $0.partition) }
+    return scopes.compactMap { Scope(namespace: fixed($0.namespace), partition: fixed($0.partition)).nameProblem }.first
   }
 
   private static func problem(_ service: ServiceQuery) -> String? {

@@ -85,10 +85,12 @@ final class QueryTemplate: Sendable {
 
 /// A string field in the service part of a query.
 enum TemplateField: Sendable, CustomStringConvertible {
-  case service, samenessGroup, near, peer
+  case service, samenessGroup, near, peer, namespace, partition
   case datacenter(Int)
   case targetPeer(Int)
   case targetDatacenter(Int)
+  case targetNamespace(Int)
+  case targetPartition(Int)
   case ignoredCheck(Int)
   case tag(Int)
   case nodeMeta(String)
@@ -97,13 +99,15 @@ enum TemplateField: Sendable, CustomStringConvertible {
   static func all(of service: ServiceQuery) -> [TemplateField] {
     var all: [TemplateField] = [.service, .samenessGroup]
     all += service.failover.datacenters.indices.map { .datacenter($0) }
-    for index in service.failover.targets.indices { all += [.targetPeer(index), .targetDatacenter(index)] }
+    for index in service.failover.targets.indices {
+      all += [.targetPeer(index), .targetDatacenter(index), .targetNamespace(index), .targetPartition(index)]
+    }
     all += service.ignoreCheckIDs.indices.map { .ignoredCheck($0) }
     all.append(.near)
     all += service.tags.indices.map { .tag($0) }
     all += service.nodeMeta.keys.map { .nodeMeta($0) }
     all += service.serviceMeta.keys.map { .serviceMeta($0) }
-    all.append(.peer)
+    all += [.peer, .namespace, .partition]
     return all
   }
 
@@ -113,6 +117,10 @@ enum TemplateField: Sendable, CustomStringConvertible {
     case .samenessGroup: service.samenessGroup
     case .near: service.near
     case .peer: service.peer
+    case .namespace: service.scope.namespace
+    case .partition: service.scope.partition
+    case .targetNamespace(let index): service.failover.targets[index].namespace
+    case .targetPartition(let index): service.failover.targets[index].partition
     case .datacenter(let index): service.failover.datacenters[index]
     case .targetPeer(let index): service.failover.targets[index].peer
     case .targetDatacenter(let index): service.failover.targets[index].datacenter
@@ -129,6 +137,10 @@ enum TemplateField: Sendable, CustomStringConvertible {
     case .samenessGroup: service.samenessGroup = text
     case .near: service.near = text
     case .peer: service.peer = text
+    case .namespace: service.scope = service.scope.with(namespace: text)
+    case .partition: service.scope = service.scope.with(partition: text)
+    case .targetNamespace(let index): service.failover.targets[index].namespace = text
+    case .targetPartition(let index): service.failover.targets[index].partition = text
     case .datacenter(let index): service.failover.datacenters[index] = text
     case .targetPeer(let index): service.failover.targets[index].peer = text
     case .targetDatacenter(let index): service.failover.targets[index].datacenter = text
@@ -145,6 +157,10 @@ enum TemplateField: Sendable, CustomStringConvertible {
     case .samenessGroup: "SamenessGroup"
     case .near: "Near"
     case .peer: "Peer"
+    case .namespace: "Namespace"
+    case .partition: "Partition"
+    case .targetNamespace(let index): "Failover.Targets[\(index)].Namespace"
+    case .targetPartition(let index): "Failover.Targets[\(index)].Partition"
     case .datacenter(let index): "Failover.Datacenters[\(index)]"
     case .targetPeer(let index): "Failover.Targets[\(index)].Peer"
     case .targetDatacenter(let index): "Failover.Targets[\(index)].Datacenter"
