@@ -76,6 +76,8 @@ package protocol ScopedQuery: QueryDefinition {
   func isExported(to partition: String, by state: StateSnapshot) -> Bool?
   /// The partition that asks, if the result is to be empty unless it is exported to that one, whatever the token may read.
   var importer: String? { get }
+  /// The peer whose catalog it reads; "" for that of this cluster.
+  var peerOfCatalog: String { get }
   /// The result for all namespaces, from those for each; nil if there is none.
   static func joined(_ parts: [Reply]) -> Reply?
   /// The same query without what it reads of nodes, which a result for all namespaces has once.
@@ -139,6 +141,7 @@ extension ReadQuery {
   package static var isPartitioned: Bool { false }
   package func isExported(to partition: String, by state: StateSnapshot) -> Bool? { nil }
   package var importer: String? { nil }
+  package var peerOfCatalog: String { "" }
   package static func joined(_ parts: [Reply]) -> Reply? { nil }
   package var withoutNodes: Self { self }
   package static var needsLocalTokens: Bool { false }

@@ -4,8 +4,17 @@ public struct ExportedServices: ConfigEntryRecord {
 
   public var common = ConfigEntryFields(kind)
   public var services: [ExportedService] = []
+  /// Whether peers get services of other namespaces than the default. Entries from before release 0.4.1 lack it, so that an upgrade
+  /// exports nothing new.
+  package var exportsNamespacesToPeers = false
 
   public init() {}
+
+  var namesNamespacesForPeers: Bool {
+    services.contains {
+      !Scope.default.with(namespace: $0.namespace).isDefault && $0.consumers.contains(where: \.partition.isEmpty)
+    }
+  }
 
   var namesPartitions: Bool { services.contains { $0.consumers.contains { !$0.partition.isEmpty } } }
 
@@ -13,6 +22,7 @@ public struct ExportedServices: ConfigEntryRecord {
     $0.kind(\.common, .notOnWire)
     $0.name(\.common)
     $0.field("Services", \.services, .omitEmpty)
+    $0.field("ExportsNamespacesToPeers", \.exportsNamespacesToPeers, [.onlyOnWire, .optIn, .readOnly])
     $0.history(\.common)
   }
 }

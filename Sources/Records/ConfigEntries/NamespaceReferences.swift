@@ -70,6 +70,10 @@ extension ConfigEntry {
     entry.record.common.scope = scope
     entry.record.common.namesNamespaces =
       leadsToServices ? !entry.otherScopes.isEmpty : entry.as(ExportedServices.self)?.namesPartitions ?? false
+    if var exports = entry.as(ExportedServices.self) {
+      exports.exportsNamespacesToPeers = exports.namesNamespacesForPeers
+      entry.record = exports
+    }
     return entry
   }
 

@@ -29,6 +29,8 @@ public struct Namespace: Record {
   public var deletedAt: Timestamp?
   /// Whether a secondary datacenter keeps it although the primary does not have it. Ignored in writes.
   public var isOrphaned = false
+  /// Whether it only holds what peers export from their namespaces of this name. The API does not show such a record.
+  package var holdsOnlyImports = false
   /// Tells it from an earlier namespace of the same name. It is the same in all datacenters.
   package var id = ""
   public var createIndex: UInt64 = 0
@@ -56,6 +58,7 @@ public struct Namespace: Record {
     $0.field("Orphaned", \.isOrphaned, [.omitEmpty, .omitEmptyOnWire])
     $0.partition(of: \.parent)
     $0.field("ID", \.id, .onlyOnWire)
+    $0.field("OnlyImports", \.holdsOnlyImports, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

@@ -2,6 +2,7 @@ package import Logging
 package import Model
 import ProconsulACL
 import ProconsulAuthorization
+import ProconsulBaseSubjects
 package import ProconsulKernel
 package import ProconsulStore
 import ProconsulSubjectAPI
@@ -40,7 +41,12 @@ package struct NamespaceCommand: Record, RecordCommand {
   package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
     let old = transaction.tables.record(of: namespace.scope)
     if operation == .set || operation == .adopt {
-      try set(replacing: old, &transaction)
+      try set(
+        replacing: old?.holdsOnlyImports == true ? nil : old, createIndex: old?.createIndex ?? transaction.index,
+        &transaction)
+    } else if let old, old.holdsOnlyImports {
+      var limit = Self.removalsAtOnce
+      if transaction.tables.isDueForRemoval(old) { transaction.vacate(old.scope, limit: &limit) }
     } else if var old, old.id == namespace.id, !old.scope.isDefaultNamespace {
       if operation == .delete, old.deletedAt == nil {
         old.deletedAt = namespace.deletedAt ?? Timestamp()
@@ -55,12 +61,12 @@ package struct NamespaceCommand: Record, RecordCommand {
     return .done
   }
 
-  private func set(replacing old: Namespace?, _ transaction: inout StateTransaction) throws {
+  private func set(replacing old: Namespace?, createIndex: UInt64, _ transaction: inout StateTransaction) throws {
     if old?.deletedAt != nil { throw NamespaceRefusal.beingDeleted(.namespace(namespace.scope)) }
     try transaction.tables.requireWritable(namespace.scope.defaultNamespace)
     var new = namespace
     if operation == .set { new.id = old?.id ?? new.id }
-    new.createIndex = old?.createIndex ?? transaction.index
+    new.createIndex = createIndex
     new.modifyIndex = old?.modifyIndex ?? 0
     if new == old, operation == .set { return }
     new.modifyIndex = transaction.index
@@ -83,7 +89,9 @@ package struct NamespaceCommand: Record, RecordCommand {
       + (isRemembered || operation == .adopt ? [.rememberedDeletions] : [])
   }
 
-  package static var contentFeatures: [LogFeature] { [.partitions, .furtherLimits, .rememberedDeletions] }
+  package static var contentFeatures: [LogFeature] {
+    [.partitions, .furtherLimits, .namespacesOfPeers, .rememberedDeletions]
+  }
 
   /// Operators end an overload by giving a namespace a budget.
   package var isEssential: Bool { true }
@@ -103,21 +111,6 @@ package struct NamespaceCommand: Record, RecordCommand {
 }
 
 extension StateTransaction {
-  /// Stores a record unchanged, with its own indexes.
-  mutating func store(_ namespace: Namespace) {
-    tables.namespaceRecords.put(Row(namespace), owner: owner)
-    create(namespace.scope, at: namespace.createIndex)
-    bumpIndex(IndexName.namespaces, to: namespace.modifyIndex)
-  }
-
-  /// Gives a namespace its tables, unless it has them.
-  mutating func create(_ scope: Scope, at createIndex: UInt64) {
-    if tables.contains(scope) { return }
-    // Queries watch for the effects of other namespaces only while there are any.
-    if !tables.hasNamespaces { notifyAllWatchers() }
-    addTables(for: scope, createIndex: createIndex)
-  }
-
   /// Removes some of what a namespace has outside its own tables, and the namespace once that is all.
   mutating func vacate(_ scope: Scope, limit: inout Int) {
     within(scope) { transaction in
@@ -133,5 +126,14 @@ extension StateTransaction {
 
 extension Namespace {
   /// What a server must support to store this record, besides namespaces.
-  var features: [LogFeature] { (budget?.features ?? []) + (isOrphaned ? [.rememberedDeletions] : []) }
+  var features: [LogFeature] {
+    (budget?.features ?? []) + (isOrphaned ? [.rememberedDeletions] : [])
+      + (holdsOnlyImports ? [.namespacesOfPeers] : [])
+  }
+}
+
+extension Tables {
+  func isDueForRemoval(_ namespace: Namespace) -> Bool {
+    namespace.deletedAt != nil || (namespace.holdsOnlyImports && self.in(namespace.scope).services.count == 0)
+  }
 }

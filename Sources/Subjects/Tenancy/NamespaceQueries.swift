@@ -60,7 +60,7 @@ struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
   }
 
   private func list(_ scopes: [Scope], _ state: StateSnapshot, since removal: UInt64) -> QueryResult<[Namespace]> {
-    let found = scopes.compactMap {
+    let found = scopes.filter { state.tables.record(of: $0)?.holdsOnlyImports != true }.compactMap {
       isComplete ? state.tables.record(of: $0) ?? state.namespace($0) : state.namespace($0)
     }
     let index = found.reduce(removal) { max($0, $1.modifyIndex) }
@@ -86,7 +86,8 @@ extension StateSnapshot {
   /// A namespace as the API shows it.
   func namespace(_ scope: Scope) -> Namespace? {
     guard tables.contains(scope),
-      var namespace = tables.record(of: scope) ?? (scope.isDefaultNamespace ? .builtIn(scope) : nil)
+      var namespace = tables.record(of: scope) ?? (scope.isDefaultNamespace ? .builtIn(scope) : nil),
+      !namespace.holdsOnlyImports
     else { return nil }
     namespace.defaults = self.in(scope).withCurrentLinks(namespace.defaults)
     if !scope.isDefault { namespace.usage = tables.in(scope).usage }

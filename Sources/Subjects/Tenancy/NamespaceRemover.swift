@@ -1,4 +1,5 @@
 import Model
+import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 
@@ -20,7 +21,7 @@ final class NamespaceRemover: LeaderTask {
         partition.id = marked.value.id
         return [Command(PartitionCommand(.vacate, partition))]
       }
-      let marked = tables.namespaceRecords.rows.values.first { $0.value.deletedAt != nil }
+      let marked = tables.namespaceRecords.rows.values.first { tables.isDueForRemoval($0.value) }
       return marked.map { [Command(NamespaceCommand(.vacate, $0.value))] } ?? []
     }
   }
@@ -31,6 +32,10 @@ final class NamespaceRemover: LeaderTask {
     let operations =
       batch.commands(NamespaceCommand.self).map(\.command.operation)
       + batch.commands(PartitionCommand.self).map(\.command.operation)
-    if operations.contains(where: { $0 == .delete || $0 == .vacate }) { startLeading() }
+    let hasLostImports = batch.namespaces.keys.contains { scope in
+      let tables = current().tables
+      return tables.record(of: scope).map { $0.holdsOnlyImports && tables.isDueForRemoval($0) } ?? false
+    }
+    if hasLostImports || operations.contains(where: { $0 == .delete || $0 == .vacate }) { startLeading() }
   }
 }

@@ -1,3 +1,4 @@
+import Logging
 import Model
 import ProconsulKernel
 import ProconsulStore
@@ -32,7 +33,7 @@ final class NamespaceReplicator: LeaderTask {
       secondary.query(NamespaceList(isComplete: true), options, on: leader.loop, completion)
     }
     let tables = leader.current().tables
-    let local = tables.namespaceRecords.rows.values.map(\.value)
+    let local = tables.namespaceRecords.rows.values.map(\.value).filter { !$0.holdsOnlyImports }
     let absent = Set(local.map(\.id)).subtracting(answer.value.map(\.id))
     let plan = NamespaceReplicationPlan(
       local: local, restoredAt: tables.index(of: IndexName.restore), primary: answer.value,

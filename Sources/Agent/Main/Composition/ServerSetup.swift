@@ -171,6 +171,7 @@ extension PeeringSettings {
     self.init()
     self.loop = loop
     transport = PeerDialer(on: loop)
+    hasTenancy = configuration.hasTenancy
     acceptsTLS = configuration.ports.grpcTLS > 0
     locality = configuration.locality
   }

@@ -103,6 +103,11 @@ package final class Reader: Sendable {
     return authorizer.allows(.serviceWriteAny)
       || (authorizer.allows(.serviceReadAll) && authorizer.allows(.nodeReadAll))
   }
+  /// Whether its permissions in its own namespace let it read what peers export from the namespace of the request.
+  package var mayReadPeers: Bool {
+    scope != ownScope && ownScope.isInSamePartition(as: scope) && mayImport(into: scope)
+  }
+
   package var ownsNamespace: Bool { authorizer.namespaceAccess == .owner }
 
   /// The same token in another namespace.
@@ -133,7 +138,7 @@ package final class Reader: Sendable {
   ///
   /// - Parameter peer: "" for the local cluster.
   package func allows(_ permission: Permission, at peer: String) -> Bool {
-    peer.isEmpty ? allows(permission) : authorizer.allows(permission, at: peer)
+    peer.isEmpty ? allows(permission) : authorizer.allows(permission, at: peer) || mayReadPeers
   }
 
   /// True if all keys with this prefix are readable, false if none is, nil if it depends on the key.

@@ -98,6 +98,9 @@ extension StateTransaction {
     do {
       let scopes = command.writtenScopes
       if scopes.isEmpty { return try command.body.apply(to: &self) }
+      if !command.scope.isDefaultNamespace, command.body.isImport {
+        return try importing(into: command.scope) { try command.body.apply(to: &$0) }
+      }
       return try writing(into: scopes, isLimited: !command.body.isReplicated) {
         try $0.within(command.scope) { try command.body.apply(to: &$0) }
       }

@@ -50,8 +50,10 @@ package protocol LogCommand: Sendable, Equatable {
   var isEssential: Bool { get }
   /// How it counts against the writes per second of its namespace, which `state` shows.
   func rateClass(in state: StateSnapshot) -> RateClass
-  /// Whether it stores what another datacenter or a peer has accepted, so that no budget may refuse it.
+  /// Whether it stores what the primary datacenter has accepted, so that no budget may refuse it.
   var isReplicated: Bool { get }
+  /// Whether it is about the catalog of a peer.
+  var isImport: Bool { get }
   /// Its result if it would leave the state as it is, although Consul would assign a new index; otherwise nil.
   func resultWithoutChange(in state: StateSnapshot) -> CommandResult?
   /// Where the time to apply it is recorded.
@@ -69,6 +71,7 @@ extension LogCommand {
   package var isEssential: Bool { false }
   package func rateClass(in state: StateSnapshot) -> RateClass { .ordinary }
   package var isReplicated: Bool { false }
+  package var isImport: Bool { false }
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? { nil }
   package var applyMetric: MetricSample? { nil }
   package func log(_ result: CommandResult, index: UInt64, to logger: Logger) {}

@@ -31,6 +31,7 @@ extension WatchPoint {
 
 extension LogFeature {
   package static let namespaces = LogFeature(name: "a namespace", consul: nil, own: ReleaseNumber(0, 4))
+  package static let namespacesOfPeers = ofTenants("a namespace that is shared with a peer")
   package static let furtherLimits = ofTenants("a limit on tokens or config entries")
 
   /// What release 0.4.1 has added to namespaces and partitions.
@@ -102,7 +103,7 @@ extension Tables {
       if partition.deletedAt != nil { throw .beingDeleted(.partition(scope.partition)) }
     }
     if scope.isDefaultNamespace { return }
-    guard let namespace = record(of: scope) else { throw .missing(.namespace(scope)) }
+    guard let namespace = record(of: scope), !namespace.holdsOnlyImports else { throw .missing(.namespace(scope)) }
     if namespace.deletedAt != nil { throw .beingDeleted(.namespace(scope)) }
   }
 
@@ -132,6 +133,38 @@ extension Tables {
 }
 
 extension StateTransaction {
+  /// Stores a record unchanged, with its own indexes.
+  package mutating func store(_ namespace: Namespace) {
+    tables.namespaceRecords.put(Row(namespace), owner: owner)
+    create(namespace.scope, at: namespace.createIndex)
+    bumpIndex(IndexName.namespaces, to: namespace.modifyIndex)
+  }
+
+  /// Gives a namespace its tables, unless it has them.
+  package mutating func create(_ scope: Scope, at createIndex: UInt64) {
+    if tables.contains(scope) { return }
+    // Queries watch for the effects of other namespaces only while there are any.
+    if !tables.hasNamespaces { notifyAllWatchers() }
+    addTables(for: scope, createIndex: createIndex)
+  }
+
+  /// Runs a command that stores or removes what a peer exports from a namespace, which need not exist here.
+  mutating func importing(into scope: Scope, _ body: (inout StateTransaction) throws -> CommandResult) throws
+    -> CommandResult
+  {
+    let stored = tables.record(of: scope)
+    try tables.requireWritable(stored?.holdsOnlyImports == false ? scope : scope.defaultNamespace)
+    if stored != nil { return try within(scope, body) }
+    return try attempt { transaction in
+      var namespace = Namespace(scope)
+      namespace.holdsOnlyImports = true
+      namespace.createIndex = transaction.index
+      namespace.modifyIndex = transaction.index
+      transaction.store(namespace)
+      return try transaction.within(scope, body)
+    }
+  }
+
   /// Subjects call it whenever they add or remove something that budgets limit.
   @inline(__always) package mutating func countUsage(_ change: (inout NamespaceUsage) -> Void) {
     if scope.isDefault { return }

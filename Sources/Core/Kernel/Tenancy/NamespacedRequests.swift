@@ -79,6 +79,8 @@ extension ReadQuery {
       return try answer(from: isHidden ? state.nowhere : state.in(scope), for: reader)
     }
     if scope.isAllNamespaces { return try answerInAll(state.in(scope.defaultNamespace), for: reader) }
+    // Rules name the namespaces of this cluster, not those of a peer.
+    if !peerOfCatalog.isEmpty, reader?.mayReadPeers == true { return try answer(from: state.in(scope), for: nil) }
     if let found = try answerToImporter(state, scope, for: reader) { return found }
     return try answer(from: state.in(scope, for: reader), for: reader)
   }

@@ -12,7 +12,8 @@ extension ConfigEntry {
     }
     let isIgnored = kind == .serviceRouter || kind == .serviceSplitter
     try require(
-      scope.isDefault && !record.common.namesNamespaces && (isIgnored || otherScopes.isEmpty),
+      scope.isDefault && !record.common.namesNamespaces
+        && self.as(ExportedServices.self)?.exportsNamespacesToPeers != true && (isIgnored || otherScopes.isEmpty),
       "the entry names a namespace: set tenancy.enabled on all servers")
   }
 
@@ -70,9 +71,7 @@ extension ServiceResolver {
 extension ExportedService {
   fileprivate func checkScopes() throws(ConfigEntryError) {
     let place = Scope.default.with(namespace: namespace)
-    try require(
-      place.isDefault || consumers.allSatisfy(\.peer.isEmpty),
-      "only services of the default namespace can be exported to peers; remove the Namespace of \(name.goQuoted)")
+
     try require(
       !place.isAllNamespaces || name == anyService,
       "\(name.goQuoted) is in the Namespace \"*\"; name its namespace, or use \"*\" as the Name too")

@@ -18,7 +18,8 @@ struct ChainRules<Base: ConfigEntrySource> {
     // Target names are irrelevant here.
     compiler = DiscoveryChainCompiler(datacenter: datacenter, trustDomain: "")
     gateways = source.entries(IngressGateway.self)
-    exports = PeerExports(source.scope.isDefaultNamespace ? source.exports : [])
+    exports = PeerExports(
+      source.exports.filter { $0.service.scope == before.scope || $0.service.scope.isAllNamespaces })
   }
 
   /// - Throws: for the first affected chain that cannot be compiled, or conflicts with entries that depend on it.
@@ -151,7 +152,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     let used = chain.primaryTargets + chain.targets.values.filter { $0.partition == chain.partition }
     try require(
       used.allSatisfy { $0.serviceName.scope == source.scope },
-      "\(chain.serviceName.goQuoted) is exported to a peer and must stay in the default namespace")
+      "\(chain.serviceName.goQuoted) is exported to a peer and must stay in its namespace")
     guard !ServiceProtocol.hasRequests(chain.protocol),
       let former = try? compiler.compile(chain.serviceName, in: before)
     else { return }

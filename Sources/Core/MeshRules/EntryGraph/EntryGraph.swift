@@ -28,6 +28,11 @@ package enum EntryGraph {
     }
     guard concernsChains(change) else { return }
     try ChainRules(change, in: source, datacenter: datacenter).check()
+    if case .put(let entry) = change, entry.as(ExportedServices.self)?.exportsNamespacesToPeers == true {
+      for scope in source.scopes where scope != source.scope {
+        try ChainRules(change, in: source.in(scope), datacenter: datacenter).check()
+      }
+    }
     guard change.kind == .proxyDefaults else { return }
     for scope in source.scopes where scope != source.scope {
       try checkProxyDefaults(change, in: source.in(scope), datacenter: datacenter)

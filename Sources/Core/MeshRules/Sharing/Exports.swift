@@ -4,7 +4,6 @@ package import Model
 package struct Export: Sendable, Equatable {
   /// The name and the namespace may be `*`.
   package var service: ServiceName
-  /// Peers get only services of the default namespace.
   package var peers: [String] = []
   /// In lower case, without the exporting one.
   package var partitions: [String] = []
@@ -14,7 +13,7 @@ extension ConfigEntrySource {
   /// What this partition exports.
   package var exports: [Export] {
     guard let entry = entry(ExportedServices.self, scope.partition) else { return [] }
-    return entry.services.map { exported in
+    return entry.services.flatMap { exported -> [Export] in
       let place = scope.with(namespace: exported.namespace)
       var export = Export(service: ServiceName(exported.name, in: place))
       for consumer in exported.consumers {
@@ -25,13 +24,15 @@ extension ConfigEntrySource {
         for member in consumer.samenessGroup.isEmpty ? [] : members(ofGroup: consumer.samenessGroup) {
           if member.peer.isEmpty {
             export.partitions.append(member.partition)
-          } else if place.isDefaultNamespace || place.isAllNamespaces {
+          } else if entry.exportsNamespacesToPeers || place.isDefaultNamespace || place.isAllNamespaces {
             export.peers.append(member.peer)
           }
         }
       }
       export.partitions.removeAll { $0 == scope.partition }
-      return export
+      if entry.exportsNamespacesToPeers || place.isDefaultNamespace || export.peers.isEmpty { return [export] }
+      let toPeers = Export(service: ServiceName(exported.name, in: scope.defaultNamespace), peers: export.peers)
+      return [Export(service: export.service, partitions: export.partitions), toPeers]
     }
   }
 

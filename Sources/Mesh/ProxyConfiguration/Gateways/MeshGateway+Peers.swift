@@ -25,13 +25,15 @@ extension ProxySnapshot {
   private mutating func addExports(
     of gateway: Gateway, to bundles: [TrustBundle], from inputs: inout some ProxyInputs
   ) -> [ListenerChain] {
-    let exports = inputs.answerIfKnown(PeeredExports(), of: scope) ?? [:]
-    var consumers: [String: [TrustBundle]] = [:]
+    let exports = inputs.answerIfKnown(PeeredExports(), of: scope.defaultNamespace) ?? [:]
+    var consumers: [ServiceName: [TrustBundle]] = [:]
     for bundle in bundles {
-      for service in exports[bundle.peerName] ?? [] { consumers[service.name, default: []].append(bundle) }
+      for service in exports[bundle.peerName] ?? [] { consumers[service, default: []].append(bundle) }
     }
-    return consumers.sorted { bytewiseLess($0.key, $1.key) }.compactMap { name, peers in
-      guard let chain = try? inputs.answer(DiscoveryChainGet(name), of: scope)?.get() else { return nil }
+    return consumers.sorted { $0.key.precedes($1.key) }.compactMap { service, peers in
+      guard let chain = try? inputs.answer(DiscoveryChainGet(service.name), of: service.scope)?.get() else {
+        return nil
+      }
       var parts = ChainParts(chain: chain, config: UpstreamConfig(), scope: gateway.scope)
       parts.prefix = "exported~"
       parts.leavesPartition = false
@@ -43,7 +45,7 @@ extension ProxySnapshot {
   private mutating func addExport(
     _ parts: ChainParts, to peers: [TrustBundle], from inputs: inout some ProxyInputs
   ) -> ListenerChain? {
-    let name = parts.chain.serviceName
+    let name = parts.chain.service.label(from: scope)
     var chain = ListenerChain()
     chain.label = "mesh_gateway_local_peered.\(parts.id)"
     chain.match.serverNames = peers.map { parts.scope.names.serverName(exported: parts.chain.service, to: $0.peerName) }

@@ -64,9 +64,10 @@ extension ProxyInputs {
 
   /// The peers that may call a service; for a mesh gateway, all peers.
   mutating func trustBundles(of service: ServiceName, kind: String = "") -> [TrustBundle] {
-    // Only the default namespace exports.
-    guard service.scope.isDefaultNamespace else { return [] }
-    return answerIfKnown(TrustBundlesOfService(service.name, kind: kind), of: service.scope)?.bundles ?? []
+    let reply = answerIfKnown(
+      TrustBundlesOfService(service.name, kind: kind, in: service.scope), of: service.scope.defaultNamespace)
+    guard let reply, service.scope.with(namespace: reply.namespace) == service.scope else { return [] }
+    return reply.bundles
   }
 
   mutating func importedServices(in scope: Scope) -> [PeeredServiceName] {

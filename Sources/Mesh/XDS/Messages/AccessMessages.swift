@@ -156,9 +156,14 @@ extension Translation {
         Caller(service: ServiceName("*", in: Scope(partition: $0).allNamespaces), peer: ""), callers,
         readsRequests: true)
     }
+    func namespaces(of peer: String) -> Scope {
+      let scope = Scope(partition: callers.peerPartitions[peer] ?? "")
+      // Without tenancy, no intention can name another namespace than the default.
+      return callers.partitions.isEmpty ? scope : scope.allNamespaces
+    }
     let peers = callers.peers.compactMap {
       identity(
-        Caller(service: ServiceName("*", in: Scope(partition: callers.peerPartitions[$0.key] ?? "")), peer: $0.key),
+        Caller(service: ServiceName("*", in: namespaces(of: $0.key)), peer: $0.key),
         callers, readsRequests: true)
     }
     let forwarded = Conditions.onCallers.all([meshGateway(callers), Conditions.onCallers.any(peers)])

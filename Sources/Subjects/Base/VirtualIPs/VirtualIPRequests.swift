@@ -11,6 +11,7 @@ package struct VirtualIPForService: KeptQuery, NamespacedQuery {
   package var service: String
   /// The peer that the service is imported from; "" for a local service.
   package var peer: String
+  package var peerOfCatalog: String { peer }
 
   package init(service: String, peer: String = "") {
     self.service = service

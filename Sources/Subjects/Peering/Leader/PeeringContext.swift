@@ -21,6 +21,7 @@ struct PeeringContext: Sendable {
   let transport: (any PeerTransport)?
   /// How this cluster introduces itself.
   let remote: PeeringRemote
+  let hasTenancy: Bool
   let reports = StreamReports()
 
   init(_ settings: PeeringSettings, _ leader: LeaderContext) {
@@ -32,6 +33,7 @@ struct PeeringContext: Sendable {
     logger = leader.logger
     now = leader.now
     transport = settings.transport
+    hasTenancy = settings.hasTenancy
     var remote = PeeringRemote()
     remote.datacenter = leader.datacenter
     remote.partition = leader.scope.partitionOrEmpty
@@ -40,6 +42,8 @@ struct PeeringContext: Sendable {
   }
 
   var current: StateSnapshot { store.current.in(scope) }
+
+  var acceptsNamespaces: Bool { hasTenancy && proposals.obstacle(to: .namespacesOfPeers) == nil }
 
   func logger(for peering: Peering) -> Logger {
     var logger = logger

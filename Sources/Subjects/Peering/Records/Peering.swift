@@ -132,6 +132,7 @@ package struct PeeringStreamStatus: Record, ProtobufMessage {
 /// What one peer may make this cluster store.
 package enum PeeringLimits {
   package static let services = 50_000
+  package static let namespaces = 1000
   package static let instances = 500_000
   /// The encoded size of all its instances.
   package static let bytes = 256 << 20

@@ -15,11 +15,19 @@ package struct PeeredUpstreams: PartitionedQuery, PlainQuery, IndexedQuery, Cach
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[PeeredServiceName]> {
     var result = state.result([PeeredServiceName](), following: IndexName.peerings)
-    for peer in state.tables.allPeerings.map(\.name) {
-      let proxies = state.tables.services.index(Schemas.ServiceIndex.connect).values(prefix: .of(peer, closed: true))
-      let names = Set(proxies.compactMap { $0.service.value.connectDestination }).sorted(by: bytewiseLess)
-      let imported = state.result(names, following: IndexName.of(peer, IndexName.services))
-      result.value += result.follow(imported).map { PeeredServiceName(ServiceName($0, in: state.scope), peer: peer) }
+    let peers = state.tables.allPeerings.map(\.name)
+    for peer in peers {
+      let imported = state.read(inEach: state.tables.scopes) { state in
+        let proxies = state.tables.services.index(Schemas.ServiceIndex.connect).values(prefix: .of(peer, closed: true))
+        let names = Set(proxies.compactMap { $0.service.value.connectDestination }).sorted(by: bytewiseLess)
+        return state.result(
+          names.map { ServiceName($0, in: state.scope) }, following: IndexName.of(peer, IndexName.services))
+      }
+      result.value += result.follow(imported).map { PeeredServiceName($0, peer: peer) }
+    }
+    if !peers.isEmpty {
+      result.index = max(result.index, state.tables.removalIndex)
+      result.watch.append(.namespaces)
     }
     return result
   }
@@ -53,9 +61,9 @@ package struct PeeredExports: PartitionedQuery, PlainQuery, IndexedQuery, Cachea
     var result = state.result(Self.empty, following: IndexName.peerings)
     for peering in state.tables.allPeerings where !peering.hasEnded {
       let names = result.follow(state.exportedNames(to: peering.name))
-      for name in (names.services + names.chainsOnly).sorted(by: bytewiseLess)
-      where result.follow(state.exportedChain(of: name, datacenter: datacenter)) != nil {
-        result.value[peering.name, default: []].append(ServiceName(name, in: state.scope))
+      for service in (names.services + names.chainsOnly).sorted(by: { $0.precedes($1) }) {
+        let chain = state.read(in: service.scope) { $0.exportedChain(of: service.name, datacenter: datacenter) }
+        if result.follow(chain) != nil { result.value[peering.name, default: []].append(service) }
       }
     }
     result.watch = Array(Set(result.watch))
@@ -65,7 +73,9 @@ package struct PeeredExports: PartitionedQuery, PlainQuery, IndexedQuery, Cachea
   package func limit(_ reply: inout [String: [ServiceName]], to reader: Reader) -> Bool {
     if reader.allows(.meshWrite) { return false }
     let all = reply
-    reply = all.mapValues { $0.filter { reader.allows(.serviceRead($0.name)) } }.filter { !$0.value.isEmpty }
+    reply = all.mapValues { $0.filter { reader.in($0.scope).allows(.serviceRead($0.name)) } }.filter {
+      !$0.value.isEmpty
+    }
     return reply != all
   }
 
@@ -85,7 +95,7 @@ package struct ExportsToPeer: PartitionedQuery, DescribedQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceName]> {
     var result = state.result([ServiceName](), following: IndexName.peerings)
     guard state.tables.peering(named: peer) != nil else { return result }
-    result.value = result.follow(state.exportedNames(to: peer)).services.map { ServiceName($0, in: state.scope) }
+    result.value = result.follow(state.exportedNames(to: peer)).services
     return result
   }
 

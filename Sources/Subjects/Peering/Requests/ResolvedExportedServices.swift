@@ -46,14 +46,9 @@ package struct ResolvedExportedServices: PartitionedQuery, PlainQuery {
     var peers: [ServiceName: Set<String>] = [:]
     var partitions: [ServiceName: Set<String>] = [:]
     for export in result.follow(state.exportRules) {
-      if !export.peers.isEmpty {
-        // Without tenancy, the namespace of an export is ignored.
-        for name in result.follow(state.services(matching: ServiceName(export.service.name, in: state.scope))) {
-          peers[name, default: []].formUnion(export.peers)
-        }
-      }
-      if export.partitions.isEmpty { continue }
+      if export.peers.isEmpty, export.partitions.isEmpty { continue }
       for name in result.follow(state.services(matching: export.service)) {
+        peers[name, default: []].formUnion(export.peers)
         partitions[name, default: []].formUnion(export.partitions)
       }
     }
@@ -83,7 +78,7 @@ package enum ResolvedExportedServicesContent: FilteredContent {
 
 extension StateSnapshot {
   /// The service itself, or those in the catalog for a wildcard.
-  fileprivate func services(matching pattern: ServiceName) -> QueryResult<[ServiceName]> {
+  func services(matching pattern: ServiceName) -> QueryResult<[ServiceName]> {
     guard pattern.name == anyService else { return QueryResult(index: 0, value: [pattern], watch: []) }
     var result = read(inEach: pattern.scope.isAllNamespaces ? scopes : [pattern.scope]) { state in
       state.serviceNames(kind: ServiceKind.typical).map { $0.map { ServiceName($0, in: state.scope) } }

@@ -1,13 +1,13 @@
 package import Model
 package import ProconsulAuthorization
 import ProconsulBaseSubjects
-import ProconsulKernel
+package import ProconsulKernel
 package import ProconsulStore
 
 // The replies repeat their index, which Consul's agents before 1.16 read there rather than in the metadata.
 
 /// The roots of one peer, for proxies that call its services.
-package struct TrustBundleRead: PartitionedQuery, GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery {
+package struct TrustBundleRead: PartitionedQuery, GRPCQuery, PeeringMethod, CacheableQuery {
   package struct Reply: ProtobufMessage, Sendable, Equatable {
     var index: UInt64 = 0
     package var bundle: TrustBundle?
@@ -36,21 +36,24 @@ package struct TrustBundleRead: PartitionedQuery, GRPCQuery, PeeringMethod, Sing
     return result
   }
 
-  package var requiredPermission: Permission { .serviceWriteAny }
+  package func permission(_ reader: Reader) -> Permission? { reader.mayReadPeers ? nil : .serviceWriteAny }
+  package func limit(_ reply: inout Reply, to reader: Reader) -> Bool { false }
 }
 
 /// The roots of the peers that may call a service; for a mesh gateway, those of all peers.
-package struct TrustBundlesOfService: PartitionedQuery, GRPCQuery, PeeringMethod, SinglePermissionQuery, CacheableQuery
-{
+package struct TrustBundlesOfService: PartitionedQuery, GRPCQuery, PeeringMethod, CacheableQuery {
   package struct Reply: ProtobufMessage, Sendable, Equatable {
     var index: UInt64 = 0
     package var bundles: [TrustBundle] = []
+    /// Repeats that of the query. A server of release 0.4.0 leaves it out, and answers for the default namespace.
+    package var namespace = ""
 
     package init() {}
 
     package static let layout = ProtobufLayout<Self> {
       $0.field(1, \.index)
       $0.field(2, \.bundles)
+      $0.field(1001, \.namespace)
     }
   }
 
@@ -58,10 +61,13 @@ package struct TrustBundlesOfService: PartitionedQuery, GRPCQuery, PeeringMethod
   package static var replyOfOlderServers: Reply? { Reply() }
   package var service = ""
   package var kind = ""
+  /// That of the service; "" for the default.
+  private var namespace = ""
 
   package init() {}
 
-  package init(_ service: String, kind: String = "") {
+  package init(_ service: String, kind: String = "", in scope: Scope = .default) {
+    namespace = scope.isDefaultNamespace ? "" : scope.namespace
     self.service = service
     self.kind = kind
   }
@@ -69,17 +75,26 @@ package struct TrustBundlesOfService: PartitionedQuery, GRPCQuery, PeeringMethod
   package static let layout = ProtobufLayout<Self> {
     $0.field(1, \.service)
     $0.field(4, \.kind)
+    $0.field(1001, \.namespace)
   }
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
-    let found = state.trustBundles(forCallersOf: kind == ServiceKind.meshGateway ? nil : service)
+    let found = state.read(in: state.scope.with(namespace: namespace)) {
+      $0.trustBundles(forCallersOf: kind == ServiceKind.meshGateway ? nil : service)
+    }
     return found.map { bundles in
       var reply = Reply()
       reply.bundles = bundles
+      reply.namespace = namespace
       reply.index = max(found.index, 1)
       return reply
     }
   }
 
-  package var requiredPermission: Permission { .serviceWrite(service) }
+  package func permission(_ reader: Reader) -> Permission? { namespace.isEmpty ? .serviceWrite(service) : nil }
+
+  package func limit(_ reply: inout Reply, to reader: Reader) throws(ServerError) -> Bool {
+    try reader.in(reader.scope.with(namespace: namespace)).require(.serviceWrite(service))
+    return false
+  }
 }

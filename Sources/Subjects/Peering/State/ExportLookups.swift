@@ -7,9 +7,9 @@ import ProconsulStore
 
 /// The services that one peer may use. Both lists are sorted.
 struct ExportedNames: Sendable, Equatable {
-  var services: [String] = []
+  var services: [ServiceName] = []
   /// What a wildcard adds for the mesh only: names that have a router, splitter or resolver, but no instances.
-  var chainsOnly: [String] = []
+  var chainsOnly: [ServiceName] = []
 }
 
 extension StateSnapshot {
@@ -28,19 +28,24 @@ extension StateSnapshot {
   func exportedNames(to peer: String) -> QueryResult<ExportedNames> {
     var result = QueryResult(index: 0, value: ExportedNames(), watch: [])
     let rules = result.follow(exportRules).filter { $0.peers.contains { $0.isSameName(as: peer) } }
-    var names = Set(rules.map(\.service.name))
-    if names.remove(anyService) != nil {
-      names.formUnion(result.follow(serviceNames(kind: ServiceKind.typical)))
-      let chains = WatchedEntries(self)
-      result.value.chainsOnly = Self.exportable(chains.servicesWithChains.subtracting(names))
-      result.watch += chains.points
+    var names = Set(rules.map(\.service).filter { $0.name != anyService })
+    var withChains: Set<ServiceName> = []
+    for pattern in rules.map(\.service) where pattern.name == anyService {
+      names.formUnion(result.follow(services(matching: pattern)))
+      let found = read(inEach: pattern.scope.isAllNamespaces ? scopes : [pattern.scope]) { state in
+        let chains = WatchedEntries(state)
+        let names = chains.servicesWithChains.map { ServiceName($0, in: state.scope) }
+        return QueryResult(index: state.configEntryIndex, value: names, watch: chains.points)
+      }
+      withChains.formUnion(result.follow(found))
     }
-    result.value.services = Self.exportable(names)
+    result.value = ExportedNames(
+      services: Self.exportable(names), chainsOnly: Self.exportable(withChains.subtracting(names)))
     return result
   }
 
-  private static func exportable(_ names: Set<String>) -> [String] {
-    names.filter { !$0.isSameName(as: serverService) }.sorted(by: bytewiseLess)
+  private static func exportable(_ names: Set<ServiceName>) -> [ServiceName] {
+    names.filter { !$0.name.isSameName(as: serverService) }.sorted { $0.precedes($1) }
   }
 
   /// The discovery chain of a service that peers can reach through the mesh; nil for any other.
@@ -75,14 +80,19 @@ extension StateSnapshot {
   ///
   /// - Parameter service: nil for the bundles of all peers.
   func trustBundles(forCallersOf service: String?) -> QueryResult<[TrustBundle]> {
-    let all = tables.trustBundles.rows.values.compactMap { tables.trustBundle(of: $0.value.peerName) }
-    var result = result(all, following: IndexName.peerings, IndexName.trustBundles)
+    var result = read(in: scope.defaultNamespace) { state in
+      let all = state.tables.trustBundles.rows.values.compactMap { state.tables.trustBundle(of: $0.value.peerName) }
+      return state.result(all, following: IndexName.peerings, IndexName.trustBundles)
+    }
+    let all = result.value
     // Without peers, changes of config entries wake no proxy.
     guard let service, !all.isEmpty else { return result }
     let chains = chains(leadingTo: service)
-    let names = Set(chains.map(\.folded) + [anyService])
-    let rules = service.isSameName(as: Self.serverService) ? [] : result.follow(exportRules)
-    let peers = Set(rules.filter { names.contains($0.service.name.folded) }.flatMap(\.peers).map(\.folded))
+    let names = chains.map { ServiceName($0, in: scope) }
+    result.index = max(result.index, configEntryIndex)
+    let rules =
+      service.isSameName(as: Self.serverService) ? [] : result.follow(read(in: scope.defaultNamespace, \.exportRules))
+    let peers = Set(rules.filter { names.contains(where: $0.service.covers) }.flatMap(\.peers).map(\.folded))
     result.value = all.filter { peers.contains($0.peerName.folded) }
     for kind in [ConfigEntryKind.serviceRouter, .serviceSplitter, .serviceResolver] {
       result.watch += chains.map { .mentions(of: $0, as: .service(kind)) }

@@ -24,7 +24,8 @@ extension StateSnapshot {
     guard let chain = result.follow(exportedChain(of: name, datacenter: datacenter)) else { return result }
     var connect = ServiceConnect()
     connect.peerMeta = Boxed(peerMeta(of: chain, for: peer, datacenter: datacenter))
-    result.value = result.follow(meshGateways()).enumerated().map { number, gateway in
+    result.value = result.follow(read(in: scope.defaultNamespace) { $0.meshGateways() }).enumerated().map {
+      number, gateway in
       let source = gateway.service.value
       var proxy = ConnectProxyConfig()
       proxy.destinationServiceName = name

@@ -9,9 +9,9 @@ import ProconsulStore
 struct Exporter {
   enum Resource: Hashable {
     case serviceList, trustBundle, serverAddresses
-    case service(String)
+    case service(ServiceName)
     /// The gateways that lead to a mesh service.
-    case proxies(String)
+    case proxies(ServiceName)
   }
 
   /// The outcome of evaluating one resource.
@@ -27,7 +27,12 @@ struct Exporter {
 
   private let peer: String
   private let datacenter: String
-  private(set) var names = ExportedNames()
+  private var names = ExportedNames()
+  /// The services that the peer gets, for reports.
+  private(set) var labels: [String] = []
+  /// Whether some are left out, because the peer would take them for those of its only namespace.
+  private(set) var withholdsNamespaces = false
+  var peerAcceptsNamespaces = false
   /// The exported resources, with a hash of what was last sent.
   private var resources: [Resource: Int?] = [:]
   private var queue: ArraySlice<Resource> = []
@@ -93,20 +98,22 @@ struct Exporter {
     case .serverAddresses:
       let found = state.addressesForPeers(onlyAlive: true).map { $0.isEmpty ? nil : NameList(names: $0).protobuf() }
       return step(resource, .serverAddresses, found)
-    case .service(let name):
-      let found = state.exportedInstances(of: name).map {
+    case .service(let service):
+      let found = state.read(in: service.scope) { $0.exportedInstances(of: service.name) }.map {
         Optional(InstanceList(instances: $0).protobuf(formerNumbers: usesFormerNumbers))
       }
-      return step(resource, .service, found, id: name)
-    case .proxies(let name):
+      return step(resource, .service, found, id: service.name, in: service.scope)
+    case .proxies(let service):
       // A service that leaves the mesh is sent once without instances. So is every other one on a new stream, if the peer may
       // have proxies from an earlier one.
       let none: [UInt8]? = state.tables.peering(named: peer)?.peerRoots.isEmpty == false ? [] : nil
       let wasSent = resources[resource] != .some(nil)
-      let found = state.exportedProxies(of: name, to: peer, datacenter: datacenter).map { proxies in
+      let found = state.read(in: service.scope) {
+        $0.exportedProxies(of: service.name, to: peer, datacenter: datacenter)
+      }.map { proxies in
         proxies.map { InstanceList(instances: $0).protobuf(formerNumbers: usesFormerNumbers) } ?? (wasSent ? [] : none)
       }
-      return step(resource, .service, found, id: name + proxySuffix)
+      return step(resource, .service, found, id: service.name + proxySuffix, in: service.scope)
     }
   }
 
@@ -115,9 +122,16 @@ struct Exporter {
     let found = state.exportedNames(to: peer)
     let before = Self.resources(of: names)
     names = found.value
+    if !peerAcceptsNamespaces {
+      names.services.removeAll { !$0.scope.isDefaultNamespace }
+      names.chainsOnly.removeAll { !$0.scope.isDefaultNamespace }
+    }
+    withholdsNamespaces = names.services.count < found.value.services.count
+    let list = NameList(names.services)
+    labels = list.labels
     let now = Self.resources(of: names)
     var step = step(
-      .serviceList, .serviceList, found.map { NameList(names: $0.services).protobuf() })
+      .serviceList, .serviceList, found.map { _ in list.protobuf() })
     step.dropped = Array(Set(before).subtracting(now))
     for resource in step.dropped { resources[resource] = nil }
     // The peer removes what a list does not name, so these follow every list.
@@ -129,12 +143,13 @@ struct Exporter {
   }
 
   private static func resources(of names: ExportedNames) -> [Resource] {
-    let services = names.services.filter { !$0.hasSuffix(proxySuffix) }
+    let services = names.services.filter { !$0.name.hasSuffix(proxySuffix) }
     return services.flatMap { [.service($0), .proxies($0)] } + names.chainsOnly.map { .proxies($0) }
   }
 
   private mutating func step(
-    _ resource: Resource, _ type: ResourceType, _ found: QueryResult<[UInt8]?>, id: String = ""
+    _ resource: Resource, _ type: ResourceType, _ found: QueryResult<[UInt8]?>, id: String = "",
+    in scope: Scope = .default
   ) -> Step {
     var step = Step(resource: resource, watch: found.watch)
     guard let bytes = found.value else { return step }
@@ -147,7 +162,7 @@ struct Exporter {
     step.response = PeerMessage.Response(
       nonce: String(repeating: "0", count: 8 - digits.count) + digits, typeURL: type.url, id: type.onlyID ?? id,
       resource: .init(typeURL: type.url, content: EncodedMessage(bytes: bytes)),
-      operation: PeerMessage.Response.upsert)
+      operation: PeerMessage.Response.upsert, namespace: scope.isDefaultNamespace ? "" : scope.namespace)
     return step
   }
 }

@@ -83,6 +83,7 @@ struct ImportedInstance: Equatable {
   private static func reduced(_ sent: NodeService, peer: String) -> NodeService {
     var service = sent
     service.peerName = peer
+    service.scope = .default
     service.createIndex = 0
     service.modifyIndex = 0
     service.locallyRegisteredAsSidecar = false

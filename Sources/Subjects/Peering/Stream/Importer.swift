@@ -8,11 +8,11 @@ import ProconsulStore
 struct Importer {
   /// Commands for resources that were planned against the same state. It has each service at most once.
   struct Batch {
-    fileprivate var registrations: [RegisterRequest] = []
-    fileprivate var removals: [DeregisterRequest] = []
+    fileprivate var registrations: [Command] = []
+    fileprivate var removals: [(request: DeregisterRequest, scope: Scope)] = []
     fileprivate var others: [PeeringCommand] = []
     /// The instances that remain. One of them may have moved here from another service, which then must not remove it.
-    fileprivate var kept: Set<Key> = []
+    fileprivate var kept: [Scope: Set<Key>] = [:]
     fileprivate var writtenNodes: Set<Key> = []
     fileprivate var services: Set<String> = []
     /// Whether it holds a resource other than a service, which nothing may follow.
@@ -23,8 +23,11 @@ struct Importer {
     var count: Int { registrations.count + removals.count + others.count }
 
     var commands: [Command] {
-      let removals = removals.filter { $0.serviceID.isEmpty || !kept.contains(.of($0.peerName, $0.node, $0.serviceID)) }
-      return others.map { Command($0) } + removals.map { Command($0) } + registrations.map { Command($0) }
+      let removals = removals.filter { request, scope in
+        request.serviceID.isEmpty
+          || kept[scope]?.contains(.of(request.peerName, request.node, request.serviceID)) != true
+      }
+      return others.map { Command($0) } + removals.map { Command($0.request).in($0.scope) } + registrations
     }
 
     /// Whether the resource can be planned before this batch is applied.
@@ -45,20 +48,33 @@ struct Importer {
   /// The last list of services.
   private(set) var listed: [String] = []
   /// By the folded names of the services that have instances.
-  private var usage: [String: Usage] = [:]
+  private var usage: [ServiceName: Usage] = [:]
+  /// How many of those services each namespace has.
+  private var serviceCounts: [Scope: Int] = [:]
+  private let acceptsNamespaces: Bool
   private var total = Usage()
   private var hasSeenList = false
 
-  init(_ peering: Peering, in state: StateSnapshot) {
+  init(_ peering: Peering, in state: StateSnapshot, acceptsNamespaces: Bool) {
+    self.acceptsNamespaces = acceptsNamespaces
     peeringID = peering.id
     peer = peering.name
     subscriptions = Self.subscriptions(of: peering)
-    for stored in state.serviceDump(peer: peer).value {
+    for stored in state.tables.scopes.flatMap({ state.in($0).serviceDump(peer: peering.name).value }) {
+      let name = ServiceName(stored.service.value.service.folded, in: stored.service.value.scope)
+      if usage[name] == nil { serviceCounts[name.scope, default: 0] += 1 }
       let bytes = InstanceList(instances: [CheckServiceNode(stored)]).protobuf().count
-      usage[stored.service.value.service.folded, default: Usage()].instances += 1
-      usage[stored.service.value.service.folded, default: Usage()].bytes += bytes
+      usage[name, default: Usage()].instances += 1
+      usage[name, default: Usage()].bytes += bytes
       total.instances += 1
       total.bytes += bytes
+    }
+  }
+
+  /// Whether the state lacks all that was imported into some namespace. No batch may be on its way.
+  func hasLostNamespace(in state: StateSnapshot) -> Bool {
+    serviceCounts.keys.contains {
+      !$0.isDefaultNamespace && state.tables.in($0).services.rows.identity(prefix: .of(peer, closed: true)) == nil
     }
   }
 
@@ -79,8 +95,13 @@ struct Importer {
     guard resource.typeURL == type.url else { throw .unusable("the resource is not of the announced type") }
     let bytes = resource.content.bytes
     switch type {
-    case .service: return try plan(service: response.id, bytes, in: state, into: &batch)
-    case .serviceList: try plan(list: Self.decode(NameList.self, bytes).names, in: state, into: &batch)
+    case .service:
+      let scope = state.scope.with(namespace: response.namespace)
+      guard scope.nameProblem == nil, acceptsNamespaces || scope.isDefaultNamespace else {
+        throw .unusable("this cluster cannot have that namespace")
+      }
+      return try plan(service: response.id, bytes, in: state.in(scope), into: &batch)
+    case .serviceList: try plan(list: Self.decode(NameList.self, bytes), in: state, into: &batch)
     case .trustBundle: batch.others += try commands(for: Self.decode(TrustBundle.self, bytes), in: state)
     case .serverAddresses: batch.others += try commands(addresses: Self.decode(NameList.self, bytes).names, in: state)
     }
@@ -102,6 +123,7 @@ struct Importer {
     nodes.sorted(by: bytewiseLess).filter { node in
       let key = NodeKey(node, peer: peer)
       return state.tables.nodes[key.bytes] != nil && state.tables.services.rows.identity(prefix: key.prefix) == nil
+        && state.tables.scopes(on: key).count == 1
     }.map { Command(DeregisterRequest(importedNode: $0, peer: peer)) }
   }
 
@@ -112,14 +134,16 @@ struct Importer {
   ) throws(ResourceRefusal) {
     guard name.isImportableName else { throw .unusable("the service has no name, or one that is too long") }
     let instances = try ImportedInstance.decode(bytes, service: name, peer: peer)
-    try account(Usage(instances: instances.count, bytes: bytes.count), for: name)
+    try account(Usage(instances: instances.count, bytes: bytes.count), for: ServiceName(name, in: state.scope))
     batch.services.insert(name.folded)
     for instance in instances {
-      batch.kept.insert(instance.key)
+      batch.kept[state.scope, default: []].insert(instance.key)
+      var registration = instance.registration
+      if !state.scope.isDefaultNamespace { registration.service?.scope = state.scope }
       let nodeKey = instance.node.key
       guard let node = state.tables.nodes[nodeKey.bytes]?.node.value, let entry = state.tables.services[instance.key]
       else {
-        batch.registrations.append(instance.registration)
+        batch.registrations.append(Command(registration).in(state.scope))
         batch.writtenNodes.insert(nodeKey.bytes)
         continue
       }
@@ -127,16 +151,15 @@ struct Importer {
         node: node, service: entry.service.value, checks: entry.checks.map(\.value), peer: peer)
       let writesNode = stored.node != instance.node && batch.writtenNodes.insert(nodeKey.bytes).inserted
       guard writesNode || stored.service != instance.service || stored.checks != instance.checks else { continue }
-      var registration = instance.registration
       if stored.checks == instance.checks, stored.service.service == instance.service.service {
         registration.checks = []
       }
-      batch.registrations.append(registration)
+      batch.registrations.append(Command(registration).in(state.scope))
       let checkIDs = Set(instance.checks.map(\.checkID))
       for check in stored.checks where !checkIDs.contains(check.checkID) {
         var removal = DeregisterRequest(importedNode: node.node, peer: peer)
         removal.checkID = check.checkID
-        batch.removals.append(removal)
+        batch.removals.append((removal, state.scope))
       }
     }
     removeInstances(of: name, except: Set(instances.map(\.key)), in: state, into: &batch)
@@ -148,13 +171,13 @@ struct Importer {
     where !kept.contains(.of(peer, entry.nodeName, entry.service.value.id)) {
       var removal = DeregisterRequest(importedNode: entry.nodeName, peer: peer)
       removal.serviceID = entry.service.value.id
-      batch.removals.append(removal)
+      batch.removals.append((removal, state.scope))
       batch.vacatedNodes.insert(entry.nodeName)
     }
   }
 
   /// - Throws: if the service would grow beyond a limit. It can always shrink.
-  private mutating func account(_ new: Usage, for name: String) throws(ResourceRefusal) {
+  private mutating func account(_ new: Usage, for name: ServiceName) throws(ResourceRefusal) {
     let old = usage[name.folded] ?? Usage()
     let sum = Usage(
       instances: total.instances - old.instances + new.instances, bytes: total.bytes - old.bytes + new.bytes)
@@ -168,22 +191,28 @@ struct Importer {
     if new.bytes > old.bytes, sum.bytes > PeeringLimits.bytes {
       throw .unusable("a peer may export at most \(PeeringLimits.bytes) bytes")
     }
+    let count = serviceCounts[name.scope, default: 0] + new.instances.signum() - old.instances.signum()
+    if count > 0, serviceCounts[name.scope] == nil, serviceCounts.count >= PeeringLimits.namespaces {
+      throw .unusable("a peer may export from at most \(PeeringLimits.namespaces) namespaces")
+    }
+    serviceCounts[name.scope] = count == 0 ? nil : count
     usage[name.folded] = new.instances == 0 ? nil : new
     total = sum
   }
 
-  private mutating func plan(list names: [String], in state: StateSnapshot, into batch: inout Batch)
+  private mutating func plan(list: NameList, in state: StateSnapshot, into batch: inout Batch)
     throws(ResourceRefusal)
   {
+    let names = list.services(in: state.scope)
     guard names.count <= PeeringLimits.services else {
       throw .unusable("a peer may export at most \(PeeringLimits.services) services")
     }
-    guard names.allSatisfy(\.isImportableName) else { throw .unusable("a name is empty or too long") }
-    listed = names
-    let kept = Set(names.flatMap { [$0.folded, $0.folded + proxySuffix] })
-    for name in usage.keys.filter({ !kept.contains($0) }).sorted(by: bytewiseLess) {
+    guard names.allSatisfy(\.name.isImportableName) else { throw .unusable("a name is empty or too long") }
+    listed = list.labels
+    let kept = Set(names.flatMap { [$0.folded, ServiceName($0.name.folded + proxySuffix, in: $0.scope)] })
+    for name in usage.keys.filter({ !kept.contains($0) }).sorted(by: { $0.precedes($1) }) {
       try account(Usage(), for: name)
-      removeInstances(of: name, except: [], in: state, into: &batch)
+      removeInstances(of: name.name, except: [], in: state.in(name.scope), into: &batch)
     }
     // An earlier leader may have stopped between removing a node's last instance and the node.
     if !hasSeenList { batch.vacatedNodes.formUnion(state.nodes(peer: peer).value.map(\.value.node)) }

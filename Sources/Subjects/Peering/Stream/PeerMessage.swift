@@ -22,12 +22,15 @@ struct PeerMessage: ProtobufMessage, Sendable, Equatable {
     var nonce = ""
     var typeURL = ""
     var refusal: ResourceRefusal?
+    /// In a subscription: whether the sender understands `Response.namespace`. Consul skips the field.
+    var acceptsNamespaces = false
 
     static let layout = ProtobufLayout<Self> {
       $0.field(1, \.peeringID)
       $0.field(2, \.nonce)
       $0.field(3, \.typeURL)
       $0.field(5, \.refusal)
+      $0.field(1001, \.acceptsNamespaces)
     }
   }
 
@@ -40,6 +43,11 @@ struct PeerMessage: ProtobufMessage, Sendable, Equatable {
     var id = ""
     var resource: Packed?
     var operation = 0
+    /// Of a service; "" for the default.
+    var namespace = ""
+
+    /// For reports.
+    var label: String { namespace.isEmpty ? id : "\(namespace)/\(id)" }
 
     static let layout = ProtobufLayout<Self> {
       $0.field(1, \.nonce)
@@ -47,6 +55,7 @@ struct PeerMessage: ProtobufMessage, Sendable, Equatable {
       $0.field(3, \.id)
       $0.field(4, \.resource)
       $0.field(5, \.operation)
+      $0.field(1001, \.namespace)
     }
   }
 
@@ -139,8 +148,31 @@ struct InstanceList: ProtobufMessage, Equatable {
 /// The resources that list services or server addresses.
 struct NameList: ProtobufMessage, Equatable {
   var names: [String] = []
+  /// The services of other namespaces than the default, as `NAMESPACE/NAME`.
+  var qualifiedNames: [String] = []
 
-  static let layout = ProtobufLayout<Self> { $0.field(1, \.names) }
+  static let layout = ProtobufLayout<Self> {
+    $0.field(1, \.names)
+    $0.field(1001, \.qualifiedNames)
+  }
+}
+
+extension NameList {
+  init(_ services: [ServiceName]) {
+    names = services.filter(\.scope.isDefaultNamespace).map(\.name)
+    qualifiedNames = services.filter { !$0.scope.isDefaultNamespace }.map { "\($0.namespace)/\($0.name)" }
+  }
+
+  var labels: [String] { names + qualifiedNames }
+
+  func services(in partition: Scope) -> [ServiceName] {
+    names.map { ServiceName($0, in: partition) }
+      + qualifiedNames.map { label in
+        let namespace = label.prefix { $0 != "/" }
+        return ServiceName(
+          String(label.dropFirst(namespace.count + 1)), in: partition.with(namespace: String(namespace)))
+      }
+  }
 }
 
 /// Ends the name under which a mesh service is exported.

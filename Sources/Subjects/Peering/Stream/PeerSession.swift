@@ -58,6 +58,7 @@ final class PeerSession {
   private var held: PeerMessage.Response?
   /// A refused bundle becomes valid once the owner of its trust domain has announced the same roots.
   private var refusedBundle: PeerMessage.Response?
+  private var removalWatch: StateWatch?
   private var refusals = StreamRefusals()
   private var throttle = LogThrottle()
   private var phase = Phase.open
@@ -79,12 +80,15 @@ final class PeerSession {
   func start() {
     if !peering.isDialer { confirm() }
     for type in Importer.subscriptions(of: peering) {
-      connection.send(PeerMessage(request: .init(peeringID: peering.peerID, typeURL: type.url)))
+      connection.send(
+        PeerMessage(
+          request: .init(peeringID: peering.peerID, typeURL: type.url, acceptsNamespaces: context.acceptsNamespaces)))
     }
     let tick = context.loop.confined { [self] in heartbeatTimerFired() }
     timer = context.loop.scheduleRepeatedTask(initialDelay: Self.heartbeatInterval, delay: Self.heartbeatInterval) {
       _ in tick()
     }
+    watchRemovals()
     connection.onChange = { [self] in pump() }
     pump()
   }
@@ -106,6 +110,7 @@ final class PeerSession {
     connection.close(ending.status)
     for watch in watches.values { context.store.cancel(watch) }
     watches = [:]
+    if let removalWatch { context.store.cancel(removalWatch) }
     report {
       $0.isConnected = false
       if isConfirmed { $0.disconnectedAt = context.now() }
@@ -181,7 +186,12 @@ final class PeerSession {
       watches[resource] = context.store.register(step.watch, seen: state, wake)
       if watches[resource] == nil { exporter.changed(resource) }
       if let response = step.response { send(response) }
-      if !step.dropped.isEmpty { forgetRefusals(except: exporter.names.services, .outgoing) }
+      if !step.dropped.isEmpty { forgetRefusals(except: exporter.labels, .outgoing) }
+      if resource == .serviceList {
+        let reason =
+          "the peer takes only the default namespace, unless all its servers run Proconsul 0.4.1 with tenancy.enabled"
+        record("*/*", .outgoing, refusal: exporter.withholdsNamespaces ? reason : nil)
+      }
     }
     schedulePump()
   }
@@ -194,18 +204,31 @@ final class PeerSession {
   private func send(_ response: PeerMessage.Response) {
     // The peer would end the stream, and with it the exports of all other services.
     guard response.resource?.content.bytes.count ?? 0 <= Self.resourceBytesMax else {
-      return record(response.id, .outgoing, refusal: "it is larger than the 8 MiB that a peer accepts")
+      return record(response.label, .outgoing, refusal: "it is larger than the 8 MiB that a peer accepts")
     }
     connection.send(PeerMessage(response: response))
     refusals.sent(response)
     PeeringMetrics.sent.increment()
     report {
       $0.status.lastSend = WallClock.now()
-      $0.status.exportedServices = exporter.names.services
+      $0.status.exportedServices = exporter.labels
     }
   }
 
   // MARK: Importing
+
+  /// Imports go with a local namespace of their name, and a peer sends them again only on a new stream.
+  private func watchRemovals() {
+    guard context.hasTenancy, canSend else { return }
+    let state = context.current
+    if canReceive, importer?.hasLostNamespace(in: state) == true {
+      return end(.closed(GRPCStatus(.unavailable, "a namespace with imported services was deleted")))
+    }
+    if let removalWatch { context.store.cancel(removalWatch) }
+    let wake = context.loop.hopping { [weak self] (_: Bool) in self?.watchRemovals() }
+    removalWatch = context.store.register([.namespaces], seen: state, wake)
+    if removalWatch == nil { wake(true) }
+  }
 
   private func receive() {
     var batch = Importer.Batch()
@@ -273,12 +296,13 @@ final class PeerSession {
       return refuse("the subscription names another peering")
     }
     subscriptions.insert(type)
+    if type == .service { exporter.peerAcceptsNamespaces = request.acceptsNamespaces }
     exporter.subscribe(to: type)
   }
 
   private func plan(_ response: PeerMessage.Response, into batch: inout Importer.Batch) -> ResourceRefusal? {
     let state = context.current
-    var importer = importer.take() ?? Importer(peering, in: state)
+    var importer = importer.take() ?? Importer(peering, in: state, acceptsNamespaces: context.acceptsNamespaces)
     var refusal: ResourceRefusal?
     do throws(ResourceRefusal) {
       try importer.plan(response, in: state, into: &batch)
@@ -291,7 +315,7 @@ final class PeerSession {
     if response.typeURL == ResourceType.serviceList.url, refusal == nil {
       forgetRefusals(except: importer.listed, .incoming)
     }
-    record(response.id, .incoming, refusal: refusal?.message)
+    record(response.label, .incoming, refusal: refusal?.message)
     return refusal
   }
 
@@ -304,6 +328,7 @@ final class PeerSession {
         phase = .open
         report { $0.status.importedServices = importer?.listed ?? [] }
         for answer in answers { connection.send(PeerMessage(request: answer)) }
+        watchRemovals()
         schedulePump()
       }
     }

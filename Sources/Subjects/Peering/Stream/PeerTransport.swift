@@ -56,6 +56,8 @@ package struct PeeringSettings: Sendable {
   package var loop: (any EventLoop)?
   /// Whether the server has a gRPC port with TLS.
   package var acceptsTLS = true
+  /// `tenancy.enabled`
+  package var hasTenancy = false
   package var locality: Locality?
 
   package init() {}

@@ -23,7 +23,7 @@ struct StreamRefusals {
 
   mutating func sent(_ response: PeerMessage.Response) {
     if unanswered.count >= Self.unansweredMax { unanswered = [:] }
-    unanswered[response.nonce] = response.id
+    unanswered[response.nonce] = response.label
   }
 
   /// The id of the resource that was sent with this nonce.

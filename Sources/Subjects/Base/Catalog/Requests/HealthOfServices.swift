@@ -12,6 +12,7 @@ package struct HealthOfServices: KeptQuery, DescribedQuery, NamespacedQuery {
   /// Empty for all.
   package var names: [String] = []
   package var peer = ""
+  package var peerOfCatalog: String { peer }
   /// A server applies it before it sends the result to another agent.
   package var filter = ""
 

@@ -19,6 +19,7 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
   package var apiGateway = false
   /// The peer that the service is imported from; "" for a local service.
   package var peer = ""
+  package var peerOfCatalog: String { peer }
   /// Instances must have a port of this name, unless it is empty.
   package var portName = ""
   /// Filters instances by health.

@@ -115,6 +115,7 @@ package struct CatalogServiceNodes: CacheableQuery, NamespacedQuery {
   package var connect: Bool
   /// The peer that the service is imported from; "" for a local service.
   package var peer = ""
+  package var peerOfCatalog: String { peer }
   /// If set, returns the instances of any service that have this service address instead.
   package var address = ""
   /// Whether to merge config entries into proxies and gateways.

@@ -19,7 +19,10 @@ extension RegisterRequest: RecordCommand {
 
   package var requiredFeatures: [LogFeature] {
     checks.flatMap(\.features) + (service?.features ?? [])
+      + (isImport && service?.scope.isDefaultNamespace == false ? [.namespacesOfPeers] : [])
   }
+
+  package var isImport: Bool { !peerName.isEmpty }
 
   package static var contentFeatures: [LogFeature] { [.sessionCheck, .expectedResponse] + NodeService.allFeatures }
   package var exceededLimit: String? { PartLimits.problem(self) }
@@ -42,6 +45,8 @@ extension DeregisterRequest: RecordCommand {
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
     CatalogPermissions(state).toDeregister(self)
   }
+
+  package var isImport: Bool { !peerName.isEmpty }
 
   package var applyMetric: MetricSample? { Self.metric }
   private static let metric = MetricsRegistry.shared.sample("fsm.deregister")

@@ -29,7 +29,7 @@ extension StateTransaction {
     let old = serviceEntry(service.id, node: node)
     let entry = ServiceEntry(nodeName: node.name, service: Row(service), checks: old?.checks ?? [])
     tables.services.put(entry, owner: owner)
-    if old == nil { countUsage { $0.instances += 1 } }
+    if old == nil, countsInstances(on: node) { countUsage { $0.instances += 1 } }
     beginPresence(on: node)
     report(.instance(of: node, old: old?.service, new: entry.service))
     if let old {
@@ -51,9 +51,12 @@ extension StateTransaction {
     nodeChanged(node)
     updateNames(entry, replacedBy: nil)
     releaseVirtualIP(afterRemoving: entry)
-    countUsage { $0.instances -= 1 }
+    if countsInstances(on: node) { countUsage { $0.instances -= 1 } }
     updatePresence(on: node)
   }
+
+  /// A partition answers for what it imports, but a team has no say in what a peer exports under the name of its namespace.
+  private func countsInstances(on node: NodeKey) -> Bool { scope.isDefaultNamespace || node.peer.isEmpty }
 
   private mutating func serviceChanged(_ entry: ServiceEntry) {
     let service = entry.serviceKey

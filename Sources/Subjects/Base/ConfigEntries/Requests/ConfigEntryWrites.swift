@@ -25,7 +25,7 @@ package struct ConfigEntryApply: NamespacedWrite {
     // Its services would get no virtual IPs.
     if checked.kind == .terminatingGateway,
       let missing = checked.otherScopes.sorted().first(where: {
-        !$0.isAllNamespaces && !context.state.tables.contains($0)
+        !$0.isAllNamespaces && !context.state.tables.isWritable($0)
       })
     {
       try context.require(.meshWrite)

@@ -42,6 +42,7 @@ extension ConfigEntry {
 
   private var sharingFeatures: [LogFeature] {
     if kind == .samenessGroup { return [.samenessGroups] }
+    if self.as(ExportedServices.self)?.exportsNamespacesToPeers == true { return [.namespacesOfPeers] }
     guard record.common.namesNamespaces else { return [] }
     return kind == .exportedServices || otherScopes.contains { !$0.isInSamePartition(as: scope) } ? [.partitions] : []
   }
