@@ -1,7 +1,9 @@
 public import ProconsulCodec
 
 /// A namespace: the services, keys, tokens and rules of one team.
-public struct Namespace: Record {
+public struct Namespace: TenantRecord {
+  public static let kind = "namespace"
+
   /// What the tokens of a namespace may do where their own rules say nothing. The links lead into the default namespace.
   public struct Defaults: Record {
     public var policies: [ACLLink] = []

@@ -1,7 +1,9 @@
 public import ProconsulCodec
 
 /// An admin partition: nodes, namespaces, mesh settings and peerings that have administrators of their own.
-public struct Partition: Record {
+public struct Partition: TenantRecord {
+  public static let kind = "partition"
+
   public var name = ""
   public var description = ""
   /// Whether no agent can join it, as for proxies that talk to the servers themselves.

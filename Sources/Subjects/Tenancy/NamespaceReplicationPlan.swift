@@ -43,8 +43,6 @@ extension Namespace {
   fileprivate var settings: Namespace {
     var settings = self
     settings.usage = nil
-    // The primary has enforced this limit, and a replica must not lack an intention.
-    settings.budget?.limits.configEntries = 0
     settings.createIndex = 0
     settings.modifyIndex = 0
     return settings

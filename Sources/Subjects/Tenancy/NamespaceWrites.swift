@@ -11,7 +11,6 @@ struct NamespaceWrite: DescribedWrite {
   static var authorizesItself: Bool { true }
   /// A request across all namespaces visits each, and each has its own tasks on the leader.
   static let countMax = 10_000
-  private static let descriptionBytesMax = 4096
 
   var namespace = Namespace()
 
@@ -21,7 +20,7 @@ struct NamespaceWrite: DescribedWrite {
     let scope = namespace.scope
     if try context.reader()?.in(scope).ownsNamespace == false { try context.require(.operatorWrite) }
     guard context.hasTenancy else { throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers") }
-    if let problem = Self.problem(of: namespace) { throw .invalid(problem) }
+    if let problem = namespace.problem { throw .invalid(problem) }
     let old = context.state.tables.record(of: scope)
     if old == nil, context.state.tables.namespaceRecords.count >= Self.countMax {
       throw .invalid("a datacenter can have at most \(Self.countMax) namespaces")
@@ -42,22 +41,6 @@ struct NamespaceWrite: DescribedWrite {
       _ = try result.success(prefix: "")
       return context.current().namespace(scope) ?? new
     }
-  }
-
-  static func problem(of namespace: Namespace) -> String? {
-    if namespace.name.isEmpty { return "the namespace has no name: set Name" }
-    if let problem = namespace.scope.nameProblem { return problem }
-    if namespace.description.utf8.count > descriptionBytesMax {
-      return "the Description is longer than \(descriptionBytesMax) bytes"
-    }
-    if let problem = MetadataRules.problem(namespace.meta) { return problem }
-    guard let budget = namespace.budget, !budget.isEmptyValue else { return nil }
-    if namespace.scope.isDefault {
-      return
-        "the default namespace of the default partition cannot have a budget, since the agents themselves write there"
-    }
-    let limits = NamespaceUsage.counts.map { budget.limits[keyPath: $0.path] } + [budget.writesPerSecond]
-    return limits.contains { $0 < 0 } ? "a limit of the Budget is negative: use 0 for none" : nil
   }
 
   static let arguments = describe("NamespaceWriteRequest") { $0.field("Record", \.write.namespace) }
@@ -101,4 +84,8 @@ extension WriteContext {
     if !scope.isDefaultPartition, try reader()?.in(scope.defaultNamespace).allows(.aclWrite) == true { return }
     try require(.operatorWrite)
   }
+}
+
+extension Namespace {
+  var problem: String? { commonProblem ?? MetadataRules.problem(meta) }
 }

@@ -98,7 +98,7 @@ struct PartitionWrite: DescribedWrite {
     if let primary = context.primaryDatacenter {
       throw .invalid("only the primary datacenter, \(primary), has partitions: peer with it instead")
     }
-    if let problem = Self.problem(of: partition) { throw .invalid(problem) }
+    if let problem = partition.problem { throw .invalid(problem) }
     let scope = partition.scope
     let old = context.state.tables.partition(of: scope)
     if old == nil, !scope.isDefault, context.state.tables.partitions.count > Self.countMax {
@@ -125,17 +125,6 @@ struct PartitionWrite: DescribedWrite {
       _ = try result.success(prefix: "")
       return context.current().partition(scope) ?? new
     }
-  }
-
-  static func problem(of partition: Partition) -> String? {
-    if partition.name.isEmpty { return "the partition has no name: set Name" }
-    if partition.scope.isDefault, partition.disableGossip {
-      return "the servers gossip in the default partition: remove DisableGossip"
-    }
-    var like = Namespace(partition.scope)
-    like.description = partition.description
-    like.budget = partition.budget
-    return NamespaceWrite.problem(of: like)
   }
 
   static let arguments = describe("PartitionWriteRequest") { $0.field("Record", \.write.partition) }
@@ -168,6 +157,11 @@ struct PartitionDelete: DescribedWrite {
 }
 
 extension Partition {
+  var problem: String? {
+    commonProblem
+      ?? (scope.isDefault && disableGossip ? "the servers gossip in the default partition: remove DisableGossip" : nil)
+  }
+
   /// Whether the servers keep a gossip pool for it, beside that of the default partition.
   package var hasGossip: Bool { !gossipKey.isEmpty && !disableGossip && deletedAt == nil }
 }

@@ -17,7 +17,8 @@ enum TenancySubject: Subject {
   static let writes: [any WriteRequest.Type] = [
     NamespaceWrite.self, NamespaceDelete.self, PartitionWrite.self, PartitionDelete.self,
   ]
-  static let endpoints = Endpoints.namespaces + Endpoints.partitions
+  static let endpoints =
+    TenantEndpoints<Namespace>.all(in: .partition) + TenantEndpoints<Partition>.all(in: .datacenter)
 
   static let snapshotSections = [
     SnapshotSection(

@@ -1,33 +1,153 @@
 import ConsulClient
-import ProconsulHCL
 import Model
+import ProconsulHCL
 
-/// What the commands for namespaces and for partitions have in common.
-enum TenantCommands {
-  static let showsIndexes = Flag.bool("show-meta", "Also show the indexes.")
-  static let showsIndexesOfRead = Flag.bool("meta", "Also show the indexes.")
-  private static let writeRate = Flag<Int>.int("max-writes-per-second", "Budget: writes per second; 0 for no limit.")
+/// What the commands for namespaces and for partitions differ in.
+protocol ManagedTenant: TenantRecord {
+  /// What a deletion removes.
+  static var contents: String { get }
+  /// The flags that say where it is.
+  static var placeFlags: [AnyFlag] { get }
+  /// The flags for the fields that only this kind has.
+  static var recordFlags: [AnyFlag] { get }
+  static var updateFlags: [AnyFlag] { get }
+  mutating func apply(_ invocation: Invocation)
+  /// The lines for those fields.
+  var ownDetails: [String] { get }
+}
 
-  private static var limits: [(flag: Flag<Int>, path: WritableKeyPath<NamespaceUsage, Int>)] {
-    NamespaceUsage.counts.map {
+/// The subcommands of `consul namespace` and `consul partition`.
+enum TenantCommands<Value: ManagedTenant> {
+  static var entries: [CommandTree.Entry] {
+    [
+      .command("create", "Creates a \(kind)") { create },
+      .command("delete", "Deletes a \(kind) with all that it holds") { delete },
+      .command("list", "Lists the \(kind)s") { list },
+      .command("read", "Shows a \(kind) and what it holds") { read },
+      .command("update", "Updates a \(kind)") { update },
+      .command("write", "Creates or replaces a \(kind) from a file") { write },
+    ]
+  }
+
+  private static var kind: String { Value.kind }
+  private static var name: Flag<String> { .string("name", "Name of the \(kind) (required).") }
+  private static var description: Flag<String?> {
+    .optional("description", placeholder: "string", "Description of the \(kind).")
+  }
+  private static var showsIndexes: Flag<Bool> { .bool("show-meta", "Also show the indexes.") }
+  /// Where a command takes metadata, `-meta` is for that.
+  private static var showsIndexesOfRead: Flag<Bool> { .bool("meta", "Also show the indexes.") }
+
+  private static var limits: [(flag: Flag<Int>, path: WritableKeyPath<NamespaceBudget, Int>)] {
+    let counts = NamespaceUsage.counts.map { name, path in
       (
-        Flag<Int>.int(
-          "max-" + $0.name.replacing(" ", with: "-"), "Budget: \($0.name) that it may hold; 0 for no limit."), $0.path
+        Flag<Int>.int("max-" + name.replacing(" ", with: "-"), "Budget: \(name) that it may hold; 0 for no limit."),
+        (\NamespaceBudget.limits).appending(path: path)
       )
+    }
+    return counts + [(.int("max-writes-per-second", "Budget: writes per second; 0 for no limit."), \.writesPerSecond)]
+  }
+
+  private static var common: [AnyFlag] { [showsIndexes.any, ReportFormat.flag.any] + Value.placeFlags }
+  private static var output: [AnyFlag] { common + [showsIndexesOfRead.any] }
+  private static var fields: [AnyFlag] {
+    common + [name.any, description.any] + Value.recordFlags + limits.map(\.flag.any)
+  }
+
+  private static var create: Command {
+    Command(
+      usage: "Usage: consul \(kind) create -name NAME [options]",
+      about: "Creates a \(kind). With ACLs it gets the policy \(kind)-management, for its administrators.",
+      clientFlags: ClientFlags.query, flags: fields
+    ) { invocation in
+      let name = try requiredName(invocation)
+      guard try await find(name, invocation) == nil else {
+        throw CommandFailure("The \(kind) \(name.goQuoted) exists already: change it with \"consul \(kind) update\"")
+      }
+      return try await store(
+        applying(invocation, to: Value(name: name)), invocation, showsIndexes: invocation[showsIndexes])
     }
   }
 
-  static var budgetFlags: [AnyFlag] { [writeRate.any] + limits.map(\.flag.any) }
-
-  /// Nil if the flags change nothing.
-  static func budget(_ invocation: Invocation, changing old: NamespaceBudget?) -> NamespaceBudget? {
-    var budget = old ?? NamespaceBudget()
-    for (flag, path) in limits where invocation.values.has(flag) { budget.limits[keyPath: path] = invocation[flag] }
-    if invocation.values.has(writeRate) { budget.writesPerSecond = invocation[writeRate] }
-    return budget == old ?? NamespaceBudget() ? nil : budget
+  private static var update: Command {
+    Command(
+      usage: "Usage: consul \(kind) update -name NAME [options]",
+      about: "Updates a \(kind). What no flag is given for keeps its value.",
+      clientFlags: ClientFlags.query, flags: fields + Value.updateFlags
+    ) { invocation in
+      let old = try await existing(requiredName(invocation), invocation)
+      return try await store(applying(invocation, to: old), invocation, showsIndexes: invocation[showsIndexes])
+    }
   }
 
-  static func required(_ name: Flag<String>, _ invocation: Invocation) throws -> String {
+  private static var write: Command {
+    Command(
+      usage: "Usage: consul \(kind) write [options] FILE",
+      about:
+        "Creates or replaces the \(kind) in an HCL or JSON file. - reads standard input. A file without a Budget keeps the one in force.",
+      clientFlags: ClientFlags.query, flags: output
+    ) { invocation in
+      let path = try argument(invocation, "the file with the \(kind), or - for standard input")
+      let (record, document) = try await explaining("Failed to read the \(kind)") {
+        let document = try HCL.parse(invocation.text(of: path == "-" ? path : "@" + path))
+        try document.requireSingleRecord()
+        var context = DecodingContext(.configuration, refusesUnknown: true)
+        context.acceptsOptInFields = true
+        return (try Value(from: document.plain, context), document.plain)
+      }
+      return try await store(
+        record, invocation.within(file: NamedScope(membersOf: document)), showsIndexes: asksForIndexes(invocation))
+    }
+  }
+
+  private static var read: Command {
+    Command(
+      usage: "Usage: consul \(kind) read [options] NAME", about: "Shows a \(kind), what it holds and its budget.",
+      clientFlags: ClientFlags.query, flags: output
+    ) { invocation in
+      let found = try await existing(argument(invocation, "the name of a \(kind)"), invocation)
+      try ACLFormat(invocation).print(
+        ACLFormat.json(found), found.text(showsIndexes: asksForIndexes(invocation)), invocation.console)
+      return 0
+    }
+  }
+
+  private static var list: Command {
+    Command(
+      usage: "Usage: consul \(kind) list [options]", about: "Lists the \(kind)s in which the token has any permission.",
+      clientFlags: ClientFlags.query, flags: output
+    ) { invocation in
+      let format = try ACLFormat(invocation)
+      let all = try await call("Error listing the \(kind)s", invocation) {
+        try await $0.list(invocation.queryOptions).value
+      }
+      format.print(
+        ACLFormat.json(all), Value.text(of: all, showsIndexes: asksForIndexes(invocation)), invocation.console)
+      return 0
+    }
+  }
+
+  private static var delete: Command {
+    Command(
+      usage: "Usage: consul \(kind) delete [options] NAME",
+      about:
+        "Deletes a \(kind) with its \(Value.contents). Its tokens stop working at once, and the servers remove the rest in the background.",
+      clientFlags: ClientFlags.query, flags: Value.placeFlags
+    ) { invocation in
+      let name = try argument(invocation, "the name of a \(kind)")
+      let existed = try await find(name, invocation) != nil
+      try await call("Error deleting \(kind) \(name.goQuoted)", invocation) { try await $0.delete(name) }
+      invocation.console.out("Deleted \(kind) \(name.goQuoted)")
+      if !existed { invocation.console.warn("There was no \(kind) \(name.goQuoted) here") }
+      return 0
+    }
+  }
+
+  private static func asksForIndexes(_ invocation: Invocation) -> Bool {
+    invocation[showsIndexes] || invocation[showsIndexesOfRead]
+  }
+
+  private static func requiredName(_ invocation: Invocation) throws -> String {
     if invocation[name].isEmpty { throw CommandFailure("Missing -name", showsHelp: true) }
     return invocation[name]
   }
@@ -39,34 +159,54 @@ enum TenantCommands {
     return word
   }
 
-  /// The record in the file that the argument names.
-  ///
-  /// - Parameter kind: `namespace` or `partition`.
-  static func record<Value: Record>(_ kind: String, _ invocation: Invocation) async throws -> Value {
-    let path = try argument(invocation, "the file with the \(kind), or - for standard input")
-    return try await explaining("Failed to read the \(kind)") {
-      let document = try HCL.parse(invocation.text(of: path == "-" ? path : "@" + path))
-      try document.requireSingleRecord()
-      var context = DecodingContext(.configuration, refusesUnknown: true)
-      context.acceptsOptInFields = true
-      return try Value(from: document.plain, context)
+  private static func applying(_ invocation: Invocation, to old: Value) -> Value {
+    var new = old
+    new.description = invocation[description] ?? old.description
+    var budget = old.budget ?? NamespaceBudget()
+    for (flag, path) in limits where invocation.values.has(flag) { budget[keyPath: path] = invocation[flag] }
+    new.budget = budget == old.budget ?? NamespaceBudget() ? nil : budget
+    new.apply(invocation)
+    return new
+  }
+
+  private static func store(_ record: Value, _ invocation: Invocation, showsIndexes: Bool) async throws -> Int32 {
+    // An invalid format must not be noticed only after the write.
+    let format = try ACLFormat(invocation)
+    let stored = try await call("Error writing \(kind) \(record.name.goQuoted)", invocation) {
+      try await $0.write(record)
+    }
+    format.print(ACLFormat.json(stored), stored.text(showsIndexes: showsIndexes), invocation.console)
+    return 0
+  }
+
+  private static func find(_ name: String, _ invocation: Invocation) async throws -> Value? {
+    try await call("Error reading \(kind) \(name.goQuoted)", invocation) {
+      try await $0.read(name, invocation.queryOptions)
     }
   }
 
-  static func call<Value>(_ kind: String, _ failure: String, _ request: () async throws -> Value) async throws -> Value
-  {
-    do {
-      return try await request()
-    } catch ClientError.unexpectedStatus(404, _) {
+  private static func existing(_ name: String, _ invocation: Invocation) async throws -> Value {
+    guard let found = try await find(name, invocation) else {
+      throw CommandFailure("There is no \(kind) \(name.goQuoted), or the token has no permission in it")
+    }
+    return found
+  }
+
+  private static func call<Reply>(
+    _ failure: String, _ invocation: Invocation, _ request: (TenantsEndpoint<Value>) async throws -> Reply
+  ) async throws -> Reply {
+    let endpoint = TenantsEndpoint<Value>(client: try invocation.client())
+    return try await explaining(failure) {
+      try await request(endpoint)
+    } unless: { error in
+      guard case ClientError.unexpectedStatus(404, _) = error else { return nil }
       // Scripts recognise Consul's community edition by the usage and this status.
-      throw CommandFailure(
+      return CommandFailure(
         """
         Usage: consul \(kind) <subcommand> [options]
 
         \(failure): the agent has no \(kind)s. Set tenancy.enabled on all agents, the servers first
         """, code: 127)
-    } catch {
-      return try await explaining(failure) { throw error }
     }
   }
 }
