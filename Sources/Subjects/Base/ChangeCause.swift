@@ -16,6 +16,8 @@ package enum ChangeCause: String, Sendable, CaseIterable {
   case gossip
   /// An operator begins or ends maintenance centrally.
   case maintenance
+  /// A secondary datacenter copies a config entry from the primary.
+  case replication
 }
 
 extension CommandAuthor {

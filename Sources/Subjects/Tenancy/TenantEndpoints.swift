@@ -1,4 +1,5 @@
 import Model
+import ProconsulAuthorization
 import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulRoutes
@@ -38,7 +39,7 @@ extension Partition: RoutedTenant {
 
 /// `/v1/namespace…` and `/v1/partition…`
 enum TenantEndpoints<Value: RoutedTenant> {
-  static func all(in level: Route.Level) -> [Endpoint] {
+  static func all(in level: Route.ScopeLevel) -> [Endpoint] {
     let kind = Value.kind
     let toRead = "operator:read, or any permission in the \(kind)"
     let byOperator = Route.Authorization.servers { _, _ in .operatorWrite }

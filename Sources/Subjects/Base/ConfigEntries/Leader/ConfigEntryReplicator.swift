@@ -87,8 +87,10 @@ final class ConfigEntryReplicator: LeaderTask {
 
   private func log(_ change: ConfigEntryRequest) async throws(ServerError) {
     if Task.isCancelled { throw .noLeader }
+    var change = change
+    change.token = CommandAuthor(.replication).logged
     let call = CancellableCall<CommandResult>()
-    let result = try await call.result { completion in
+    let result = try await call.result { [change] completion in
       self.propose(Command(change), completion)
       return nil
     }

@@ -28,6 +28,8 @@ extension ConfigEntryRequest: RecordCommand {
       + IntentionRequest.contentFeatures + LogFeature.entryFields + [.samenessGroups, .partitions]
   }
 
+  package var isReplicated: Bool { token == CommandAuthor(.replication).logged }
+
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {
     state.resultIfEntriesStay(Command(self))
   }
