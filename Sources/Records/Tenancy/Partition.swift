@@ -18,6 +18,9 @@ public struct Partition: TenantRecord {
   package var id = ""
   /// Encrypts the gossip of its agents, in base64. Only `PartitionGossipKey` returns it.
   package var gossipKey = Secret()
+  /// During a rotation, agents also accept one of these two.
+  package var nextGossipKey = Secret()
+  package var formerGossipKey = Secret()
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
 
@@ -37,6 +40,8 @@ public struct Partition: TenantRecord {
     $0.field("DeletedAt", \.deletedAt, .omitEmpty, aliases: ["deleted_at"])
     $0.field("ID", \.id, .onlyOnWire)
     $0.field("GossipKey", \.gossipKey, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("NextGossipKey", \.nextGossipKey, [.onlyOnWire, .omitEmptyOnWire])
+    $0.field("FormerGossipKey", \.formerGossipKey, [.onlyOnWire, .omitEmptyOnWire])
     $0.field("CreateIndex", \.createIndex)
     $0.field("ModifyIndex", \.modifyIndex)
   }

@@ -16,6 +16,8 @@ package struct PartitionCommand: Record, RecordCommand {
   var policy: ACLPolicy?
   /// Whether `DeletedNamespaces` will list a deletion. Unset while a server does not know that.
   var isRemembered = false
+  /// If set, the command changes nothing but the keys. `partition` has its name and the next key.
+  var keyStep: KeyRotationStep?
 
   package init() {}
 
@@ -26,7 +28,12 @@ package struct PartitionCommand: Record, RecordCommand {
 
   package func apply(to transaction: inout StateTransaction) throws -> CommandResult {
     let old = transaction.tables.partition(of: partition.scope)
-    if operation == .set {
+    if let keyStep {
+      guard var new = old, new.hasGossip else { throw NamespaceRefusal.missing(.partition(partition.name)) }
+      new.rotateKey(keyStep, to: partition.nextGossipKey)
+      new.modifyIndex = transaction.index
+      transaction.store(new)
+    } else if operation == .set {
       try set(replacing: old, &transaction)
     } else if var old, old.id == partition.id, !old.scope.isDefault {
       if operation == .delete, old.deletedAt == nil {
@@ -46,7 +53,7 @@ package struct PartitionCommand: Record, RecordCommand {
     if old?.deletedAt != nil { throw NamespaceRefusal.beingDeleted(.partition(partition.name)) }
     var new = partition
     new.id = old?.id ?? new.id
-    new.gossipKey = old?.gossipKey ?? new.gossipKey
+    if let old { new.takeGossipKeys(from: old) }
     new.createIndex = old?.createIndex ?? transaction.index
     new.modifyIndex = old?.modifyIndex ?? 0
     if new == old { return }
@@ -66,6 +73,8 @@ package struct PartitionCommand: Record, RecordCommand {
     [.partitions] + partition.features + (isRemembered ? [.rememberedDeletions] : [])
   }
 
+  package static var contentFeatures: [LogFeature] { [.partitionKeyRotation] }
+
   /// Operators end an overload by giving a partition a budget.
   package var isEssential: Bool { true }
 
@@ -79,6 +88,7 @@ package struct PartitionCommand: Record, RecordCommand {
     $0.field("Op", \.operation)
     $0.field("Record", \.partition)
     $0.field("Policy", \.policy, .omitEmptyOnWire)
+    $0.field("KeyStep", \.keyStep, .omitEmptyOnWire)
     $0.field("Remembered", \.isRemembered, .omitEmptyOnWire)
   }
 }
@@ -106,5 +116,7 @@ extension StateTransaction {
 
 extension Partition {
   /// What a server must support to store this record, besides partitions.
-  var features: [LogFeature] { budget?.features ?? [] }
+  var features: [LogFeature] {
+    (budget?.features ?? []) + (nextGossipKey.isEmpty && formerGossipKey.isEmpty ? [] : [.partitionKeyRotation])
+  }
 }

@@ -1,8 +1,8 @@
 import ProconsulACL
-package import ProconsulAuthorization
-package import ProconsulKernel
+import ProconsulAuthorization
+import ProconsulKernel
 package import Model
-package import ProconsulStore
+import ProconsulStore
 
 /// One partition with its usage. To a token without any permission in it, it does not exist.
 struct PartitionRead: DescribedQuery, IndexedQuery {
@@ -56,33 +56,6 @@ struct PartitionList: PlainQuery, IndexedQuery {
   static let schema = describe("PartitionListResponse", "Records", .neverNil)
 }
 
-/// The key of a partition's gossip, for an agent that may register its node there; empty if it has no gossip.
-package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuery {
-  package static let method = "Partition.GossipKey"
-
-  private var node = ""
-
-  package init() {}
-
-  package init(node: String) { self.node = node }
-
-  package func evaluate(_ state: StateSnapshot) -> QueryResult<Secret> {
-    let partition = state.tables.partition(of: state.scope)
-    let key = partition?.hasGossip == true ? partition?.gossipKey : nil
-    return QueryResult(index: partition?.modifyIndex ?? 0, value: key ?? Secret(), watch: [.partitions])
-  }
-
-  package func permission(_ reader: Reader) -> Permission? { .nodeWrite(node) }
-
-  package func limit(_ reply: inout Secret, to reader: Reader) -> Bool { false }
-
-  package typealias Response = IndexedReply<Self>
-
-  package static let empty = Secret()
-  package static let arguments = describe("PartitionGossipKeyRequest") { $0.field("Node", \.query.node) }
-  package static let schema = describe("PartitionGossipKeyResponse", "Key")
-}
-
 /// Creates a partition or replaces its record, and returns that.
 struct PartitionWrite: DescribedWrite {
   static let method = "Partition.Write"
@@ -116,7 +89,7 @@ struct PartitionWrite: DescribedWrite {
     var command = PartitionCommand(.set, new)
     if !scope.isDefault {
       command.partition.id = Identifier.random()
-      command.partition.gossipKey = Secret(Base64.encode((0..<32).map { _ in UInt8.random(in: 0...255) }))
+      command.partition.gossipKey = Partition.randomGossipKey()
       if context.components[AccessControlSettings.self] != nil {
         command.policy = BuiltinPolicies.partitionManagement(id: Identifier.random())
       }
@@ -180,7 +153,7 @@ extension StateSnapshot {
       builtIn.description = MatchedPhrase.Stored.defaultPartition
       return scope.isDefault ? builtIn : nil
     }
-    partition.gossipKey = Secret()
+    partition.takeGossipKeys(from: Partition())
     if !scope.isDefault { partition.usage = tables.usage(of: .partition(partition.name)) }
     return partition
   }

@@ -15,10 +15,12 @@ enum TenancySubject: Subject {
     DeletedNamespaces.self, NamespaceIdentity.self,
   ]
   static let writes: [any WriteRequest.Type] = [
-    NamespaceWrite.self, NamespaceDelete.self, PartitionWrite.self, PartitionDelete.self,
+    NamespaceWrite.self, NamespaceDelete.self, PartitionWrite.self, PartitionDelete.self, PartitionKeyRotate.self,
   ]
   static let endpoints =
-    TenantEndpoints<Namespace>.all(in: .partition) + TenantEndpoints<Partition>.all(in: .datacenter)
+    TenantEndpoints<Namespace>.all(in: .partition) + TenantEndpoints<Partition>.all(in: .datacenter) + [
+      PartitionKeyRotate.endpoint
+    ]
 
   static let snapshotSections = [
     SnapshotSection(

@@ -97,6 +97,7 @@ final class GossipPools: Sendable {
         key: partitionKey)
     ]
     var tasks: [Task<Void, Never>] = []
+    if let partitionKey { tasks.append(Task { await partitionKey.follow(lan) }) }
     if let wan {
       loops.append(
         RetryJoin(

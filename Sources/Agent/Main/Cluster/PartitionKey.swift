@@ -1,19 +1,23 @@
-import ProconsulTelemetry
+import Basics
 import Logging
-import ProconsulAgentConfiguration
+import Model
 import NIOCore
 import NIOPosix
+import ProconsulAgentConfiguration
 import ProconsulGossip
 import ProconsulKernel
-import Model
-import ProconsulServer
 import ProconsulRPC
+import ProconsulServer
 import ProconsulSubjects
+import ProconsulTelemetry
 import Synchronization
 
 /// The gossip key of a client agent in a partition other than the default. The servers give it only to a token that may
 /// register the agent's node there, so naming a partition is not enough to join it.
 final class PartitionKey: Sendable {
+  /// Between attempts to get the key while gossip knows no live server.
+  private static let retryPause = Duration.seconds(5)
+
   private let configuration: RuntimeConfiguration
   private let path: String?
   private let servers: ClusterBackend
@@ -49,7 +53,42 @@ final class PartitionKey: Sendable {
     (try? Model.Base64.decode(text).get()).flatMap { $0.count == 32 ? $0 : nil }
   }
 
-  /// Gives the pool the current key, which differs if the partition was deleted and created again.
+  static func decodeAll(_ keys: Secret) -> [[UInt8]] {
+    keys.revealed.split(separator: ",").compactMap { decode(String($0)) }
+  }
+
+  /// Takes each step of a rotation, until the task is cancelled.
+  func follow(_ pool: GossipPool) async {
+    let query = RepeatedQuery(
+      PartitionGossipKey(node: configuration.nodeName), in: configuration.scope, backend: servers, on: loop,
+      backoff: Backoff(from: .seconds(1), upTo: .seconds(3)), token: { [credentials] in credentials.agent }
+    ) { [self] answer, done in
+      Task { done(await take(answer.value, for: pool)) }
+    }
+    query.start()
+    defer { query.cancel() }
+    // An agent that was cut off during a rotation sees all servers as failed.
+    while (try? await Task.sleep(for: Self.retryPause)) != nil {
+      guard !members.servers.contains(where: { $0.status == .alive }) else { continue }
+      let addresses = members.servers.compactMap { members.member(named: $0.name) }.map {
+        HostAndPort.join($0.address, $0.port)
+      }
+      if !addresses.isEmpty, await refresh(pool, from: addresses) == nil {
+        _ = await pool.join(addresses, ignoresOldEvents: true)
+      }
+    }
+  }
+
+  /// - Returns: false if there is no key.
+  private func take(_ answer: Secret, for pool: GossipPool) async -> Bool {
+    let keys = Self.decodeAll(answer)
+    guard let primary = keys.first, let keyring = try? GossipKeyring(keys: keys) else { return false }
+    pool.setKeyring(keyring)
+    if known.withLock({ exchange(&$0, with: primary) }) != primary { await keep(primary) }
+    return true
+  }
+
+  /// Gives the pool the current key, which differs after a rotation, or if the partition was deleted and created again.
   ///
   /// - Parameter addresses: those to join. Until gossip knows a server, they are asked at this agent's `ports.server`.
   /// - Returns: why the agent has no key; nil if it has one.
@@ -59,11 +98,9 @@ final class PartitionKey: Sendable {
     }
     let partition = configuration.scope.partition.goQuoted
     do {
-      guard let key = Self.decode(try await fetch().revealed) else {
+      guard await take(try await fetch(), for: pool) else {
         return "partition \(partition) does not exist or has no gossip, or the agent's token has no permission in it"
       }
-      pool.setKeyring(try GossipKeyring(keys: [key]))
-      if known.withLock({ exchange(&$0, with: key) }) != key { await keep(key) }
       return nil
     } catch {
       return known.withLock { $0 } == nil ? "the servers gave no gossip key for partition \(partition): \(error)" : nil

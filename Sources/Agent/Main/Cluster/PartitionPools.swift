@@ -101,6 +101,11 @@ final class PartitionPools: Sendable {
         isComplete = false
       }
     }
+    for partition in partitions {
+      if let keyring = try? GossipKeyring(keys: PartitionKey.decodeAll(partition.gossipKeys)) {
+        self[partition.scope]?.setKeyring(keyring)
+      }
+    }
     return isComplete
   }
 

@@ -1,0 +1,126 @@
+package import Model
+import ProconsulACL
+package import ProconsulAuthorization
+import ProconsulHTTPServer
+package import ProconsulKernel
+import ProconsulRoutes
+package import ProconsulStore
+
+/// The key of a partition's gossip, for an agent that may register its node there; empty if it has no gossip.
+package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuery {
+  package static let method = "Partition.GossipKey"
+
+  private var node = ""
+  /// Whether the answer is `gossipKeys`. Agents of release 0.4.0 take only one.
+  private var wantsAll = false
+
+  package init() {}
+
+  package init(node: String) {
+    self.node = node
+    wantsAll = true
+  }
+
+  package func evaluate(_ state: StateSnapshot) -> QueryResult<Secret> {
+    let partition = state.tables.partition(of: state.scope)
+    let key = partition?.hasGossip == true ? (wantsAll ? partition?.gossipKeys : partition?.gossipKey) : nil
+    return QueryResult(index: partition?.modifyIndex ?? 0, value: key ?? Secret(), watch: [.partitions])
+  }
+
+  package func permission(_ reader: Reader) -> Permission? { .nodeWrite(node) }
+
+  package func limit(_ reply: inout Secret, to reader: Reader) -> Bool { false }
+
+  package typealias Response = IndexedReply<Self>
+
+  package static let empty = Secret()
+  package static let arguments = describe("PartitionGossipKeyRequest") {
+    $0.field("Node", \.query.node)
+    $0.field("All", \.query.wantsAll)
+  }
+  package static let schema = describe("PartitionGossipKeyResponse", "Key")
+}
+
+/// The steps of a rotation, in their order. Agents that are one step apart still understand each other.
+package enum KeyRotationStep: String, FieldChoice {
+  /// Agents accept a new key, too.
+  case install
+  /// They encrypt with it.
+  case use
+  /// They refuse the old one.
+  case retire
+}
+
+extension LogFeature {
+  static let partitionKeyRotation = ofTenants("rotating the gossip key of a partition")
+}
+
+extension Partition {
+  static func randomGossipKey() -> Secret { Secret(Base64.encode((0..<32).map { _ in UInt8.random(in: 0...255) })) }
+
+  /// The keys that its agents accept, separated by commas. They encrypt with the first.
+  package var gossipKeys: Secret {
+    Secret([gossipKey, nextGossipKey, formerGossipKey].filter { !$0.isEmpty }.map(\.revealed).joined(separator: ","))
+  }
+
+  mutating func takeGossipKeys(from other: Partition) {
+    gossipKey = other.gossipKey
+    nextGossipKey = other.nextGossipKey
+    formerGossipKey = other.formerGossipKey
+  }
+
+  /// A step can be repeated.
+  mutating func rotateKey(_ step: KeyRotationStep, to new: Secret) {
+    switch step {
+    case .install: if nextGossipKey.isEmpty { nextGossipKey = new }
+    case .use:
+      if nextGossipKey.isEmpty { return }
+      formerGossipKey = gossipKey
+      gossipKey = exchange(&nextGossipKey, with: Secret())
+    case .retire: formerGossipKey = Secret()
+    }
+  }
+}
+
+/// Takes one step of a rotation.
+struct PartitionKeyRotate: DescribedWrite {
+  static let method = "Partition.RotateKey"
+  var name = ""
+  var step = KeyRotationStep.install
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
+    try context.require(.operatorWrite)
+    guard let stored = context.state.tables.partition(of: Scope(partition: name)), stored.hasGossip else {
+      throw .invalid(
+        "there is no partition \(name.goQuoted) with a gossip key of its own; for the default, use consul keyring")
+    }
+    try context.requireAllAgents(toSupport: [.partitionKeyRotation])
+    var command = PartitionCommand(.set, Partition(name: stored.name))
+    command.partition.nextGossipKey = Partition.randomGossipKey()
+    command.keyStep = step
+    return .command(Command(command)) { (result) throws(ServerError) in _ = try result.success(prefix: "") }
+  }
+
+  typealias Response = RPCEmpty
+  static let arguments = describe("PartitionKeyRotateRequest") {
+    $0.field("Name", \.write.name)
+    $0.field("Step", \.write.step)
+  }
+
+  static let endpoint = Endpoint(
+    "/v1/partition-key/", .needsTenancy,
+    Route(
+      .put, .servers { _, _ in .operatorWrite }, in: .datacenter, handle,
+      doc: .init(
+        "Takes the step `install`, `use` or `retire` of rotating a partition's gossip key.", suffix: ":name",
+        needs: "operator:write", parameters: ["step"], isAddition: true)))
+
+  private static func handle(_ api: API, _ request: inout ProconsulRoutes.Request, _ exchange: Exchange)
+    throws(HTTPError)
+  {
+    guard let step = KeyRotationStep(rawValue: request.query["step"] ?? "") else {
+      throw .badRequest("?step must be install, use or retire")
+    }
+    exchange.write(Self(name: request.suffix, step: step), datacenter: request.datacenter) { exchange.empty() }
+  }
+}
