@@ -13,6 +13,7 @@ enum EventTarget {
 
   /// - Throws: `CommandFailure` for invalid expressions, and for a tag without a service.
   static func target(_ invocation: Invocation) throws -> Events.Target {
+    try invocation.requireDefaultScope(selectsServices: !invocation[service].isEmpty)
     guard invocation[tag].isEmpty || !invocation[service].isEmpty else {
       throw CommandFailure("-tag filters the tags of services: add -service")
     }

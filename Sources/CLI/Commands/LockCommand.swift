@@ -32,7 +32,7 @@ enum LockCommand {
 
         If the lock is lost, or this command is interrupted, the program and all that it has started receive SIGTERM,
         and SIGKILL five seconds later. Its environment contains CONSUL_LOCK_HELD=true. The token needs key:write for
-        the prefix, and session:write and agent:read for the agent's node.
+        the prefix, and session:write for the agent's node. In the default namespace it also needs agent:read.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [
@@ -56,8 +56,14 @@ enum LockCommand {
     let prefix = invocation.arguments[0].split(separator: "/").joined(separator: "/")
     let words = Array(invocation.arguments.dropFirst())
     let client = try invocation.quietClient()
-    // Check that the agent is reachable first.
-    _ = try await explaining("Error querying Consul agent") { try await client.agent.describe() }
+    // Check that the agent is reachable first. No policy of a team's namespace can grant agent:read.
+    try await explaining("Error querying Consul agent") {
+      do { _ = try await client.agent.describe() } catch {
+        guard case ClientError.unexpectedStatus(403, _) = error,
+          (try? await invocation.resolvedScope())?.isDefault == false
+        else { throw error }
+      }
+    }
 
     var settings = ExclusionSettings()
     settings.sessionName =

@@ -19,8 +19,8 @@ extension CommandTree {
     .group("kv", "Manages the key/value store", KVCommands.group),
     .command("leave", "Makes an agent leave the cluster and exit") { MembershipCommands.leave },
     .command("lock", "Runs a program while holding a lock") { LockCommand.command },
-    .command("login", "Logs in with an auth method") { LoginCommand.login },
-    .command("logout", "Deletes a token created by a login") { LoginCommand.logout },
+    .command("login", "Logs in with an auth method") { LoginCommand.login.checkingScope(.none) },
+    .command("logout", "Deletes a token created by a login") { LoginCommand.logout.checkingScope(.none) },
     .command("maint", "Controls the maintenance mode of nodes and services") { MaintCommand.command },
     .command("members", "Lists the members of a cluster") { MembersCommand.command },
     .command("monitor", "Streams the log of an agent") { MonitorCommand.command },
@@ -36,6 +36,6 @@ extension CommandTree {
     .group("troubleshoot", "Finds out why services cannot reach each other", TroubleshootCommands.group),
     .command("validate", "Checks a configuration") { ValidateCommand.command },
     .command("version", "Shows the version of this program") { VersionCommand.command },
-    .command("watch", "Watches the cluster for changes") { WatchCommand.command },
+    .command("watch", "Watches the cluster for changes") { WatchCommand.command.checkingScope(.readsExports) },
   ])
 }

@@ -12,7 +12,7 @@ enum ServicesCommands {
       For the options of a subcommand, use -h.
       """,
     entries: [
-      .command("deregister", "Removes services from the agent") { deregister },
+      .command("deregister", "Removes services from the agent") { deregister.checkingScope(.none) },
       .command("export", "Lets other clusters use a service") { ExportCommand.command },
       .command("exported-services", "Lists the services exported to peers") { ExportedServicesCommand.command },
       .command("register", "Registers services with the agent") { register },
@@ -33,9 +33,9 @@ enum ServicesCommands {
     "Tagged address, such as lan=10.0.0.1:80 or wan=[2001:db8::1]:80. May be given several times.")
 
   /// An agent has services only in its own datacenter, so `-datacenter` must name that one.
-  private static func agent(_ invocation: Invocation) async throws -> AgentEndpoint {
+  private static func checkDatacenter(_ invocation: Invocation) async throws {
     let client = try invocation.client()
-    guard let wanted = invocation[ClientFlags.datacenter], !wanted.isEmpty else { return client.agent }
+    guard let wanted = invocation[ClientFlags.datacenter], !wanted.isEmpty else { return }
     var own = try? await client.agent.describe()["Config"]?["Datacenter"]?.string
     if own == nil {
       // This list needs no permission, but a server. It begins with the agent's datacenter.
@@ -43,13 +43,12 @@ enum ServicesCommands {
     }
     guard let own else {
       invocation.console.err("[WARN] cannot verify that the agent is in datacenter \(wanted.goQuoted)")
-      return client.agent
+      return
     }
     guard own == wanted.lowercased() else {
       throw CommandFailure(
         "The agent is in datacenter \(own.goQuoted), not \(wanted.goQuoted): pass an agent of that one as -http-addr")
     }
-    return client.agent
   }
 
   // MARK: - Register
@@ -69,9 +68,9 @@ enum ServicesCommands {
         address.any, id.any, kind.any, meta.any, name.any, port.any, socket.any, tag.any, taggedAddress.any,
       ]
     ) { invocation in
-      let definitions = try definitions(invocation)
-      let agent = try await agent(invocation)
-      for definition in definitions {
+      let definitions = try await definitions(invocation)
+      try await checkDatacenter(invocation)
+      for (definition, agent) in definitions {
         let name = definition["Name"]?.string ?? ""
         try await explaining("Error registering service \"\(name)\"") { try await agent.register(service: definition) }
         invocation.console.out("Registered service: \(name)")
@@ -81,7 +80,7 @@ enum ServicesCommands {
     }
   }
 
-  private static func definitions(_ invocation: Invocation) throws -> [Dynamic] {
+  private static func definitions(_ invocation: Invocation) async throws -> [(Dynamic, AgentEndpoint)] {
     let describes = !invocation[name].isEmpty || !invocation[id].isEmpty
     guard describes || !invocation.arguments.isEmpty else {
       throw CommandFailure("Nothing to register: pass -name, or files with service definitions")
@@ -90,15 +89,15 @@ enum ServicesCommands {
       throw CommandFailure("Files cannot be combined with -name or -id: define the service one way")
     }
     guard describes else {
-      return try services(in: invocation.arguments).map { definition in
+      return try await servicesInFiles(invocation).map { definition, agent in
         do {
-          return try Dynamic(json: Array(definition.json.utf8))
+          return (try Dynamic(json: Array(definition.json.utf8)), agent)
         } catch {
           throw CommandFailure("Error: \(error)")
         }
       }
     }
-    return [try definition(invocation)]
+    return [(try definition(invocation), try invocation.client().agent)]
   }
 
   /// The service defined by flags, in API form.
@@ -133,12 +132,13 @@ enum ServicesCommands {
     return ["Address": .string(place.host), "Port": .int(Int64(place.port))]
   }
 
-  private static func services(in paths: [String]) throws(CommandFailure) -> [ServiceDefinition] {
-    do {
-      return try ConfigurationLoader.services(in: paths)
-    } catch {
-      throw CommandFailure("Error: \(error)")
-    }
+  /// Each with the agent in its namespace. All files are checked before the first is used.
+  private static func servicesInFiles(_ invocation: Invocation, _ check: ScopeCheck = .refuses) async throws -> [(
+    ServiceDefinition, AgentEndpoint
+  )] {
+    let found = try await explaining("Error") { try ConfigurationLoader.services(in: invocation.arguments) }
+    let clients = try await invocation.clients(forRecordsIn: found.map { NamedScope(membersOf: $0.block) }, check)
+    return zip(found, clients).map { ($0.definition, $1.agent) }
   }
 
   // MARK: - Deregister
@@ -163,11 +163,10 @@ enum ServicesCommands {
       }
       let ids =
         invocation[id].isEmpty
-        ? try services(in: invocation.arguments).map { (id: $0.id.isEmpty ? $0.name : $0.id, scope: $0.scope) }
-        : [(invocation[id], .default)]
-      let usual = try await agent(invocation)
-      for (id, scope) in ids {
-        let agent = scope.isDefaultNamespace ? usual : try invocation.client(namespace: scope.namespace).agent
+        ? try await servicesInFiles(invocation, .none).map { ($0.effectiveID, $1) }
+        : [(invocation[id], try invocation.client().agent)]
+      try await checkDatacenter(invocation)
+      for (id, agent) in ids {
         try await explaining("Error deregistering service \"\(id)\"") { try await agent.deregister(service: id) }
         invocation.console.out("Deregistered service: \(id)")
       }

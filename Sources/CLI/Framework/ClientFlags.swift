@@ -62,11 +62,6 @@ extension Invocation {
   /// A client for the agent given by flags and environment. It warns if ACLs hide results.
   func client() throws -> ConsulClient { try client(observer: hiddenResults.examine) }
 
-  /// The same for a file that may name its own namespace.
-  func client(namespace: String?) throws -> ConsulClient {
-    try client(observer: hiddenResults.examine, namespace: namespace)
-  }
-
   /// For commands that report hidden results in their own words, or whose lists are not meant to be complete.
   func quietClient() throws -> ConsulClient { try client(observer: nil) }
 
@@ -78,11 +73,9 @@ extension Invocation {
     return try ConsulClient(configuration)
   }
 
-  private func client(observer: ConsulClient.Observer?, namespace: String? = nil) throws -> ConsulClient {
+  private func client(observer: ConsulClient.Observer?) throws -> ConsulClient {
     do {
-      var configuration = try clientConfiguration()
-      configuration.namespace = namespace ?? configuration.namespace
-      return try ConsulClient(configuration, observer: observer)
+      return try ConsulClient(clientConfiguration(), observer: observer)
     } catch {
       throw CommandFailure("Error connecting to Consul agent: \(error)")
     }
@@ -107,8 +100,8 @@ extension Invocation {
     take(ClientFlags.key, into: &configuration.tls.keyFile)
     take(ClientFlags.serverName, into: &configuration.tls.serverName)
     configuration.datacenter = self[ClientFlags.datacenter]
-    configuration.namespace = self[ClientFlags.namespace] ?? configuration.namespace
-    configuration.partition = self[ClientFlags.partition] ?? configuration.partition
+    configuration.namespace = namedScope.namespace
+    configuration.partition = namedScope.partition
     return configuration
   }
 

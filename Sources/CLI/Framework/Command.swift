@@ -13,6 +13,7 @@ struct Command: Sendable {
   var startsProgram = false
   /// What completion offers for the arguments.
   var argumentSource: ValueSource?
+  var scopeCheck = ScopeCheck.refuses
   /// Runs the command and returns the exit code. Throws `CommandFailure` or `ClientError`.
   let run: @Sendable (Invocation) async throws -> Int32
 
@@ -35,8 +36,11 @@ struct Command: Sendable {
       {
         console.warn(warning)
       }
-      return try await run(
-        Invocation(values: values, arguments: arguments, environment: environment, console: console))
+      let invocation = Invocation(values: values, arguments: arguments, environment: environment, console: console)
+      if takes(ClientFlags.partition) {
+        try await invocation.checkScope(scopeCheck, includesNamespace: takes(ClientFlags.namespace))
+      }
+      return try await run(invocation)
     } catch FlagError.helpRequested {
       console.out(Help.page(of: self))
       return 0
@@ -63,6 +67,15 @@ struct Command: Sendable {
     return command
   }
 
+  /// The same command, with another rule for unknown namespaces.
+  func checkingScope(_ check: ScopeCheck) -> Command {
+    var command = self
+    command.scopeCheck = check
+    return command
+  }
+
+  private func takes(_ flag: Flag<String?>) -> Bool { !clientFlags.isEmpty && flags.contains { $0.name == flag.name } }
+
   private static func asksForHelp(_ words: [String]) -> Bool {
     words.prefix { $0 != "--" }.contains { $0 == "-h" || $0 == "-help" || $0 == "--help" }
   }
@@ -76,6 +89,8 @@ struct Invocation: Sendable {
   let environment: Environment
   let console: Console
   let hiddenResults: HiddenResults
+  /// Takes precedence over flags and environment; see `within(file:)`.
+  var fileScope = NamedScope()
 
   init(values: FlagValues, arguments: [String], environment: Environment, console: Console) {
     self.values = values

@@ -21,10 +21,13 @@ extension Invocation {
 
   func warn(ofUnknownNamesIn entry: ConfigEntry) async {
     if let intentions = entry.as(ServiceIntentions.self) {
-      await warn(ofUnknownServices: [intentions.name] + intentions.sources.filter(\.peer.isEmpty).map(\.name))
+      let local = intentions.sources.filter { $0.peer.isEmpty && $0.target(from: entry.scope).scope == entry.scope }
+      await warn(ofUnknownServices: [intentions.name] + local.map(\.name))
       await warn(ofUnknownPeers: intentions.sources.map(\.peer).filter { !$0.isEmpty })
     } else if let exports = entry.as(ExportedServices.self) {
-      await warn(ofUnknownServices: exports.services.map(\.name))
+      await warn(
+        ofUnknownServices: exports.services.filter { Scope.default.with(namespace: $0.namespace).isDefault }.map(\.name)
+      )
       await warn(ofUnknownPeers: exports.services.flatMap(\.consumers).map(\.peer).filter { !$0.isEmpty })
     }
   }

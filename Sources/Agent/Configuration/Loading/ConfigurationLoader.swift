@@ -56,8 +56,8 @@ package struct ConfigurationLoader: Sendable {
   /// ignored.
   package static func services(
     in paths: [String], host: HostEnvironment = .thisHost
-  ) throws(ConfigurationError) -> [ServiceDefinition] {
-    var result: [ServiceDefinition] = []
+  ) throws(ConfigurationError) -> [(definition: ServiceDefinition, block: Dynamic)] {
+    var result: [(definition: ServiceDefinition, block: Dynamic)] = []
     for path in paths {
       var files = ConfigurationFiles(host: host, format: nil)
       try files.add(path)
@@ -65,7 +65,7 @@ package struct ConfigurationLoader: Sendable {
         let values = try source.serviceSettings().values
         for block in values.list("service") + values.list("services") {
           do throws(DecodingError) {
-            result.append(try ServiceDefinition(configuration: block.object ?? DynamicObject()))
+            result.append((try ServiceDefinition(configuration: block.object ?? DynamicObject()), block))
           } catch {
             throw .source(source.name, .invalid(error.description))
           }

@@ -23,9 +23,9 @@ enum CatalogCommands {
       .command("maint", "Takes a node or an instance out of discovery, without its agent") {
         CatalogMaintCommand.command
       },
-      .command("nodes", "Lists the nodes of a datacenter") { nodes },
+      .command("nodes", "Lists the nodes of a datacenter") { nodes.checkingScope(.readsExports) },
       .command("service", "Lists the instances of a service with their health") {
-        ServiceInstancesCommand.command.offering(.services)
+        ServiceInstancesCommand.command.checkingScope(.readsExports).offering(.services)
       },
       .command("services", "Lists the services of a datacenter") { services },
     ])
@@ -77,7 +77,7 @@ enum CatalogCommands {
             $ consul catalog nodes -near=n7
         """,
       clientFlags: ClientFlags.query,
-      flags: [ClientFlags.partition.any, detailed.any, filter.any, near.any, nodeMeta.any, service.any]
+      flags: ClientFlags.tenancy + [detailed.any, filter.any, near.any, nodeMeta.any, service.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       var options = invocation.queryOptions

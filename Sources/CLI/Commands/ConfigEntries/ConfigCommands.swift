@@ -53,9 +53,9 @@ enum ConfigCommands {
       guard invocation.arguments.count == 1, let path = invocation.arguments.first else {
         throw CommandFailure("Expected one argument: the file with the config entry, or - for standard input")
       }
-      let file = try ConfigEntryFile.load(path, invocation)
+      let file = try await ConfigEntryFile.load(path, invocation)
       let (entry, notes) = storable(file.entry)
-      let client = try invocation.client(namespace: file.namespace)
+      let client = try file.invocation.client()
       let title = "\(entry.kind.rawValue)/\(entry.name)"
       let expected = invocation[cas] ? invocation[modifyIndex] : nil
       let isWritten = try await explaining("Error writing config entry \(title)") {
@@ -65,7 +65,7 @@ enum ConfigCommands {
       invocation.console.out("Config entry written: \(title)")
       for note in notes { invocation.console.err(note) }
       for caveat in entry.caveats { invocation.console.err("Warning: \(caveat)") }
-      await invocation.warn(ofUnknownNamesIn: entry)
+      await file.invocation.warn(ofUnknownNamesIn: entry)
       return 0
     }
   }
@@ -128,13 +128,13 @@ enum ConfigCommands {
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [kind.any, name.any, filename.any, cas.any, modifyIndex.any]
     ) { invocation in
-      let (kind, name, namespace) = try target(invocation)
+      let (kind, name, placed) = try await target(invocation)
       let index = invocation[modifyIndex]
       if invocation[cas], index == 0 {
         throw CommandFailure("-cas needs the entry's current index: pass it as -modify-index")
       }
       if !invocation[cas], index > 0 { throw CommandFailure("-modify-index is only checked with -cas: add -cas") }
-      let client = try invocation.client(namespace: namespace)
+      let client = try placed.client()
       let expected = invocation[cas] ? index : nil
       let isDeleted = try await explaining("Error deleting config entry \(kind)/\(name)") {
         try await client.configEntries.delete(kind, name, ifIndex: expected)
@@ -145,15 +145,16 @@ enum ConfigCommands {
     }
   }
 
-  private static func target(_ invocation: Invocation) throws -> (kind: String, name: String, namespace: String?) {
+  private static func target(_ invocation: Invocation) async throws -> (kind: String, name: String, placed: Invocation)
+  {
     guard !invocation[filename].isEmpty else {
       if invocation[kind].isEmpty { throw CommandFailure("Missing -kind and -name, or -filename") }
-      return (invocation[kind], try requiredName(invocation), nil)
+      return (invocation[kind], try requiredName(invocation), invocation)
     }
     if !invocation[kind].isEmpty || !invocation[name].isEmpty {
       throw CommandFailure("-filename already names the entry: remove -kind and -name")
     }
-    let (entry, namespace) = try ConfigEntryFile.load(invocation[filename], invocation)
-    return (entry.kind.rawValue, entry.name, namespace)
+    let (entry, placed) = try await ConfigEntryFile.load(invocation[filename], invocation)
+    return (entry.kind.rawValue, entry.name, placed)
   }
 }

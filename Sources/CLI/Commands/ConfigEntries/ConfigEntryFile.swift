@@ -6,8 +6,10 @@ import ProconsulMeshRules
 /// Reads config entries from HCL or JSON files.
 enum ConfigEntryFile {
   /// - Parameter path: `-` is standard input.
-  /// - Returns: also the namespace, if the file names one.
-  static func load(_ path: String, _ invocation: Invocation) throws -> (entry: ConfigEntry, namespace: String?) {
+  /// - Returns: also the invocation in the entry's namespace and partition.
+  static func load(_ path: String, _ invocation: Invocation) async throws -> (
+    entry: ConfigEntry, invocation: Invocation
+  ) {
     let bytes: [UInt8]
     do {
       bytes = try invocation.text(of: path == "-" ? path : "@" + path)
@@ -15,10 +17,8 @@ enum ConfigEntryFile {
       throw CommandFailure("Failed to load data: Failed to read file: \(error)")
     }
     let entry = try decode(bytes)
-    let members = (try? HCL.parse(bytes))?.plain.object ?? DynamicObject()
-    return (
-      entry, members.contains { $0.key.isSameName(as: "Namespace") && $0.value != "" } ? entry.scope.namespace : nil
-    )
+    let named = NamedScope(membersOf: (try? HCL.parse(bytes))?.plain ?? .null)
+    return (entry, try await invocation.within(file: named))
   }
 
   static func decode(_ bytes: [UInt8]) throws -> ConfigEntry {

@@ -28,8 +28,10 @@ enum ExportCommand {
       if peers.isEmpty && partitions.isEmpty {
         throw CommandFailure("Missing the required -consumer-peers or -consumer-partitions flag")
       }
-      let client = try invocation.client()
-      let partition = client.configuration.partition ?? "default"
+      let scope = try await explaining("Error finding the namespace") { try await invocation.resolvedScope() }
+      // The entry is in the default namespace, whichever the service is in.
+      let client = try scope == nil ? invocation.client() : invocation.client().inNamespace(Scope.defaultName)
+      let partition = scope?.partition ?? Scope.defaultName
       var entry = ExportedServices()
       entry.common.name = partition
       do {
@@ -40,16 +42,17 @@ enum ExportCommand {
       } catch {
         throw CommandFailure("Error reading config entry exported-services/\(partition): \(describe(error))")
       }
-      if entry.export(service, toPeers: peers, partitions: partitions) {
+      if entry.export(service, in: scope, toPeers: peers, partitions: partitions) {
         let written = ConfigEntry(entry)
         let isWritten = try await explaining("Error writing config entry exported-services/\(partition)") {
           try await client.configEntries.write(written, ifIndex: written.modifyIndex)
         }
         guard isWritten else { throw CommandFailure("The config entry was changed in the meantime, please try again") }
       }
+      let label = ServiceName(service, in: scope ?? .default).label
       let consumers = [("cluster peers", peers), ("admin partitions", partitions)].filter { !$0.1.isEmpty }
         .map { "\($0) \($1.joined(separator: ",").goQuoted)" }.joined(separator: " and to ")
-      invocation.console.out("Successfully exported service \(service.goQuoted) to \(consumers)")
+      invocation.console.out("Successfully exported service \(label.goQuoted) to \(consumers)")
       await invocation.warn(ofUnknownServices: [service])
       await invocation.warn(ofUnknownPeers: peers)
       return 0
@@ -65,11 +68,14 @@ enum ExportCommand {
 }
 
 extension ExportedServices {
+  /// - Parameter scope: nil without tenancy, where the namespace of an export is ignored.
   /// - Returns: whether that changed anything.
-  mutating func export(_ name: String, toPeers peers: [String], partitions: [String]) -> Bool {
-    let place = services.firstIndex { $0.name == name } ?? services.count
+  mutating func export(_ name: String, in scope: Scope? = nil, toPeers peers: [String], partitions: [String]) -> Bool {
+    let place =
+      services.firstIndex { $0.name == name && scope?.with(namespace: $0.namespace) == scope } ?? services.count
     var service = ExportedService()
     service.name = name
+    if let scope, !scope.isDefaultNamespace { service.namespace = scope.namespace }
     if place < services.count { service = services[place] }
     let known = service.consumers.count
     for peer in peers where !service.consumers.contains(where: { $0.peer == peer }) {

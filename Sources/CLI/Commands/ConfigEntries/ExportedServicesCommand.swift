@@ -1,6 +1,8 @@
 import ConsulClient
 import Model
 
+import struct ProconsulPeering.ResolvedExportedService
+
 /// `consul services exported-services`
 enum ExportedServicesCommand {
   private static let format = ReportFormat.flag
@@ -9,7 +11,7 @@ enum ExportedServicesCommand {
   static var command: Command {
     Command(
       usage: "Usage: consul services exported-services [options]",
-      about: "Lists the services exported to peers by the exported-services config entry.",
+      about: "Lists the services exported to peers and partitions by the exported-services config entry.",
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [format.any, filter.any]
     ) { invocation in
       let kind = invocation[format]
@@ -20,28 +22,27 @@ enum ExportedServicesCommand {
       options.filter = invocation[filter]
       let client = try invocation.client()
       let services = try await explaining("Error listing exported services") { [options] in
-        try await client.configEntries.sharedServices(options)
+        let listed = try await client.perform(APIRequest("GET", "/v1/exported-services", options)).json()
+        return try [ResolvedExportedService](from: listed, DecodingContext(.api))
       }
       if kind == "json" {
-        invocation.console.out(json(services))
+        invocation.console.out(Dynamic.array(services.map { ACLFormat.json($0) }).prettyText)
       } else if services.isEmpty {
         invocation.console.out("No exported services found")
       } else {
-        let rows = services.map { [$0.name, $0.peers.joined(separator: ", ")] }
-        invocation.console.out(Columns.render([["Service", "Consumer Peers"]] + rows))
+        let columns = services.allSatisfy(\.consumers.partitions.isEmpty) ? 2 : 3
+        let rows = services.map {
+          [
+            ServiceName($0.service, in: $0.scope).label, $0.consumers.peers.joined(separator: ", "),
+            $0.consumers.partitions.joined(separator: ", "),
+          ]
+        }
+        invocation.console.out(
+          Columns.render(
+            ([["Service", "Consumer Peers", "Consumer Partitions"]] + rows).map { Array($0.prefix(columns)) }))
       }
       return 0
     }
   }
 
-  private static func json(_ services: [(name: String, peers: [String])]) -> String {
-    let list = services.map { service in
-      Dynamic.object(
-        DynamicObject([
-          (key: "Service", value: .string(service.name)),
-          (key: "Consumers", value: ["Peers": .array(service.peers.map { .string($0) })]),
-        ]))
-    }
-    return Dynamic.array(list).prettyText
-  }
 }

@@ -8,12 +8,18 @@ enum ConnectCommands {
     about: "Manages the service mesh.",
     entries: [
       .group("ca", "Manages the Connect CA", CertificateAuthorityCommands.group),
-      .command("certificates", "Keeps the mesh certificate of a service in files") { CertificatesCommand.command },
-      .command("envoy", "Starts Envoy as a sidecar or gateway") { EnvoyCommand.command },
+      .command("certificates", "Keeps the mesh certificate of a service in files") {
+        CertificatesCommand.command.checkingScope(.none)
+      },
+      .command("envoy", "Starts Envoy as a sidecar or gateway") { EnvoyCommand.command.checkingScope(.none) },
       .command("expose", "Exposes a service through an ingress gateway") { ExposeCommand.command },
       .command("proxies", "Lists the proxies that an agent serves") { ProxiesCommand.command },
-      .command("proxy", "Runs the built-in proxy as a sidecar or gateway") { ProxyCommand.command },
-      .command("redirect-traffic", "Sends the traffic of a host through its proxy") { RedirectTrafficCommand.command },
+      .command("proxy", "Runs the built-in proxy as a sidecar or gateway") {
+        ProxyCommand.command.checkingScope(.none)
+      },
+      .command("redirect-traffic", "Sends the traffic of a host through its proxy") {
+        RedirectTrafficCommand.command.checkingScope(.none)
+      },
       .command("tap", "Shows the live requests of a service") { TapCommand.command.offering(.services) },
     ])
 }

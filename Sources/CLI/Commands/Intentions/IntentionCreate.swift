@@ -32,6 +32,10 @@ enum IntentionCreate {
       }
       let client = try invocation.client()
       let intentions = try await withNamespaces(intentions(invocation), client)
+      if invocation[file] {
+        _ = try await invocation.clients(
+          forRecordsIn: intentions.map { NamedScope(namespace: $0.destinationNS, partition: $0.destinationPartition) })
+      }
       for intention in intentions {
         if invocation[audit] {
           try await createAudited(intention, client)

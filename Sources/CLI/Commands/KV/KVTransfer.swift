@@ -55,19 +55,30 @@ extension KVCommands {
       } catch {
         throw CommandFailure("Error! Failed to read file: \(error)")
       }
-      let client = try invocation.client()
-      var others: [String: ConsulClient] = [:]
-      for pair in try KVTransfer.pairs(in: data, below: invocation[prefix]) {
-        // The flag moves an export into another namespace.
-        let namespace = invocation[ClientFlags.namespace] == nil ? pair.namespace : nil
-        if let namespace, others[namespace] == nil { others[namespace] = try invocation.client(namespace: namespace) }
-        let kv = (namespace.flatMap { others[$0] } ?? client).kv
+      let pairs = try KVTransfer.pairs(in: data, below: invocation[prefix])
+      let clients = try await invocation.clients(forRecordsIn: destinations(of: pairs, invocation))
+      for (pair, client) in zip(pairs, clients) {
+        let kv = client.kv
         let written = try await explaining("Error! Failed writing data for key \(pair.key)") { try await kv.put(pair) }
         guard written else { throw CommandFailure("Error! Did not write to \(pair.key)") }
         invocation.console.out("Imported: \(pair.key)")
       }
       return 0
     }
+  }
+
+  /// The flags move an export into another namespace or partition, but never merge several into one.
+  private static func destinations(of pairs: [KVPair], _ invocation: Invocation) throws -> [NamedScope] {
+    var scopes = pairs.map { NamedScope(namespace: $0.namespace, partition: $0.partition) }
+    for (flag, path) in [(ClientFlags.namespace, \NamedScope.namespace), (ClientFlags.partition, \.partition)]
+    where invocation[flag] != nil {
+      guard Set(scopes.map { $0[keyPath: path] }).count < 2 else {
+        throw CommandFailure(
+          "Error! The keys are from several \(flag.name)s, which -\(flag.name) would merge: remove the flag")
+      }
+      for place in scopes.indices { scopes[place][keyPath: path] = nil }
+    }
+    return scopes
   }
 }
 
@@ -89,6 +100,10 @@ enum KVTransfer {
       if let namespace = pair.namespace {
         writer.member("namespace")
         writer.string(namespace)
+      }
+      if let partition = pair.partition {
+        writer.member("partition")
+        writer.string(partition)
       }
       writer.endObject()
     }
@@ -175,6 +190,7 @@ private struct TransferredEntry: Record {
     case .success(let value):
       var pair = KVPair(key: key, value: value, flags: entry.flags)
       pair.namespace = named("namespace")?.string.flatMap { Scope.default.with(namespace: $0).isDefault ? nil : $0 }
+      pair.partition = named("partition")?.string.flatMap { Scope(partition: $0).isDefault ? nil : $0 }
       return pair
     case .failure(let error): throw CommandFailure("Error base 64 decoding value for key \(key): \(error)")
     }

@@ -16,6 +16,8 @@ public struct KVPair: Sendable, Equatable {
   public var expirationTime: Timestamp?
   /// The namespace that the key was read from; nil for `default`.
   public var namespace: String?
+  /// The same for its admin partition.
+  public var partition: String?
 
   public init(key: String, value: [UInt8] = [], flags: UInt64 = 0, session: String? = nil) {
     self.key = key
@@ -45,6 +47,8 @@ public struct KVPair: Sendable, Equatable {
     expirationTime = try json["ExpirationTime"]?.read("ExpirationTime")
     let scope = try json.text("Namespace")
     namespace = ["", "default"].contains(scope) ? nil : scope
+    let home = try json.text("Partition")
+    partition = ["", "default"].contains(home) ? nil : home
   }
 }
 

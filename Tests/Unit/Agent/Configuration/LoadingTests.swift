@@ -120,8 +120,8 @@ import Testing
       "nameless.json": #"{"port": 80}"#,
     ]
     let host = HostEnvironment.fake(files: files)
-    #expect(try ConfigurationLoader.services(in: ["api.hcl"], host: host).map(\.name) == ["a", "b"])
-    #expect(try ConfigurationLoader.services(in: ["naked.json"], host: host).map(\.port) == [80])
+    #expect(try ConfigurationLoader.services(in: ["api.hcl"], host: host).map(\.definition.name) == ["a", "b"])
+    #expect(try ConfigurationLoader.services(in: ["naked.json"], host: host).map(\.definition.port) == [80])
     let error = #expect(throws: ConfigurationError.self) {
       try ConfigurationLoader.services(in: ["nameless.json"], host: host)
     }

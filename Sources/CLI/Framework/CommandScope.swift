@@ -1,0 +1,175 @@
+import ConsulClient
+import Model
+import ProconsulAgent
+
+/// The namespace and the partition that a flag, a variable or a file names. What is nil is left to the token and the agent.
+struct NamedScope: Sendable, Hashable {
+  var namespace: String?
+  var partition: String?
+
+  /// An empty name counts as none.
+  init(namespace: String? = nil, partition: String? = nil) {
+    self.namespace = namespace?.isEmpty == false ? namespace?.folded : nil
+    self.partition = partition?.isEmpty == false ? partition?.folded : nil
+  }
+
+  /// What a record in a file names as its own.
+  init(membersOf record: Dynamic) {
+    func member(_ name: String) -> String? { record.object?.first { $0.key.isSameName(as: name) }?.value.string }
+    self.init(namespace: member("Namespace"), partition: member("Partition"))
+  }
+}
+
+/// What a command does about a namespace or partition that the servers do not show to its token.
+enum ScopeCheck {
+  case refuses
+  /// It can read what is exported from there, so it refuses only a name that is known not to exist.
+  case readsExports
+  /// It may run before the namespace exists, after its deletion, or without a token.
+  case none
+}
+
+// Where a command acts. A flag overrides the environment, a file must agree with both, and the token decides the rest.
+extension Invocation {
+  private static let checkTimeout = Duration.seconds(2)
+
+  var namedScope: NamedScope {
+    NamedScope(
+      namespace: fileScope.namespace ?? self[ClientFlags.namespace] ?? environment.all["CONSUL_NAMESPACE"],
+      partition: fileScope.partition ?? self[ClientFlags.partition] ?? environment.all["CONSUL_PARTITION"])
+  }
+
+  /// The same invocation for the record in a file.
+  ///
+  /// - Throws: if the file contradicts a flag or the environment, or names what does not exist.
+  func within(file: NamedScope, _ check: ScopeCheck = .refuses) async throws -> Invocation {
+    for (flag, path) in [(ClientFlags.namespace, \NamedScope.namespace), (ClientFlags.partition, \.partition)] {
+      guard let own = file[keyPath: path], let given = namedScope[keyPath: path], own != given, given != "*" else {
+        continue
+      }
+      // The intentions for all namespaces are stored in the default.
+      if own == "*", given == Scope.defaultName { continue }
+      let source = self[flag] == nil ? "CONSUL_\(flag.name.uppercased())" : "-\(flag.name)"
+      throw CommandFailure(
+        "The file names the \(flag.name) \(own.goQuoted), but \(source) names \(given.goQuoted): remove one of them")
+    }
+    var placed = self
+    placed.fileScope = file
+    if placed.namedScope == namedScope { return placed }
+    // Agents without tenancy accept "default" in a file, but not as a parameter.
+    if Scope(namespace: file.namespace ?? "", partition: file.partition ?? "").isDefault, try await !hasTenancy() {
+      return self
+    }
+    try await placed.checkScope(check)
+    return placed
+  }
+
+  /// A client for each of the records in some files; see `within(file:)`.
+  func clients(forRecordsIn scopes: [NamedScope], _ check: ScopeCheck = .refuses) async throws -> [ConsulClient] {
+    let usual = try client()
+    var clients: [NamedScope: ConsulClient] = [:]
+    for scope in scopes where clients[scope] == nil {
+      let named = try await within(file: scope, check).namedScope
+      clients[scope] = usual.inNamespace(named.namespace ?? "").inPartition(named.partition ?? "")
+    }
+    return scopes.map { clients[$0] ?? usual }
+  }
+
+  /// Fails for a name that the servers do not know. If they cannot be asked, the command's own request has the last word.
+  func checkScope(_ check: ScopeCheck, includesNamespace: Bool = true) async throws {
+    let named = namedScope
+    let names = [
+      (ClientFlags.partition, named.partition), (ClientFlags.namespace, includesNamespace ? named.namespace : nil),
+    ]
+    for case (let flag, let name?) in names where check != .none && name != Scope.defaultName && name != "*" {
+      guard let client = try? impatientClient(Self.checkTimeout), await client.lacks(flag.name, named: name) else {
+        continue
+      }
+      let text = "There is no \(flag.name) \(name.goQuoted)"
+      if await client.seesAllTenants() { throw CommandFailure(text) }
+      if check == .readsExports { return }
+      throw CommandFailure(
+        "\(MatchedPhrase.permissionDenied): the token has no permission in the \(flag.name) \(name.goQuoted), or there is none"
+      )
+    }
+  }
+
+  func hasTenancy() async throws -> Bool {
+    let response = try await quietClient().inNamespace("").inPartition("").send(APIRequest("OPTIONS", "/v1/namespaces"))
+    return response.status == 200
+  }
+
+  /// The namespace that the agent chooses for this command's requests; nil if it has no tenancy.
+  func resolvedScope() async throws -> Scope? {
+    guard try await hasTenancy() else { return nil }
+    let client = try quietClient()
+    let own = (try? await client.inNamespace("").inPartition("").acl.ownToken(queryOptions))?.scope ?? .default
+    var agent = Scope.default
+    if namedScope.partition == nil, own.isDefaultPartition {
+      agent = try await client.namespaces.list(queryOptions).value.first?.parent ?? .default
+    }
+    return Scope(namespace: namedScope.namespace, partition: namedScope.partition, token: own, agent: agent)
+  }
+
+  /// For a summary: the same invocation for all namespaces, unless one is named.
+  func acrossNamespaces() async throws -> Invocation {
+    guard namedScope.namespace == nil, try await hasTenancy() else { return self }
+    var wide = self
+    wide.fileScope.namespace = "*"
+    return wide
+  }
+
+  /// For a summary: one invocation for each partition that the token can see, unless a namespace or partition is named.
+  func acrossPartitions() async throws -> [Invocation] {
+    let wide = try await acrossNamespaces()
+    guard wide.namedScope == NamedScope(namespace: "*") else { return [wide] }
+    let all = try await quietClient().partitions.list(queryOptions).value.map { partition in
+      var one = wide
+      one.fileScope.partition = partition.name
+      return one
+    }
+    return all.isEmpty ? [wide] : all
+  }
+
+  /// Says what a list leaves out, if the user has not chosen that.
+  func noteOtherScopes() async {
+    guard namedScope.namespace ?? "*" == "*", let scope = try? await resolvedScope(), let client = try? quietClient()
+    else { return }
+    if namedScope.namespace == nil, let all = try? await client.namespaces.list(queryOptions).value, all.count > 1 {
+      console.warn("This covers only the namespace \(scope.namespace.goQuoted); add -namespace='*' for all")
+    }
+    if namedScope.partition == nil, let all = try? await client.partitions.list(queryOptions).value, all.count > 1 {
+      console.warn("This covers only the partition \(scope.partition.goQuoted); add -partition for another")
+    }
+  }
+
+  /// For commands that reach only the agents of the default partition, and the services of its default namespace.
+  func requireDefaultScope(selectsServices: Bool = false) throws {
+    let names = [
+      ("CONSUL_PARTITION", namedScope.partition), ("CONSUL_NAMESPACE", selectsServices ? namedScope.namespace : nil),
+    ]
+    for case (let variable, let name?) in names where name != Scope.defaultName {
+      throw CommandFailure("This command works only in \"default\", but \(variable) names \(name.goQuoted)")
+    }
+  }
+}
+
+extension ConsulClient {
+  /// Only the leader's denial counts, since a follower may not know a new name yet.
+  fileprivate func lacks(_ kind: String, named name: String) async -> Bool {
+    for allowsStale in [true, false] {
+      var options = QueryOptions()
+      options.allowStale = allowsStale
+      let response = try? await send(APIRequest("GET", "/v1/\(kind)/\(name)", options))
+      guard response?.status == 404, response?.header("X-Consul-Index") != nil else { return false }
+    }
+    return true
+  }
+
+  fileprivate func seesAllTenants() async -> Bool {
+    let question = APIRequest(
+      "POST", "/v1/internal/acl/authorize", body: Array(#"[{"Resource":"operator","Access":"read"}]"#.utf8))
+    guard let response = try? await send(question) else { return false }
+    return response.status == 401 || (try? response.json())?.array?.first?["Allow"] == true
+  }
+}
