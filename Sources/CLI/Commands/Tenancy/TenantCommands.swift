@@ -24,6 +24,7 @@ enum TenantCommands<Value: ManagedTenant> {
       .command("delete", "Deletes a \(kind) with all that it holds") { delete },
       .command("list", "Lists the \(kind)s") { list },
       .command("read", "Shows a \(kind) and what it holds") { read },
+      .command("restore", "Brings a \(kind) back from a snapshot") { restore },
       .command("update", "Updates a \(kind)") { update },
       .command("write", "Creates or replaces a \(kind) from a file") { write },
     ]
@@ -39,10 +40,11 @@ enum TenantCommands<Value: ManagedTenant> {
   private static var showsIndexesOfRead: Flag<Bool> { .bool("meta", "Also show the indexes.") }
 
   private static var limits: [(flag: Flag<Int>, path: WritableKeyPath<NamespaceBudget, Int>)] {
-    let counts = NamespaceUsage.counts.map { name, path in
+    let held: WritableKeyPath<NamespaceBudget, NamespaceUsage> = \.limits
+    let counts = NamespaceUsage.counts.map { name, path -> (Flag<Int>, WritableKeyPath<NamespaceBudget, Int>) in
       (
         Flag<Int>.int("max-" + name.replacing(" ", with: "-"), "Budget: \(name) that it may hold; 0 for no limit."),
-        (\NamespaceBudget.limits).appending(path: path)
+        held.appending(path: path)
       )
     }
     return counts + [(.int("max-writes-per-second", "Budget: writes per second; 0 for no limit."), \.writesPerSecond)]
@@ -140,6 +142,36 @@ enum TenantCommands<Value: ManagedTenant> {
       invocation.console.out("Deleted \(kind) \(name.goQuoted)")
       if !existed { invocation.console.warn("There was no \(kind) \(name.goQuoted) here") }
       return 0
+    }
+  }
+
+  private static var restore: Command {
+    Command(
+      usage: "Usage: consul \(kind) restore [options] NAME FILE",
+      about: """
+        Brings one \(kind) back from a snapshot file, and leaves all others as they are. It adds the keys, tokens, policies, roles,
+        auth methods, config entries and external services that are missing, and replaces nothing, so it can be repeated.
+
+        Sessions, their keys, keys with a TTL, disabled tokens, tokens from logins, peerings and what agents had registered do not come back. Run it in
+        the primary datacenter first, and then in each other one with that datacenter's own snapshot.
+        """,
+      clientFlags: ClientFlags.query, flags: Value.placeFlags + [AgeFlags.identityFile.any]
+    ) { invocation in
+      guard invocation.arguments.count == 2 else {
+        throw CommandFailure("Expected two arguments: the name of a \(kind), and a snapshot file")
+      }
+      let name = invocation.arguments[0]
+      guard let here = try await invocation.resolvedScope() else {
+        throw CommandFailure("The agent has no \(kind)s: set tenancy.enabled")
+      }
+      let file = SnapshotFile(invocation.arguments[1], try AgeFlags.keys(invocation).decryptor())
+      let restore = try TenantRestore(from: file, invocation)
+      if Value.self == Partition.self {
+        try await restore.add(partition: name)
+      } else {
+        try await restore.add(namespace: here.with(namespace: name))
+      }
+      return restore.report(of: "\(kind) \(name.goQuoted)")
     }
   }
 

@@ -1,0 +1,269 @@
+import Basics
+import ConsulClient
+import Model
+import ProconsulACL
+import ProconsulBaseSubjects
+import ProconsulKernel
+import ProconsulStore
+import ProconsulSubjects
+
+/// Writes what a snapshot has of a namespace or partition through the HTTP API, so permissions, budgets and validation apply.
+final class TenantRestore {
+  private let saved: StateSnapshot
+  private let client: ConsulClient
+  private let console: Console
+  /// By the kind of record.
+  private var added: [String: Int] = [:]
+  private var failures = 0
+
+  init(from file: SnapshotFile, _ invocation: Invocation) throws {
+    do {
+      var decoder: SnapshotDecoder? = SnapshotDecoder(Subjects.snapshotFormat)
+      _ = try file.read { try decoder?.consume($0) }
+      let state = try decoder.take()?.finish()
+      if let field = state?.unknownField { throw SnapshotError.unknownField(field) }
+      saved = state?.snapshot ?? StateSnapshot()
+    } catch {
+      throw SnapshotFile.failure(error)
+    }
+    client = try invocation.client()
+    console = invocation.console
+  }
+
+  /// - Returns: the exit code.
+  func report(of title: String) -> Int32 {
+    let rows = added.sorted { $0.key < $1.key }.map { [$0.key, String($0.value)] }
+    console.out(rows.isEmpty ? "Nothing was added." : Columns.render([["Kind", "Added"]] + rows))
+    guard failures == 0 else {
+      console.err("The \(title) is incomplete. Remove the causes of the errors above, and run this command again")
+      return 1
+    }
+    console.out("Restored \(title)")
+    return 0
+  }
+
+  func add(partition name: String) async throws {
+    let scope = Scope(partition: name)
+    guard !scope.isDefault, saved.tables.isWritable(scope), let record = saved.tables.partition(of: scope) else {
+      throw CommandFailure("The snapshot has no partition \(name.goQuoted) besides the default")
+    }
+    try await create(record, with: client.partitions)
+    try await add(saved.tables.in(scope).scopes.filter(saved.tables.isWritable))
+  }
+
+  func add(namespace scope: Scope) async throws {
+    guard !scope.isDefault, saved.tables.isWritable(scope) else {
+      throw CommandFailure("The snapshot has no namespace \"\(scope)\" besides the default")
+    }
+    try await add([scope])
+  }
+
+  private func client(in scope: Scope) -> ConsulClient {
+    client.inPartition(scope.partition).inNamespace(scope.namespace)
+  }
+
+  private func add(_ scopes: [Scope]) async throws {
+    for state in scopes.map(saved.in) {
+      let client = client(in: state.scope)
+      var record = saved.tables.record(of: state.scope)
+      if let defaults = record?.defaults { record?.defaults = state.withCurrentLinks(defaults).byName }
+      if let record, !state.scope.isDefaultNamespace { try await create(record, with: client.namespaces) }
+      try await addAccessControl(of: state, client.acl)
+      // The record of a default namespace links to the policies in it.
+      if let record, state.scope.isDefaultNamespace { try await create(record, with: client.namespaces) }
+    }
+    // Intentions come before the services that they protect.
+    try await addConfigEntries(of: scopes)
+    for state in scopes.map(saved.in) {
+      let client = client(in: state.scope)
+      for entry in state.tables.kv.rows.values.lazy.map(\.value)
+      where entry.session.isEmpty && entry.expirationTime.isUnset {
+        let pair = KVPair(key: entry.key, value: entry.value.bytes, flags: entry.flags)
+        try await attempt("key", entry.key) { try await client.kv.put(pair, if: .index(0)) }
+      }
+      try await addExternalServices(of: state, client)
+    }
+  }
+
+  private func create<Value>(_ record: Value, with endpoint: TenantsEndpoint<Value>) async throws {
+    try await explaining("Error creating the \(Value.kind) \(record.name.goQuoted)") {
+      if let present = try await endpoint.read(record.name), present.createIndex > 0, present.deletedAt == nil {
+        return
+      }
+      try await endpoint.write(record)
+      added[Value.kind, default: 0] += 1
+      // A secondary datacenter gets it from the primary. If that takes longer, the writes into it say so.
+      for _ in 0..<100 {
+        if try await endpoint.read(record.name) != nil { return }
+        try await Task.sleep(for: .milliseconds(100))
+      }
+    }
+  }
+
+  /// The servers give policies and roles new ids, so links go by name. Tokens keep their accessors and secrets.
+  private func addAccessControl(of state: StateSnapshot, _ acl: AccessControlEndpoint) async throws {
+    for var policy in state.aclPolicies().value.map(\.value) {
+      policy.id = ""
+      try await attempt(
+        "policy", policy.name, unless: { try await acl.policy(name: policy.name) != nil },
+        { try await acl.create(policy) })
+    }
+    for var role in state.aclRoles().value {
+      role.id = ""
+      role.policies = role.policies.byName
+      role.templatedPolicies = role.templatedPolicies.byName
+      try await attempt(
+        "role", role.name, unless: { try await acl.role(name: role.name) != nil }, { try await acl.create(role) })
+    }
+    for method in state.aclAuthMethods().value.map(\.value) {
+      try await attempt(
+        "auth method", method.name, unless: { try await acl.authMethod(method.name) != nil },
+        { try await acl.create(method) })
+    }
+    for var rule in state.aclBindingRules().value.map(\.value) {
+      rule.id = ""
+      func isSame(_ other: ACLBindingRule) -> Bool {
+        (other.authMethod, other.selector, other.bindType, other.bindName, other.bindVars) == (
+          rule.authMethod, rule.selector, rule.bindType, rule.bindName, rule.bindVars
+        )
+      }
+      try await attempt(
+        "binding rule", rule.bindName, unless: { try await acl.bindingRules().contains(where: isSame) },
+        { try await acl.create(rule) })
+    }
+    let tokens = state.aclTokens().value.filter {
+      $0.authMethod.isEmpty && !$0.isDisabled && !$0.isExpired(at: WallClock.now())
+    }
+    let present =
+      tokens.isEmpty
+      ? [] : Set(try await explaining("Error listing the tokens") { try await acl.tokens() }.map(\.accessorID))
+    for var token in tokens {
+      token.policies = token.policies.byName
+      token.roles = token.roles.byName
+      token.templatedPolicies = token.templatedPolicies.byName
+      try await attempt(
+        "token", token.accessorID, unless: { present.contains(token.accessorID) }, { try await acl.create(token) })
+    }
+  }
+
+  /// An entry may depend on another, so those that are refused are tried again for as long as any succeeds.
+  private func addConfigEntries(of scopes: [Scope]) async throws {
+    var remaining = scopes.flatMap { scope in
+      saved.in(scope).configEntries(
+        ConfigEntryKind.allCases.filter {
+          !$0.traits.isServerManaged && ($0.traits.isNamespaced || scope.isDefaultNamespace)
+        }
+      ).value
+    }.map(\.asWrittenByUsers)
+    func write(_ entry: ConfigEntry) async throws -> Bool {
+      try await patiently { try await client(in: entry.scope).configEntries.write(entry, ifIndex: 0) }
+    }
+    while true {
+      var refused: [ConfigEntry] = []
+      for entry in remaining {
+        do { if try await write(entry) { added["config entry", default: 0] += 1 } } catch ClientError.unexpectedStatus {
+          refused.append(entry)
+        }
+      }
+      if exchange(&remaining, with: refused).count == refused.count { break }
+    }
+    for entry in remaining {
+      try await attempt("config entry", "\(entry.kind.rawValue)/\(entry.name)") { try await write(entry) }
+    }
+  }
+
+  /// An agent would remove an instance on its node that it does not know.
+  private func addExternalServices(of state: StateSnapshot, _ client: ConsulClient) async throws {
+    for details in state.nodeDetails().value where !details.services.isEmpty {
+      let node = details.node.value
+      guard saved.in(state.scope.defaultNamespace).check(CheckID.serfHealth, node: node.node) == nil else { continue }
+      let present = try await client.perform(APIRequest("GET", "/v1/catalog/node/" + node.node)).json()
+      for service in details.services.map(\.value) {
+        var request = RegisterRequest()
+        request.take(from: node)
+        request.datacenter = ""
+        request.nodeMeta = node.meta
+        request.skipNodeUpdate = true
+        request.service = service
+        request.checks = details.checks.map(\.value).filter {
+          $0.serviceID == service.id || ($0.serviceID.isEmpty && present["Node"] == nil)
+        }
+        let call = APIRequest("PUT", "/v1/catalog/register", body: Array(request.json.utf8))
+        try await attempt(
+          "instance", service.id, unless: { present["Services"]?[service.id] != nil },
+          { try await client.perform(call) })
+      }
+    }
+  }
+
+  private func attempt(
+    _ kind: String, _ name: String, unless exists: () async throws -> Bool, _ create: () async throws -> some Any
+  ) async throws {
+    try await attempt(kind, name) {
+      if try await exists() { return false }
+      _ = try await create()
+      return true
+    }
+  }
+
+  /// Goes on after a refusal, but not without an answer.
+  ///
+  /// - Parameter write: returns false if the record exists.
+  private func attempt(_ kind: String, _ name: String, _ write: () async throws -> Bool) async throws {
+    do {
+      if try await patiently(write) { added[kind, default: 0] += 1 }
+    } catch ClientError.unexpectedStatus(_, let reason) {
+      console.err("Error restoring the \(kind) \(name.goQuoted): \(reason)")
+      failures += 1
+    }
+  }
+
+  /// Keeps to the writes per second of the budget.
+  private func patiently(_ write: () async throws -> Bool) async throws -> Bool {
+    for _ in 0..<100 {
+      do { return try await write() } catch ClientError.unexpectedStatus(429, _) {
+        try await Task.sleep(for: .milliseconds(200))
+      }
+    }
+    return try await write()
+  }
+}
+
+extension [ACLLink] {
+  fileprivate var byName: Self { map { ACLLink(id: "", name: $0.name) } }
+}
+
+extension [ACLTemplatedPolicy] {
+  fileprivate var byName: Self {
+    map { link in
+      var link = link
+      link.templateID = ""
+      return link
+    }
+  }
+}
+
+extension Namespace.Defaults {
+  fileprivate var byName: Self {
+    var defaults = self
+    defaults.policies = policies.byName
+    defaults.roles = roles.byName
+    return defaults
+  }
+}
+
+extension ConfigEntry {
+  /// Without what only the servers may set. Intentions of the older API lose their ids.
+  fileprivate var asWrittenByUsers: ConfigEntry {
+    var entry = self
+    entry.forgetStatus()
+    guard var intentions = entry.as(ServiceIntentions.self) else { return entry }
+    for place in intentions.sources.indices {
+      intentions.sources[place].legacyID = ""
+      intentions.sources[place].legacyMeta = StringMap()
+      intentions.sources[place].legacyCreateTime = nil
+      intentions.sources[place].legacyUpdateTime = nil
+    }
+    return ConfigEntry(intentions)
+  }
+}
