@@ -21,7 +21,10 @@ extension FleetGossip {
       "build": Release.build, "dc": FleetSettings.datacenter, "id": layout.nodeID(ofAgent: number), "role": "node",
       "segment": "", "use_tls": "1", "vsn": "2", "vsn_max": "3", "vsn_min": "2",
     ]
-    if !environment.scope.isDefault { tags["ap"] = environment.scope.partition }
+    if !environment.scope.isDefault {
+      tags["ap"] = environment.scope.partition
+      tags["tenancy"] = "1"
+    }
     let agent = membership.start(
       agent: number, name: layout.name(ofAgent: number), address: NodeAddress(ip, port), tags: tags)
     lives[number] += 1

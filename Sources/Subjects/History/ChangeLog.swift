@@ -25,7 +25,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
   }
 
   /// The bytes of the latest changes that are kept, whichever keys they are of.
-  var assuredSize: Int { gaps.isEmpty ? rule.sizeLimit : rule.sizeLimit / (2 * HeaviestKeys.share) }
+  var assuredSize: Int { Change.hasKeysOfUsers ? rule.sizeLimit / (2 * HeaviestKeys.share) : rule.sizeLimit }
 
   // MARK: Adding and dropping
 

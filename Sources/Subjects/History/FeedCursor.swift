@@ -49,18 +49,21 @@ package struct FeedCursor: Sendable, Equatable {
     }
     var room = PageRoom(count: count)
     var hidden = 0
+    // The reader has to move on before a heavy key that it does not see leaves a gap.
+    var hiddenRoom = log.assuredSize / 2
     var last: UInt64 = 0
     var lastShown: UInt64 = 0
     log.forEachChange(of: keys, after: after) { row in
       let change = row.value
       let isShown = admits(change, &page)
       let beginsTransaction = change.index != last
-      let isOverLimit = isShown ? room.isFull : hidden >= Self.hiddenMax
+      let isOverLimit = isShown ? room.isFull : hidden >= Self.hiddenMax || hiddenRoom <= 0
       page.hasMore = beginsTransaction && isOverLimit
       if page.hasMore { return false }
       last = change.index
       guard isShown else {
         hidden += 1
+        hiddenRoom -= change.size
         return true
       }
       room.take(bytes: change.shownSize)

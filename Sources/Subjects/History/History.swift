@@ -108,7 +108,7 @@ package struct History<Change: LoggedChange>: Sendable {
       let kept = row ?? Row(change())
       row = kept
       logs[position].append(kept)
-      smallestLimit = min(smallestLimit, logs[position].assuredSize)
+      smallestLimit = min(smallestLimit, logs[position].rule.sizeLimit)
     }
     bytesSinceBookmark += row?.value.size ?? 0
     return bytesSinceBookmark > smallestLimit / 2 && moveBookmark(to: index)

@@ -78,7 +78,8 @@ package struct CatalogCheckup {
 
   private var goneAgents: [Diagnosis.Finding] {
     abandoned.map { node in
-      let instances = node.services.isEmpty ? "none" : node.services.map(\.id).sorted().joined(separator: ", ")
+      let instances =
+        node.services.isEmpty ? "none" : node.services.map { $0.label($0.id) }.sorted().joined(separator: ", ")
       return Diagnosis.Finding(
         "agent gone", .warning, "The agent of \(node.name) (\(node.address)) is gone. Instances: \(instances).",
         remedy: isServer(node)
@@ -93,7 +94,7 @@ package struct CatalogCheckup {
       node.services.compactMap { service -> (String, String)? in
         let address = service.address.isEmpty ? node.address : service.address
         let isLocal = ["127.0.0.1", "::1", "localhost"].contains(address)
-        return isLocal ? nil : ("\(service.id) at \(address):\(service.defaultPort)", node.name)
+        return isLocal ? nil : ("\(service.label(service.id)) at \(address):\(service.defaultPort)", node.name)
       }
     }
     return shared(instances).map {
@@ -111,7 +112,7 @@ package struct CatalogCheckup {
   }
 
   private var clashes: [Diagnosis.Finding] {
-    shared(nodes.flatMap(\.services).map { ($0.service.folded, $0.service) }).map {
+    shared(nodes.flatMap(\.services).map { ($0.label($0.service.folded), $0.label($0.service)) }).map {
       Diagnosis.Finding(
         "name clash", .warning, "Services differ only in case: \($1).",
         remedy: "Lookups return them together, while ACL rules tell them apart. Register them under one spelling.")
@@ -128,4 +129,9 @@ package struct CatalogCheckup {
     Dictionary(grouping: pairs, by: \.0).mapValues { Set($0.map(\.1)) }.filter { $1.count > 1 }
       .map { ($0, $1.sorted().joined(separator: ", ")) }.sorted { $0.0 < $1.0 }
   }
+}
+
+extension NodeService {
+  /// Its name or its id, after its namespace unless that is the default.
+  fileprivate func label(_ name: String) -> String { ServiceName(name, in: scope).label(from: scope.defaultNamespace) }
 }

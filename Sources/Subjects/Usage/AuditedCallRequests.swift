@@ -85,7 +85,7 @@ package struct AuditReport: RPCReply, GuardedReply {
   package init() {}
 
   /// Those of several datacenters or namespaces.
-  init(joining parts: [AuditReport]) {
+  package init(joining parts: [AuditReport]) {
     auditsDefaultDeny = parts.first?.auditsDefaultDeny ?? false
     let sums = Dictionary(parts.flatMap(\.calls).map { ($0.ends, $0) }) { one, other in
       var sum = one

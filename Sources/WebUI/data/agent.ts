@@ -94,6 +94,10 @@ export function located(path: string): string {
   return prefix + (isOwnDatacenter() ? scoped : withQuery(scoped, url`dc=${datacenter.value}`));
 }
 
+/** A count or a verdict, with the namespace that it is limited to. */
+export const inNamespace = (text: string): string =>
+  hasNamespaces && !["", "*"].includes(namespace.value) ? `${text} in namespace ${namespace.value}` : text;
+
 export const isOtherPartition = (name?: string): boolean => hasNamespaces && !!name && name !== partition.value;
 
 /** A name as the current namespace writes it: `NAMESPACE/NAME` or `PARTITION/NAMESPACE/NAME` if it is of another. */

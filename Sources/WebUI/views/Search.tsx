@@ -1,10 +1,11 @@
 import { useEffect, useMemo, useState } from "react";
-import { hasACLs, url } from "../data/agent";
+import { hasACLs, inNamespace, url } from "../data/agent";
 import { Live, useLive } from "../data/live";
 import { ACLPolicy, ACLRole, ACLToken, CatalogNode, InstanceMatch, Intention } from "../data/schema";
 import { count, dotted, matching } from "../data/text";
 import { List, Row } from "../parts/List";
 import { Notice } from "../parts/Loaded";
+import { OtherNamespaces, useElsewhere } from "../parts/OtherNamespaces";
 import { Page } from "../parts/Page";
 import { SearchField } from "../parts/SearchedList";
 import { page, useParameter } from "../shell/route";
@@ -137,6 +138,13 @@ function useMatches<Item>(source: Source<Item>, search: string): Matches {
   return { plural: source.plural, live: path ? live : { value: null }, rows };
 }
 
+function ServicesElsewhere({ search }: { search: string }): JSX.Element {
+  const elsewhere = useElsewhere<InstanceMatch[]>(url`/v1/internal/ui/instances?stale&search=${search}`, (found) =>
+    found.map(({ Namespace, Service }) => ({ namespace: Namespace, text: Service })),
+  );
+  return <OtherNamespaces of={elsewhere} path={["services"]} />;
+}
+
 /** One search for everything that has a name. */
 export function Search(): JSX.Element {
   const search = useSettled(useParameter("filter")[0].trim());
@@ -171,7 +179,7 @@ export function Search(): JSX.Element {
       title="Search"
       summary={
         search && !isLoading
-          ? count(rows.length, "match", "matches")
+          ? inNamespace(count(rows.length, "match", "matches"))
           : "Services, addresses, IDs, metadata, nodes, keys, entries and tokens."
       }
     >
@@ -184,9 +192,16 @@ export function Search(): JSX.Element {
           items={rows}
           id={({ to, name, detail }) => dotted(to, name, detail)}
           row={(row) => row}
-          empty={isLoading ? <p className="notice loading muted">Loading…</p> : <Notice title="Nothing matches" />}
+          empty={
+            isLoading ? (
+              <p className="notice loading muted">Loading…</p>
+            ) : (
+              <Notice title={inNamespace("Nothing matches")} />
+            )
+          }
         />
       )}
+      {search && <ServicesElsewhere search={search} />}
       {Object.entries(notes).map(
         ([note, kinds]) =>
           kinds && (

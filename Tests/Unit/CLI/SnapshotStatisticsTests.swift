@@ -28,7 +28,7 @@ import Testing
     stream.mapHeader(0)
     let statistics = SnapshotStatistics(groupsKeys: true, depth: 2, prefix: "dir/")
     var reader = SnapshotRecordReader()
-    try stream.bytes.withUnsafeBytes { try reader.consume($0) { statistics.add($0) } }
+    try stream.bytes.withUnsafeBytes { try reader.consume($0) { try statistics.add($0) } }
     try reader.finish { _ in }
     let lines = statistics.table.split(separator: "\n").map { $0.split(separator: " ").map(String.init) }
     let total = SnapshotStatistics.byteSize(stream.bytes.count)

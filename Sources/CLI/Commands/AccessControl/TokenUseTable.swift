@@ -19,6 +19,7 @@ struct TokenUseTable {
     let request = APIRequest("GET", "/v1/acl/token-uses", invocation.queryOptions)
     let all = try await invocation.record(TokenUses.self, request, orFail: "Failed to retrieve the last uses")
     all.gaps.warn(on: invocation.console)
+    await invocation.noteOtherScopes()
     let uses = Dictionary(all.uses.map { ($0.accessorID, $0) }) { first, _ in first }
     rows = tokens.map { ($0, uses[$0.accessorID]) }.sorted { $0.1?.hour ?? Timestamp() < $1.1?.hour ?? Timestamp() }
     guard let age = invocation[Self.unusedFor] else { return }

@@ -24,15 +24,19 @@ enum DoctorCommand {
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let isJSON = try ReportFormat.isJSON(invocation)
-      let client = try invocation.quietClient()
+      let client = try await explaining("Error reading the catalog") { try await invocation.acrossNamespaces() }
+        .quietClient()
       var checkup = try await explaining("Error reading the catalog") { try await read(client, invocation.console) }
       let removable = invocation[clean] ? checkup.abandoned.filter { !checkup.isServer($0) } : []
+      if !removable.isEmpty, ![nil, "*", Scope.defaultName].contains(invocation.namedScope.namespace) {
+        throw CommandFailure("-clean removes nodes with the instances of all namespaces: name no namespace")
+      }
       let members = Set(checkup.members.map(\.name))
       for node in removable {
         try await explaining("Error removing \(node.name)") {
           // While gossip knows the member, the leader would register it again.
           if members.contains(node.name) { try await client.agent.forceLeave(node.name, prune: true) }
-          try await client.catalog.deregister(node: node.name)
+          try await client.inNamespace("").catalog.deregister(node: node.name)
         }
         if !isJSON { invocation.console.out("Removed \(node.name) with \(node.services.count) instances.") }
       }
@@ -43,6 +47,7 @@ enum DoctorCommand {
         diagnosis.findings.isEmpty
         ? "No problems on \(checkup.nodes.count) nodes." : DiagnosisCommands.text(of: diagnosis)
       invocation.console.out(isJSON ? try Dynamic(json: Array(diagnosis.json.utf8)).prettyText : text)
+      try? await invocation.acrossNamespaces().noteOtherScopes()
       return diagnosis.findings.isEmpty ? 0 : 1
     }
   }

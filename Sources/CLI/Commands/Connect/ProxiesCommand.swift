@@ -18,9 +18,9 @@ enum ProxiesCommand {
       clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [ReportFormat.flag.any, filter.any]
     ) { invocation in
       let isJSON = try ReportFormat.isJSON(invocation)
-      let client = try invocation.client()
+
       let proxies = try await explaining("Error listing the proxies") {
-        try await client.mesh.connectedProxies(matching: invocation[filter])
+        try await invocation.acrossNamespaces().client().mesh.connectedProxies(matching: invocation[filter])
       }
       if isJSON {
         invocation.console.out(Dynamic.array(proxies).prettyText)
@@ -35,7 +35,9 @@ enum ProxiesCommand {
     let rows = proxies.map { proxy in
       let resources = (proxy["Resources"]?.array ?? []).map { "\($0["Count"]?.int ?? 0) \($0["Type"]?.string ?? "")" }
       let program = proxy["BuiltIn"] == true ? "built-in" : proxy["EnvoyVersion"]?.string ?? ""
-      return ["ID", "Service", "Kind"].map { proxy[$0]?.string ?? "" } + [
+      let scope = Scope.default.with(namespace: proxy["Namespace"]?.string ?? "")
+      return ["ID", "Service"].map { ServiceName(proxy[$0]?.string ?? "", in: scope).label } + [
+        proxy["Kind"]?.string ?? "",
         program, state(of: proxy), resources.joined(separator: ", "),
       ]
     }

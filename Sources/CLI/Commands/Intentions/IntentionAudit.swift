@@ -19,7 +19,8 @@ enum IntentionAudit {
       usage: "Usage: consul intention audit [options]",
       about: """
         Lists the calls that the denials in audit mode would cut. Proxies let those calls pass, and report them. If the
-        list may be incomplete, a warning says why, and the exit code is 2.
+        list may be incomplete, a warning says why, and the exit code is 2. It covers all namespaces and partitions
+        that the token can see, unless one is named.
 
             $ consul intention audit -start
             $ consul intention create -deny -audit web db
@@ -38,7 +39,9 @@ enum IntentionAudit {
         try await explaining("Error changing the mesh entry") {
           try await auditDefaultDeny(invocation[start], invocation.client())
         }
-        invocation.console.out("Default deny is \(invocation[start] ? "in" : "not in") audit mode.")
+        let place =
+          (try? await invocation.resolvedScope()).map { " in all namespaces of partition \($0.partition)" } ?? ""
+        invocation.console.out("Default deny is \(invocation[start] ? "in" : "not in") audit mode\(place).")
         return 0
       }
       var report = try await Self.report(invocation)
@@ -65,8 +68,20 @@ enum IntentionAudit {
   }
 
   private static func report(_ invocation: Invocation) async throws -> AuditReport {
-    var report = try await invocation.record(
-      AuditReport.self, APIRequest("GET", path, invocation.queryOptions), orFail: "Error listing the audited calls")
+    let failure = "Error listing the audited calls"
+    var parts: [AuditReport] = []
+    var unaudited: [String] = []
+    for part in try await explaining(failure, { try await invocation.acrossPartitions() }) {
+      parts.append(
+        try await part.record(AuditReport.self, APIRequest("GET", path, invocation.queryOptions), orFail: failure))
+      if parts.last?.auditsDefaultDeny == false { unaudited.append(part.namedScope.partition ?? "") }
+    }
+    var report = parts.count == 1 ? parts[0] : AuditReport(joining: parts)
+    if !unaudited.isEmpty, unaudited.count < parts.count {
+      report.auditsDefaultDeny = true
+      report.gaps.caveats.append(
+        "Default deny is not in audit mode in these partitions: \(unaudited.joined(separator: ", "))")
+    }
     if let age = invocation[since] { report.calls.removeAll { WallClock.now().since($0.last) > age } }
     return report
   }

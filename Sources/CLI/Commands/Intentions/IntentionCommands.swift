@@ -58,6 +58,7 @@ enum IntentionCommands {
       let intentions = try await explaining("Failed to retrieve the intentions list") {
         try await client.intentions.list(invocation.queryOptions)
       }
+      await invocation.noteOtherScopes()
       if intentions.isEmpty { throw CommandFailure("There are no intentions.", code: 2) }
       let rows = intentions.map {
         [$0.id, $0.shownEnds.source, $0.shownAction, $0.shownEnds.destination, String($0.precedence)]

@@ -36,12 +36,7 @@ extension SnapshotCommands {
       return console.out(line(SnapshotRecordReader.name(ofType: type), try json(type, element.value), in: scope))
     }
     let contents = try NamespaceContents(messagePack: element.value)
-    if contents.scope.isDefault { return }
-    var records = SnapshotRecordReader.withoutHeader
-    try contents.records.bytes.withUnsafeBytes {
-      try records.consume($0) { try show($0, in: contents.scope, on: console) }
-    }
-    try records.finish { try show($0, in: contents.scope, on: console) }
+    try contents.forEachRecord { try show($0, in: contents.scope, on: console) }
   }
 
   private static func line(_ type: String, _ data: String, in scope: Scope = .default) -> String {
@@ -60,5 +55,14 @@ extension SnapshotCommands {
     case 22: return try SnapshotValue.wrappedEntry(bytes)
     default: return try SnapshotValue.json(bytes)
     }
+  }
+}
+
+extension NamespaceContents {
+  func forEachRecord(_ body: (SnapshotRecordReader.Element) throws -> Void) throws {
+    if scope.isDefault { return }
+    var reader = SnapshotRecordReader.withoutHeader
+    try records.bytes.withUnsafeBytes { try reader.consume($0, body) }
+    try reader.finish(body)
   }
 }

@@ -1,5 +1,6 @@
 import Model
 import ProconsulAWS
+import ProconsulKernel
 import ProconsulSnapshotArchive
 
 extension SnapshotCommands {
@@ -25,7 +26,7 @@ extension SnapshotCommands {
       let statistics = SnapshotStatistics(
         groupsKeys: invocation[details], depth: invocation[depth], prefix: invocation[filter])
       do {
-        statistics.metadata = try file.records { statistics.add($0) }
+        statistics.metadata = try file.records { try statistics.add($0) }
       } catch {
         throw SnapshotFile.failure(error)
       }
@@ -63,22 +64,36 @@ final class SnapshotStatistics {
     self.prefix = prefix
   }
 
-  /// Counts one record. The header is counted with the first one.
-  func add(_ element: SnapshotRecordReader.Element) {
+  /// Counts one record, or those of a namespace that it wraps. The header is counted with the first one.
+  func add(_ element: SnapshotRecordReader.Element) throws {
     total += element.size
     guard let type = element.type else { return }
-    let size = types.isEmpty ? total : element.size
+    var size = types.isEmpty ? total : element.size
+    if type == SnapshotRecord.namespaceContents {
+      let contents = try NamespaceContents(messagePack: element.value)
+      try contents.forEachRecord { inner in
+        size -= inner.size
+        count(inner, size: inner.size, in: contents.scope)
+      }
+    }
+    count(element, size: size, in: .default)
+  }
+
+  private func count(_ element: SnapshotRecordReader.Element, size: Int, in scope: Scope) {
+    guard let type = element.type else { return }
     let name = SnapshotRecordReader.name(ofType: type)
     types[name, default: Entry(name: name)].count += 1
     types[name]?.sum += size
-    if groupsKeys, type == 2, let entry = try? KVEntry(messagePack: element.value) { add(key: entry.key, size: size) }
+    if groupsKeys, type == 2, let entry = try? KVEntry(messagePack: element.value) {
+      add(key: entry.key, size: size, in: scope)
+    }
   }
 
-  private func add(key: String, size: Int) {
+  private func add(key: String, size: Int, in scope: Scope) {
     guard key.hasPrefix(prefix) else { return }
     keyTotal += size
     let parts = key.split(separator: "/", omittingEmptySubsequences: false)
-    let group = parts.prefix(max(depth, 1)).joined(separator: "/")
+    let group = (scope.isDefault ? "" : "\(scope): ") + parts.prefix(max(depth, 1)).joined(separator: "/")
     keys[group, default: Entry(name: group)].count += 1
     keys[group]?.sum += size
   }

@@ -1,4 +1,4 @@
-import { agent, read, token, url } from "../../data/agent";
+import { agent, hasNamespaces, namespace, read, token, url } from "../../data/agent";
 import { ACLAuthMethod, ACLBindingRule, ACLToken } from "../../data/schema";
 import { authored, dotted, json } from "../../data/text";
 import { Code } from "../../parts/Code";
@@ -55,7 +55,8 @@ export const authMethods = collection<ACLAuthMethod, Draft>({
     <Users
       fate="will be deleted with it"
       paths={{
-        token: url`/v1/acl/tokens?authmethod=${Name}`,
+        token:
+          url`/v1/acl/tokens?authmethod=${Name}` + (hasNamespaces ? url`&ns=*&authmethod-ns=${namespace.value}` : ""),
         "binding rule": url`/v1/acl/binding-rules?authmethod=${Name}`,
       }}
     />

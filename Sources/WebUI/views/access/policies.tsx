@@ -6,6 +6,7 @@ import { Code } from "../../parts/Code";
 import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { collection, Users } from "./collection";
+import { Defaulting, linkedFate } from "./Defaulting";
 import { isBuiltIn, ownAccessWarnings } from "./guards";
 import { Rule, RuleRows, rulesText } from "./rules";
 
@@ -114,9 +115,12 @@ export const policies = collection<ACLPolicy, Draft>({
     </>
   ),
   Dependents: ({ stored: { ID } }) => (
-    <Users
-      fate="will lose it"
-      paths={{ token: url`/v1/acl/tokens?policy=${ID}`, role: url`/v1/acl/roles?policy=${ID}` }}
-    />
+    <>
+      <Defaulting kind="policy" id={ID} />
+      <Users
+        fate={linkedFate}
+        paths={{ token: url`/v1/acl/tokens?policy=${ID}`, role: url`/v1/acl/roles?policy=${ID}` }}
+      />
+    </>
   ),
 });

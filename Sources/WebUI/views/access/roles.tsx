@@ -4,6 +4,7 @@ import { authored, dotted } from "../../data/text";
 import { Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { collection, Users } from "./collection";
+import { Defaulting, linkedFate } from "./Defaulting";
 import { grantLinks, GrantsDraft, GrantsForm, grantTexts, settled } from "./Grants";
 import { ownAccessWarnings } from "./guards";
 
@@ -39,5 +40,10 @@ export const roles = collection<ACLRole, Draft>({
       <GrantsForm grants={draft} set={set} />
     </>
   ),
-  Dependents: ({ stored: { ID } }) => <Users fate="will lose it" paths={{ token: url`/v1/acl/tokens?role=${ID}` }} />,
+  Dependents: ({ stored: { ID } }) => (
+    <>
+      <Defaulting kind="role" id={ID} />
+      <Users fate={linkedFate} paths={{ token: url`/v1/acl/tokens?role=${ID}` }} />
+    </>
+  ),
 });

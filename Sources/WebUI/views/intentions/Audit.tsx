@@ -1,11 +1,13 @@
-import { agent, read } from "../../data/agent";
+import { agent, inNamespace, read } from "../../data/agent";
 import { useLive } from "../../data/live";
 import { destinationOf, originOf, sourceOf } from "../../data/records";
 import { AuditedCall, AuditReport } from "../../data/schema";
 import { clock, count, dotted, listed, matching } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
+import { Warnings } from "../../parts/Form";
 import { Gaps } from "../../parts/Gaps";
 import { Loaded } from "../../parts/Loaded";
+import { OtherNamespaces, useElsewhere } from "../../parts/OtherNamespaces";
 import { Page } from "../../parts/Page";
 import { Plan, PlannedForm, Step } from "../../parts/Review";
 import { SearchedList } from "../../parts/SearchedList";
@@ -37,6 +39,9 @@ async function switching(isOn: boolean): Promise<Plan> {
 /** Who would be cut by the denials in audit mode. */
 export function Audit(): JSX.Element {
   const live = useLive<AuditReport>(path);
+  const elsewhere = useElsewhere<AuditReport>(path, ({ Calls }) =>
+    Calls.map((call) => ({ namespace: call.DestinationNS, text: title(call) })),
+  );
   const [search] = useParameter("filter");
   const isOn = !!live.value?.AuditDefaultDeny;
   const found = matching(live.value?.Calls ?? [], search, title);
@@ -62,7 +67,7 @@ export function Audit(): JSX.Element {
               empty={
                 report?.Caveats || report?.SilentAgents || report?.MissingDatacenters
                   ? "The list is empty, but may be incomplete."
-                  : "No reported call would be cut."
+                  : `${inNamespace("No reported call would be cut")}.`
               }
               row={(call) => ({
                 to: originOf(call)
@@ -82,6 +87,8 @@ export function Audit(): JSX.Element {
                 done={() => undefined}
               />
             )}
+            <OtherNamespaces of={elsewhere} path={["intentions", "audit"]} />
+            <Warnings texts={elsewhere.gaps} />
             {(isOn || agent.intentions !== "deny") && (
               <IfAllowed right={["mesh"]}>
                 <PlannedForm

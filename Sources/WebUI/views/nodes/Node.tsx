@@ -1,4 +1,4 @@
-import { datacenter, url } from "../../data/agent";
+import { datacenter, hasNamespaces, inNamespace, url } from "../../data/agent";
 import { healthOf, reason, worstCheck, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { defaultPort } from "../../data/records";
@@ -41,7 +41,7 @@ function NodeInstances({ node }: { node: NodeDetails }): JSX.Element {
       text={(one) => dotted(one.ID, one.Service, ...(one.Tags ?? []))}
       needs={[["service"]]}
       health={(one) => healthOf(checks(one))}
-      empty="Nothing is registered on this node."
+      empty={`${inNamespace("Nothing is registered on this node")}.`}
       row={(one) => ({
         to: instancePage(one.Service, node.Node, one.ID),
         name: one.ID,
@@ -107,7 +107,7 @@ export function NodePage({ name, tab }: { name: string; tab: string }): JSX.Elem
     <Page
       title={name}
       back={["Nodes", page("nodes")]}
-      summary={node && dotted(node.Address, count(node.Services.length, "instance"), node.ID)}
+      summary={node && dotted(node.Address, inNamespace(count(node.Services.length, "instance")), node.ID)}
       call={{ path: url`/v1/catalog/node/${name}`, cli: ["catalog services", `-node=${name}`] }}
       actions={
         node &&
@@ -123,7 +123,8 @@ export function NodePage({ name, tab }: { name: string; tab: string }): JSX.Elem
                 body: { Datacenter: datacenter.value, Node: name },
               }}
             >
-              Its {count(node.Services.length, "instance")}, its checks and its sessions go with it.
+              Its {hasNamespaces ? "instances in all namespaces" : count(node.Services.length, "instance")}, its checks
+              and its sessions go with it.
             </Removal>
           </IfAllowed>
         )

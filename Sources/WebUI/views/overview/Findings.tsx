@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { agent, isOwnDatacenter } from "../../data/agent";
+import { agent, hasNamespaces, isOwnDatacenter } from "../../data/agent";
 import { worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health } from "../../data/records";
@@ -22,7 +22,10 @@ const healthOf = ({ Status }: Finding): Health => (Status === "warning" ? "warni
 export function useExamination(): Examination {
   const isOwn = isOwnDatacenter();
   const servers = useLive<Diagnosis>(isOwn ? "/v1/operator/diagnose" : undefined, "seldom");
-  const catalog = useLive<Diagnosis>(isOwn ? "/v1/internal/ui/catalog-doctor?stale" : undefined, "rarely");
+  const catalog = useLive<Diagnosis>(
+    isOwn ? `/v1/internal/ui/catalog-doctor?stale${hasNamespaces ? "&ns=*" : ""}` : undefined,
+    "rarely",
+  );
   if (!isOwn)
     return { findings: [], isKnown: true, gaps: [`${agent.node} cannot examine the servers of another datacenter.`] };
   const gaps = Object.entries({ "The servers are": servers, "The catalog is": catalog }).flatMap(

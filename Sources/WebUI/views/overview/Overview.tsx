@@ -1,16 +1,17 @@
 import { useMemo } from "react";
-import { leaderlessSince, outage } from "../../data/agent";
+import { inNamespace, leaderlessSince, outage } from "../../data/agent";
 import { causesOf } from "../../data/causes";
 import { checkHealth } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health } from "../../data/records";
 import { useMissing } from "../../data/rights";
-import { CatalogNode } from "../../data/schema";
+import { CatalogNode, HealthProblem } from "../../data/schema";
 import { useStore } from "../../data/store";
-import { count, dotted, hostPort } from "../../data/text";
+import { count, dotted, hostPort, listed } from "../../data/text";
 import { useTrouble } from "../../data/trouble";
 import { List } from "../../parts/List";
 import { Loaded } from "../../parts/Loaded";
+import { OtherNamespaces, useElsewhere } from "../../parts/OtherNamespaces";
 import { Page, Section } from "../../parts/Page";
 import { Empty } from "../../parts/SearchedList";
 import { healthWords, Status } from "../../parts/Status";
@@ -62,11 +63,24 @@ function ServerTally({ nodes }: { nodes?: CatalogNode[] | null }): JSX.Element {
   );
 }
 
+function failing(problems: HealthProblem[]): { namespace?: string; text: string }[] {
+  return problems
+    .filter(({ Check }) => checkHealth(Check) !== "maintenance")
+    .flatMap(({ Check, Instances }) => {
+      const state = healthWords[checkHealth(Check)];
+      if (!Instances.length) return [{ text: `node ${Check.Node} ${state}` }];
+      return Instances.map(({ Namespace, Service }) => ({ namespace: Namespace, text: `${Service} ${state}` }));
+    });
+}
+
 export function Overview(): JSX.Element {
   const trouble = useTrouble();
   const services = useServices(trouble);
   const nodes = useLive<CatalogNode[]>("/v1/catalog/nodes?stale", "seldom").value;
-  const { findings, gaps, isKnown } = useExamination();
+  const { findings, ...examination } = useExamination();
+  const elsewhere = useElsewhere("/v1/internal/ui/problems?stale", failing);
+  const gaps = [...examination.gaps, ...elsewhere.gaps];
+  const isKnown = examination.isKnown && elsewhere.isKnown;
   const missing = useMissing("read", instanceRights);
   const [isLeaderless, isGone] = [!!useStore(leaderlessSince), !!useStore(outage)];
   const states = useMemo(
@@ -94,6 +108,7 @@ export function Overview(): JSX.Element {
     if (isLeaderless) return "There is no leader";
     if (failures.length)
       return dotted(headline(failures[0], sizes), failures.length > 1 && count(failures.length - 1, "more cause"));
+    if (elsewhere.found.length) return `Checks fail in ${listed(elsewhere.found.map(({ label }) => label))}`;
     if (findings.length) return `${count(findings.length, "finding needs", "findings need")} attention`;
     if (!trouble.isKnown || !isKnown || !missing || !services.value?.length) return undefined;
     return gaps.length || missing.length || services.isFiltered
@@ -108,9 +123,10 @@ export function Overview(): JSX.Element {
           <Causes label="causes" causes={failures} sizes={sizes} />
         </Section>
       )}
+      <OtherNamespaces of={elsewhere} path={["overview"]} />
       <div className="tallies">
         <Tally
-          title="Services"
+          title={inNamespace("Services")}
           to={page("services")}
           states={services.value?.map((service) => trouble.ofService(service).health)}
         />
@@ -133,7 +149,7 @@ export function Overview(): JSX.Element {
                     ? "Loading…"
                     : isLeaderless
                       ? "No check had failed when there was still a leader."
-                      : "No check fails."}
+                      : `${inNamespace("No check fails")}.`}
                 </p>
               )}
               {planned.length > 0 && (

@@ -16,6 +16,7 @@ const precedingMax = 5;
 const causes: Record<string, string> = {
   agent: "from its agent",
   gossip: "seen by gossip",
+  replication: "from the primary datacenter",
   maintenance: "central maintenance",
   session: "a session ended",
 };

@@ -67,7 +67,7 @@ import Testing
     "DELETE /v1/operator/throttles", "PUT /v1/operator/state/repair", "PUT /v1/connect/intentions/audit",
     "POST /v1/agent/connect/audit", "PUT /v1/operator/accept-cluster",
     "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/", "PUT /v1/partition", "PUT /v1/partition/",
-    "DELETE /v1/partition/",
+    "DELETE /v1/partition/", "PUT /v1/partition-key/",
   ]
 
   /// Routes that need no permission of their own.
@@ -277,6 +277,7 @@ import Testing
     "PUT /v1/namespace": [Case(body: #"{"Name": "new"}"#, needs: [.operatorWrite], hasNamespaces: true)],
     "PUT /v1/namespace/": [Case(path: "secret", body: "{}", needs: [.operatorWrite], hasNamespaces: true)],
     "DELETE /v1/namespace/": [Case(path: "secret", needs: [.operatorWrite], hasNamespaces: true)],
+    "PUT /v1/partition-key/": [Case(path: "secret?step=install", needs: [.operatorWrite], hasNamespaces: true)],
     "GET /v1/partitions": [Case(needs: [.operatorRead], refusal: .hidden, hasNamespaces: true)],
     "GET /v1/partition/": [Case(path: "secret", needs: [.operatorRead], refusal: .status(404), hasNamespaces: true)],
     "PUT /v1/partition": [Case(body: #"{"Name": "new"}"#, needs: [.operatorWrite], hasNamespaces: true)],
@@ -506,7 +507,9 @@ import Testing
     let backend = client.backend
     if hasNamespaces {
       backend.apply(Command(NamespaceCommand(.set, Namespace(name: "secret"))))
-      backend.apply(Command(PartitionCommand(.set, Partition(name: "secret"))))
+      var partition = Partition(name: "secret")
+      partition.gossipKey = Partition.randomGossipKey()
+      backend.apply(Command(PartitionCommand(.set, partition)))
     }
     var request = RegisterRequest()
     (request.id, request.node, request.address) = (Self.node, "other", "192.0.2.2")

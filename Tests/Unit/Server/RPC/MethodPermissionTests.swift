@@ -61,6 +61,7 @@ import Testing
     "Intention.AuditAllow", "Intention.AuditBlindSpot", "Internal.AssignManualServiceVIPs",
     "FederationState.Apply", "Operator.AcceptCluster",
     "Operator.CompareStates", "Namespace.Write", "Namespace.Delete", "Partition.Write", "Partition.Delete",
+    "Partition.RotateKey",
   ]
 
   private static func read<Query: ReadQuery>(
@@ -344,6 +345,8 @@ import Testing
     read([.nodeWrite("secret")], .denied) { _ in PartitionGossipKey(node: "secret") },
     write([.operatorWrite], failure: "tenancy.enabled") { _ in PartitionWrite(partition: Partition(name: "secret")) },
     write([.operatorWrite]) { _ in PartitionDelete(name: "secret") },
+    write([.operatorWrite], failure: "gossip key of its own") { _ in PartitionKeyRotate(name: "secret") },
+    open(DeletedNamespaces.method), open(NamespaceIdentity.method),
     plain("Operator.ServerHealth", [.operatorRead], DCSpecificRequest()),
     plain("Operator.AutopilotState", [.operatorRead], DCSpecificRequest()),
     // There is no gossip in these tests.

@@ -116,6 +116,9 @@ import Testing
       "a config entry with a JWT requirement at an API gateway", "a key with a TTL", "a rollback with a condition",
       "a check that expects a status or a text", "a namespace", "an admin partition", "a sameness group",
       "a glob rule", "a policy template", "a disabled token", "recording a token", "a denial in audit mode",
+      "a limit on tokens or config entries", "telling a deleted namespace from a lost one",
+      "a namespace that is shared with a peer", "a prepared query across namespaces",
+      "rotating the gossip key of a partition",
     ]
     for (build, unknown) in [(Release.build, Set<String>()), ("2.1.0:abcdef01", own)] {
       let software = try #require(ServerSoftware(build: build))
