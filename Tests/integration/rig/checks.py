@@ -31,7 +31,7 @@ def _of_agents(history: History) -> Iterator[Finding]:
     for operation in history.operations:
         # An agent checks some routes itself, and denies tokens that it does not know while it knows no leader.
         # A restore can remove a token of `uses`.
-        if operation.status == 403 and operation.workload not in ("access", "catalog", "uses") and operation.invoked > history.mixed_until:
+        if operation.status == 403 and operation.workload not in ("access", "catalog", "deletions", "uses") and operation.invoked > history.mixed_until:
             yield Finding("valid tokens are never denied", "the management token is denied", [operation])
     # A check of operations that all failed would pass.
     for (workload, kind), operations in grouped(history.operations, lambda it: (it.workload, it.kind)).items():

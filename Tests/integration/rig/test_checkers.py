@@ -76,6 +76,9 @@ RECORDS = {
     "another team's value": ([op("namespaces", "read", 1, ["blue c.1"], namespace="red", mode="stale")], "namespaces stay apart"),
     "a write after a deletion": (
         [op("namespaces", "delete", 1, namespace="n"), op("namespaces", "write", 2, namespace="n")], "a deleted namespace stays empty"),
+    "a feed that outlives its namespace": (
+        [op("deletions", "register", 1, namespace="n"), op("deletions", "delete", 2, namespace="n"),
+         op("deletions", "watch", 60, False, namespace="n", view="keys")], "a deletion reaches agents, watchers and feeds"),
     "a lost write": ([write(1, "x"), read(2, None)], "keys are linearizable"),
     "a write without an answer that comes late": ([write(1, "x", outcome=Outcome.UNKNOWN), read(2, None), read(3, "x")], None),
     "a refused write that is read": ([write(1, "x", outcome=Outcome.REFUSED), read(3, "x")], "keys are linearizable"),

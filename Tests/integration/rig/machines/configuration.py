@@ -39,7 +39,7 @@ class Configuration:
             "disable_update_check": True,
             "limits": {"http_max_conns_per_client": 2000},
         }
-        if "namespaces" in plan.workloads:
+        if {"namespaces", "deletions"} & set(plan.workloads):
             self._options["tenancy"] = {"enabled": True}
         self._server_options = {
             "autopilot": {"cleanup_dead_servers": plan.random("autopilot").random() < 0.5, "server_stabilization_time": "1s"},

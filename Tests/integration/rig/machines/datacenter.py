@@ -42,6 +42,9 @@ class Datacenter:
         certificates = folder / "certificates"
         certificates.mkdir()
         configuration = Configuration(plan, binaries.current, certificates, hosts[:plan.servers], hosts[plan.servers:])
+        self._configuration = configuration
+        self._folder = folder
+        self._guests: list[Machine] = []
         names = [f"server-{number + 1}" for number in range(plan.servers)] + [f"client-{number + 1}" for number in range(CLIENTS)]
         self.machines = [Machine(configuration.agent(binaries.current, name, host), host, folder, record)
                          for name, host in zip(names, hosts, strict=True)]
@@ -69,8 +72,17 @@ class Datacenter:
         for machine in self.machines:
             machine.disk.flush()
 
+    def join(self, partition: str) -> Machine:
+        """Starts a client agent in an admin partition. Faults hit its servers, and its workload may kill it."""
+        host = Host(len(self.machines) + len(self._guests) + 1)
+        agent = self._configuration.agent(self.binaries.current, f"client-{partition}", host)
+        agent.config |= {"partition": partition, "retry_interval": "1s"}
+        self._guests.append(machine := Machine(agent, host, self._folder, self.record))
+        machine.start()
+        return machine
+
     def close(self) -> None:
-        for machine in self.machines:
+        for machine in self.machines + self._guests:
             machine.agent.close()
 
     def insist(self, method: str, path: str, body: object = None, at: Machine | None = None) -> Any:
