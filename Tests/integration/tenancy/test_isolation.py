@@ -121,7 +121,10 @@ def test_reads_stay_with_their_team_also_after_a_restart_and_a_restore(cluster, 
     wait_until_passes("all is back after the restart", none)
     stored = [route for route in reads(teams[0]) if not route.pattern.startswith("/v1/agent/") and route.pattern not in FEEDS]
     agent.call("DELETE", f"/v1/{teams[0].level}/{teams[0].name}")
+    host = teams[0].agent or agent
+    wait_until("its agent has noticed", lambda: "its namespace was deleted" in host.log.read_text())
     agent.put("/v1/snapshot", archive)
+    wait_until_passes("its service registers again", lambda: host.put(f"/v1/agent/service/register?{teams[0].scope}", teams[0].local_service()))
     for route in stored:
         for own, other in teams, reversed(teams):
             text = ask(agent, route, own, token=own.token).text

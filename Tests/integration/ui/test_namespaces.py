@@ -106,3 +106,28 @@ def test_the_administrator_of_a_partition_lands_in_it_and_makes_a_namespace(brow
     browser.fill("Name", "shop")
     browser.save()
     assert agent.get("/v1/namespace/shop?partition=east")["Partition"] == "east"
+
+
+def test_verdicts_cover_the_other_namespaces_and_partitions(browser, agent):
+    Team("crimson").fill(agent)
+    create_partition(agent, "east")
+    check = {"CheckID": "alive", "Name": "alive", "ServiceID": "ledger", "Status": "critical"}
+    agent.put("/v1/catalog/register?partition=east", NODE | {"Service": {"Service": "ledger"}, "Check": check})
+    browser.open("overview")
+    browser.sees("Checks fail in crimson")
+    browser.page.get_by_text("east/default", exact=True).click()
+    browser.sees("ledger: 1 of 1")
+    browser.open("intentions/audit")
+    browser.sees("crimson/crimson → crimson/web")
+    browser.open("search?filter=ledger")
+    browser.sees("east/default")
+
+
+def test_deleting_a_default_policy_names_the_namespaces_that_lose_it(browser, agent):
+    policy = agent.put("/v1/acl/policy", {"Name": "discovery"})
+    agent.put("/v1/acl/role", {"Name": "finders", "Policies": [{"Name": "discovery"}]})
+    agent.put("/v1/namespace", {"Name": "shop", "ACLs": {"PolicyDefaults": [{"Name": "discovery"}]}})
+    agent.put("/v1/namespace", {"Name": "billing", "ACLs": {"RoleDefaults": [{"Name": "finders"}]}})
+    browser.open(f"acls/policies/{policy['ID']}")
+    browser.press("Delete…")
+    browser.sees("All tokens of 2 namespaces have it by default")

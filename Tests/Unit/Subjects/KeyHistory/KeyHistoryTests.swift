@@ -132,6 +132,24 @@ extension Row<KVEntry> {
     #expect(catalog.state.tables.keyHistory.size <= (64 << 10) + 1000)
   }
 
+  @Test(arguments: [["ring"], ["app/ring", "b", "c"], (0..<100).map { "app/queue/\($0)" }])
+  func theHeaviestKeysGiveWayAndNoFeedHasASilentGap(busy: [String]) {
+    catalog.keep(RetentionRule(sizeLimit: 256 << 10))
+    var written: [String] = []
+    for number in 0..<600 {
+      let isQuiet = number.isMultiple(of: 50)
+      written.append(isQuiet ? "app/config" : busy[number % busy.count])
+      catalog.kv(.set, written[number], String(repeating: "x", count: isQuiet ? 0 : 2000) + String(number))
+    }
+    #expect(catalog.state.tables.keyHistory.size <= 256 << 10)
+    #expect(catalog.changes("app/config", after: 0).changes.count == 12)
+    #expect(catalog.changes(after: 0).refusal?.kind == .gone)
+    for prefix in ["", "app", "app/"] + busy {
+      let page = catalog.changes(prefix, after: nil)
+      #expect(page.changes.map(\.key) == written.dropFirst(Int(page.oldestIndex)).filter { $0.hasPrefix(prefix) })
+    }
+  }
+
   @Test func aTransactionThatDoesNotFitIsGoneAsAWhole() {
     for number in 0..<400 { catalog.kv(.set, "a/\(number)") }
     catalog.keep(RetentionRule(sizeLimit: 64 << 10))
