@@ -12,7 +12,7 @@ enum KubernetesCommands {
     about: "Runs the parts of an installation on Kubernetes. The Helm chart starts them in its pods.",
     entries: [
       .command("controller", "Injects sidecars, and keeps the catalog and config entries current") {
-        ControllerCommand.command
+        ControllerCommand.command.checkingScope(.none)
       },
       .command("server-companion", "Provides a server with secrets, and sets up access control") {
         ServerCompanionCommand.command

@@ -49,6 +49,8 @@ extension PreparedQueryResult {
     if writer.showsZeroOptInFields {
       writer.member("Namespace")
       writer.string(query.service.scope.namespace)
+      writer.member("Partition")
+      writer.string(query.service.scope.partition)
     }
     writer.member("Nodes")
     writer.array(instances) { $1.encodeRaw(&$0) }

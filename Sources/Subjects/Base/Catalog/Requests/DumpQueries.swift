@@ -169,7 +169,7 @@ package struct ServiceDump: CacheableQuery, NamespacedQuery {
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Reply> {
     var found = state.serviceDump(kind: kind, peer: peer)
     guard peer.isEmpty else { return found.map { Reply(instances: $0) } }
-    for peer in kind == nil ? found.follow(state.peerNames) : [] {
+    for peer in kind == nil ? found.follow(state.read(in: state.scope.defaultNamespace, \.peerNames)) : [] {
       let imported = found.follow(state.serviceDump(peer: peer))
       found.value += imported
     }

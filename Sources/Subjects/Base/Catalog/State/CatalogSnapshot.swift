@@ -30,6 +30,7 @@ extension SnapshotWriter {
     for entry in tables.services.rows.values {
       var request = RegisterRequest()
       request.node = entry.nodeName
+      request.peerName = entry.service.value.peerName
       request.skipNodeUpdate = true
       request.service = entry.service.value
       request.checks = entry.checks.map(\.value)
