@@ -639,6 +639,7 @@ export interface Namespace {
   Budget?: NamespaceBudget;
   Usage?: NamespaceUsage;
   DeletedAt?: string;
+  Orphaned?: boolean;
   Partition?: string;
   CreateIndex: number;
   ModifyIndex: number;
@@ -649,6 +650,8 @@ export interface NamespaceBudget {
   Bytes?: number;
   Instances?: number;
   Sessions?: number;
+  Tokens?: number;
+  ConfigEntries?: number;
   WritesPerSecond?: number;
 }
 
@@ -657,6 +660,8 @@ export interface NamespaceUsage {
   Bytes: number;
   Instances: number;
   Sessions: number;
+  Tokens: number;
+  ConfigEntries: number;
 }
 
 export interface NodeCoordinate {
