@@ -4,9 +4,12 @@ import json
 
 import pytest
 from harness import Agent, wait_until
+from harness.secured import ACCESS_CONTROL, ROOT_TOKEN
 
-from .teams import ENABLED, Team
+from .teams import ENABLED, Team, create_namespace
 from .test_namespaces import names, status
+
+SECONDARY = ENABLED | {"datacenter": "dc2", "primary_datacenter": "dc1", "retry_join_wan": ["127.53.1.1"], "retry_interval_wan": "1s"}
 
 
 def value(agent):
@@ -16,8 +19,7 @@ def value(agent):
 @pytest.fixture
 def datacenters(binary):
     """The secondary has a key in `shop`. Also yields an archive of the primary from before that namespace."""
-    config = {"datacenter": "dc2", "primary_datacenter": "dc1", "retry_join_wan": ["127.53.1.1"], "retry_interval_wan": "1s"}
-    with Agent(binary, "127.53.1.1", ENABLED) as primary, Agent(binary, "127.53.2.1", ENABLED | config) as secondary:
+    with Agent(binary, "127.53.1.1", ENABLED) as primary, Agent(binary, "127.53.2.1", SECONDARY) as secondary:
         before = primary.request("GET", "/v1/snapshot").body
         primary.put("/v1/namespace", {"Name": "shop"})
         wait_until("the secondary takes a key", lambda: status(secondary, "PUT /v1/kv/k?ns=shop", "of dc2") == 200)
@@ -50,6 +52,7 @@ def test_the_backup_of_a_secondary_brings_a_deleted_namespace_back(datacenters):
     assert value(secondary) == "of dc2"
     secondary.cli("namespace", "delete", "shop")
     assert names(secondary) == ["default"]
+    assert "is of datacenter" in secondary.cli("namespace", "restore", "-datacenter=dc1", "shop", "dc2.snap", check=False).stderr
     secondary.cli("namespace", "restore", "shop", "dc2.snap")
     assert (value(primary), value(secondary)) == ("", "of dc2")
 
@@ -72,6 +75,42 @@ def test_one_tenant_is_restored_and_later_writes_stay(agent, join, level):
     agent.put(f"/v1/kv/app/config?{team.scope}", "newer")
     assert "Nothing was added" in agent.cli(level, "restore", team.name, "all.snap").stdout
     assert agent.request("GET", f"/v1/kv/app/config?raw&{team.scope}").text == "newer"
+
+
+def test_a_restored_token_does_not_get_another_policy_of_the_same_name(agent):
+    def create(level):
+        agent.put("/v1/namespace", {"Name": "shop"})
+        return agent.put("/v1/acl/policy?ns=shop", {"Name": "keys", "Rules": f'key_prefix "" {{ policy = "{level}" }}'})
+
+    create("read")
+    agent.put("/v1/acl/role?ns=shop", {"Name": "keys", "Policies": [{"Name": "keys"}]})
+    tokens = [agent.put("/v1/acl/token?ns=shop", {kind: [{"Name": "keys"}]})["SecretID"] for kind in ("Policies", "Roles")]
+    agent.cli("snapshot", "save", "all.snap")
+    agent.cli("namespace", "delete", "shop")
+    other = create("write")
+    assert agent.cli("namespace", "restore", "shop", "all.snap", check=False).returncode == 1
+    assert agent.get("/v1/acl/tokens?ns=shop") == []
+    agent.put(f"/v1/acl/policy/{other['ID']}?ns=shop", {"Name": "renamed"})
+    agent.cli("namespace", "restore", "shop", "all.snap")
+    assert [status(agent, f"{method} /v1/kv/k", token=token) for token in tokens for method in ("GET", "PUT")] == [404, 403] * 2
+
+
+@pytest.mark.duration(15)
+def test_the_local_tokens_of_an_orphan_get_their_policies_back(binary):
+    acl = {"enabled": True, "default_policy": "deny", "enable_token_replication": True, "tokens": {"replication": ROOT_TOKEN, "agent": ROOT_TOKEN}}
+    with (Agent(binary, "127.53.1.1", ENABLED | ACCESS_CONTROL, token=ROOT_TOKEN) as primary,
+          Agent(binary, "127.53.2.1", SECONDARY | {"acl": acl}, token=ROOT_TOKEN) as secondary):
+        before = primary.request("GET", "/v1/snapshot").body
+        create_namespace(primary, "shop")
+        wait_until("it is replicated", lambda: secondary.ask("/v1/acl/policies?ns=shop") and secondary.ask("/v1/acl/tokens?ns=shop"))
+        token = secondary.put("/v1/acl/token?ns=shop", {"Local": True, "Policies": [{"Name": "namespace-management"}]})["SecretID"]
+        for agent in primary, secondary:
+            agent.cli("snapshot", "save", "own.snap")
+        primary.put("/v1/snapshot", before)
+        wait_until("the policy is gone", lambda: status(secondary, "PUT /v1/kv/k", "x", token) == 403)
+        for agent in primary, secondary:
+            agent.cli("namespace", "restore", "shop", "own.snap")
+        assert status(secondary, "PUT /v1/kv/k", "x", token) == 200
 
 
 def test_feeds_end_and_a_new_namespace_inherits_no_audited_call(agent):

@@ -166,6 +166,7 @@ enum TenantCommands<Value: ManagedTenant> {
       }
       let file = SnapshotFile(invocation.arguments[1], try AgeFlags.keys(invocation).decryptor())
       let restore = try TenantRestore(from: file, invocation)
+      try await restore.requireSameDatacenter()
       if Value.self == Partition.self {
         try await restore.add(partition: name)
       } else {

@@ -15,6 +15,8 @@ final class TenantRestore {
   /// By the kind of record.
   private var added: [String: Int] = [:]
   private var failures = 0
+  /// The saved ids of the policies and roles whose names now belong to records with other permissions.
+  var displaced: Set<String> = []
 
   init(from file: SnapshotFile, _ invocation: Invocation) throws {
     do {
@@ -40,6 +42,17 @@ final class TenantRestore {
     }
     console.out("Restored \(title)")
     return 0
+  }
+
+  /// Keys and local tokens belong to one datacenter.
+  func requireSameDatacenter() async throws {
+    let origins = Set(saved.healthServiceNodes("consul").value.map(\.node.value.datacenter.folded)).subtracting([""])
+    // The list begins with the agent's datacenter.
+    let own = try await explaining("Error listing datacenters") { try await client.catalog.datacenters().first }
+    let target = (client.configuration.datacenter ?? own ?? "").folded
+    guard let origin = origins.min(), !origins.contains(target) else { return }
+    throw CommandFailure(
+      "The snapshot is of datacenter \(origin.goQuoted), not of \(target.goQuoted): add -datacenter=\(origin)")
   }
 
   func add(partition name: String) async throws {
@@ -88,7 +101,7 @@ final class TenantRestore {
   private func create<Value>(_ record: Value, with endpoint: TenantsEndpoint<Value>) async throws {
     try await explaining("Error creating the \(Value.kind) \(record.name.goQuoted)") {
       if let present = try await endpoint.read(record.name), present.createIndex > 0, present.deletedAt == nil {
-        return
+        return console.out("The \(Value.kind) \(record.name.goQuoted) exists, and keeps its present settings.")
       }
       try await endpoint.write(record)
       added[Value.kind, default: 0] += 1
@@ -100,53 +113,13 @@ final class TenantRestore {
     }
   }
 
-  /// The servers give policies and roles new ids, so links go by name. Tokens keep their accessors and secrets.
-  private func addAccessControl(of state: StateSnapshot, _ acl: AccessControlEndpoint) async throws {
-    for var policy in state.aclPolicies().value.map(\.value) {
-      policy.id = ""
-      try await attempt(
-        "policy", policy.name, unless: { try await acl.policy(name: policy.name) != nil },
-        { try await acl.create(policy) })
-    }
-    for var role in state.aclRoles().value {
-      role.id = ""
-      role.policies = role.policies.byName
-      role.templatedPolicies = role.templatedPolicies.byName
-      try await attempt(
-        "role", role.name, unless: { try await acl.role(name: role.name) != nil }, { try await acl.create(role) })
-    }
-    for method in state.aclAuthMethods().value.map(\.value) {
-      try await attempt(
-        "auth method", method.name, unless: { try await acl.authMethod(method.name) != nil },
-        { try await acl.create(method) })
-    }
-    for var rule in state.aclBindingRules().value.map(\.value) {
-      rule.id = ""
-      func isSame(_ other: ACLBindingRule) -> Bool {
-        (other.authMethod, other.selector, other.bindType, other.bindName, other.bindVars) == (
-          rule.authMethod, rule.selector, rule.bindType, rule.bindName, rule.bindVars
-        )
-      }
-      try await attempt(
-        "binding rule", rule.bindName, unless: { try await acl.bindingRules().contains(where: isSame) },
-        { try await acl.create(rule) })
-    }
-    let tokens = state.aclTokens().value.filter {
-      $0.authMethod.isEmpty && !$0.isDisabled && !$0.isExpired(at: WallClock.now())
-    }
-    let present =
-      tokens.isEmpty
-      ? [] : Set(try await explaining("Error listing the tokens") { try await acl.tokens() }.map(\.accessorID))
-    for var token in tokens {
-      token.policies = token.policies.byName
-      token.roles = token.roles.byName
-      token.templatedPolicies = token.templatedPolicies.byName
-      try await attempt(
-        "token", token.accessorID, unless: { present.contains(token.accessorID) }, { try await acl.create(token) })
-    }
+  func fail(_ kind: String, _ name: String, _ reason: String) {
+    console.err("Error restoring the \(kind) \(name.goQuoted): \(reason)")
+    failures += 1
   }
 
-  /// An entry may depend on another, so those that are refused are tried again for as long as any succeeds.
+  /// Writes the entries in their former order. An entry may depend on a later one, so refused entries are tried again for as
+  /// long as any of them succeeds.
   private func addConfigEntries(of scopes: [Scope]) async throws {
     var remaining = scopes.flatMap { scope in
       saved.in(scope).configEntries(
@@ -154,7 +127,7 @@ final class TenantRestore {
           !$0.traits.isServerManaged && ($0.traits.isNamespaced || scope.isDefaultNamespace)
         }
       ).value
-    }.map(\.asWrittenByUsers)
+    }.sorted { $0.modifyIndex < $1.modifyIndex }.map(\.asWrittenByUsers)
     func write(_ entry: ConfigEntry) async throws -> Bool {
       try await patiently { try await client(in: entry.scope).configEntries.write(entry, ifIndex: 0) }
     }
@@ -196,12 +169,21 @@ final class TenantRestore {
     }
   }
 
-  private func attempt(
+  /// Creates a record unless it exists.
+  func attempt(
     _ kind: String, _ name: String, unless exists: () async throws -> Bool, _ create: () async throws -> some Any
   ) async throws {
     try await attempt(kind, name) {
       if try await exists() { return false }
-      _ = try await create()
+      do { _ = try await create() } catch {
+        guard case ClientError.unexpectedStatus(500, _) = error else { throw error }
+        // The primary may have it already, and this datacenter not yet.
+        for _ in 0..<15 {
+          try await Task.sleep(for: .milliseconds(200))
+          if try await exists() { return false }
+        }
+        throw error
+      }
       return true
     }
   }
@@ -213,8 +195,7 @@ final class TenantRestore {
     do {
       if try await patiently(write) { added[kind, default: 0] += 1 }
     } catch ClientError.unexpectedStatus(_, let reason) {
-      console.err("Error restoring the \(kind) \(name.goQuoted): \(reason)")
-      failures += 1
+      fail(kind, name, reason)
     }
   }
 
@@ -226,29 +207,6 @@ final class TenantRestore {
       }
     }
     return try await write()
-  }
-}
-
-extension [ACLLink] {
-  fileprivate var byName: Self { map { ACLLink(id: "", name: $0.name) } }
-}
-
-extension [ACLTemplatedPolicy] {
-  fileprivate var byName: Self {
-    map { link in
-      var link = link
-      link.templateID = ""
-      return link
-    }
-  }
-}
-
-extension Namespace.Defaults {
-  fileprivate var byName: Self {
-    var defaults = self
-    defaults.policies = policies.byName
-    defaults.roles = roles.byName
-    return defaults
   }
 }
 
