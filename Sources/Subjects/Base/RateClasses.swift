@@ -2,7 +2,7 @@ package import Model
 package import ProconsulKernel
 package import ProconsulStore
 
-// Which writes of keys, sessions and the catalog still pass while a namespace has used up its writes per second.
+// Which writes of keys, sessions, config entries and the catalog still pass while a namespace has used up its writes per second.
 
 extension KVSRequest {
   package func rateClass(in state: StateSnapshot) -> RateClass { state.rateClass(of: op, on: dirEnt) }
@@ -34,7 +34,10 @@ extension DeregisterRequest {
 
 extension ConfigEntryRequest {
   package func rateClass(in state: StateSnapshot) -> RateClass {
-    entry.kind == .serviceIntentions ? .permissions : .ordinary
+    if op == ConfigEntryOp.delete.rawValue {
+      return state.tables.configEntry(entry.kind, entry.name) == nil ? .ordinary : .relief
+    }
+    return entry.kind == .serviceIntentions || op == ConfigEntryOp.deleteIfUnchanged.rawValue ? .permissions : .ordinary
   }
 }
 
@@ -62,6 +65,12 @@ extension TxnRequest {
 extension StateSnapshot {
   fileprivate func rateClass(of operation: String, on entry: KVEntry) -> RateClass {
     let stored = tables.kv[exact: entry.key]?.value
+    // A holder leaves a semaphore by removing itself from a list.
+    if let stored, operation == KVOp.cas.rawValue, stored.flags == KVEntry.semaphoreFlags,
+      entry.value.count < stored.value.count
+    {
+      return .health
+    }
     let relieves =
       switch KVOp(rawValue: operation) {
       case .unlock: !entry.session.isEmpty && stored?.session == entry.session

@@ -77,6 +77,8 @@ extension KVPurge: RecordCommand {
       metadata: [isPrefix ? "prefix" : "key": "\(key)", "accessorID": "\(accessor)", "index": "\(index)"])
   }
 
+  package func rateClass(in state: StateSnapshot) -> RateClass { .permissions }
+
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
     [RequiredPermission(isPrefix ? .keyWritePrefix(key) : .keyWrite(key))]
   }

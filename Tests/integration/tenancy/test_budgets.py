@@ -15,6 +15,8 @@ def test_a_flood_of_writes_blocks_no_cure(agent):
     for name in "abc":
         agent.register("web", name, agent.ip, 80, Namespace="shop", Check={"TTL": "1h", "Status": "passing"})
         assert agent.put(f"/v1/kv/{name}?ns=shop&acquire={session}")
+    semaphore = "/v1/kv/slots/.lock?ns=shop&flags=16210313421097356768"
+    agent.put(semaphore, {"Limit": 2, "Holders": {session: True}})
     agent.put("/v1/namespace/shop", {"Budget": {"WritesPerSecond": 1}})
     is_limited, is_over = threading.Event(), threading.Event()
 
@@ -34,12 +36,17 @@ def test_a_flood_of_writes_blocks_no_cure(agent):
             wait_until("all have failed", lambda: agent.get("/v1/health/service/web?ns=shop&passing") == [])
             agent.put("/v1/agent/check/pass/service:a?ns=shop")
             wait_until("one has recovered", lambda: agent.get("/v1/health/service/web?ns=shop&passing"))
+            assert agent.put(f"{semaphore}&cas={agent.get(semaphore)[0]['ModifyIndex']}", {"Limit": 2, "Holders": {}})
+            for name in "abc":
+                agent.put(f"/v1/connect/intentions/exact?ns=shop&source=a&destination={name}", {"Action": "deny"})
+                agent.call("DELETE", f"/v1/config/service-intentions/{name}?ns=shop")
             agent.put(f"/v1/session/destroy/{session}?ns=shop")
             assert "namespace shop (1 writes per second)" in agent.request("GET", "/v1/operator/diagnose").text
             agent.call("DELETE", f"/v1/acl/token/{accessor}?ns=shop")
         finally:
             is_over.set()
-    wait_until("deleting what does not exist is limited", lambda: status(agent, "DELETE /v1/kv/absent?ns=shop") == 429)
+    for path in "kv/absent", "config/service-defaults/absent":
+        wait_until("deleting what does not exist is limited", lambda path=path: status(agent, f"DELETE /v1/{path}?ns=shop") == 429)
 
 
 def test_tokens_and_config_entries_are_limited_also_after_a_restore(agent):

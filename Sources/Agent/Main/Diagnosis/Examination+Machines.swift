@@ -147,6 +147,6 @@ extension Examination {
             remedy: "The disk of the audit log is full or too slow; the agent's log says which."))
       }
     }
-    return report("load", problems, otherwise: "No request was refused in the last minute.")
+    return report("load", problems, otherwise: "No request was refused for overload in the last minute.")
   }
 }

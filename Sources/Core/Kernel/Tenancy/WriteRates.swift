@@ -5,9 +5,9 @@ import ProconsulStore
 /// Each class of writes has the rate of the budget to itself, so a flood of one cannot hold up the others.
 package enum RateClass: Sendable, Hashable {
   case ordinary
-  /// A check recovers, maintenance begins, or a transaction does what would be relief on its own.
+  /// A check recovers, maintenance begins, a semaphore is released, or a transaction does what would be relief on its own.
   case health
-  /// A token, a policy, a role or an intention is changed.
+  /// A token, a policy, a role or an intention is changed, or former values are purged.
   case permissions
   /// Removes, releases or fails something that exists. It has no limit, since a limited write must undo it before it can be repeated.
   case relief
@@ -21,6 +21,9 @@ package struct WriteRates: Sendable {
     /// In monotonic nanoseconds.
     var lastRefusal: UInt64?
   }
+
+  /// Writes per second for the other classes than `ordinary`, since a cure may take several in a row.
+  private static let cureRateMin = 20
 
   private var accounts: [Tenant: Account] = [:]
 
@@ -36,7 +39,7 @@ package struct WriteRates: Sendable {
     if limited.isEmpty { return }
     let kind = command.body.rateClass(in: state.in(command.scope))
     for (tenant, budget) in limited where kind != .relief {
-      let rate = Double(budget.writesPerSecond)
+      let rate = Double(kind == .ordinary ? budget.writesPerSecond : max(budget.writesPerSecond, Self.cureRateMin))
       if accounts[tenant]?.buckets[kind]?.rate != rate {
         accounts[tenant, default: Account()].buckets[kind] = TokenBucket(rate: rate, now: now)
       }

@@ -7,7 +7,7 @@ package import ProconsulStore
 
 extension KVEntry {
   /// The flags of a semaphore's keys, as all its clients set them.
-  private static let semaphoreFlags: UInt64 = 0xe0f6_9a2b_aa41_4de0
+  static let semaphoreFlags: UInt64 = 0xe0f6_9a2b_aa41_4de0
 
   /// Whether a program could conclude from the entry that it holds a lock. A semaphore lists its holders in a key without a session.
   fileprivate var showsLock: Bool { !session.isEmpty || flags == Self.semaphoreFlags || key.hasSuffix("/.lock") }
