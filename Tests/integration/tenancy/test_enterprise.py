@@ -17,6 +17,10 @@ def test_policies_may_spell_out_their_own_partition_and_namespace(agent):
         rules = f'partition "{partition}" {{ namespace "{namespace}" {{ {resource}_prefix "" {{ policy = "write" }} }} }}'
         token = token_in(agent, f"{namespace}&partition={partition}", rules)
         assert agent.call("POST", "/v1/internal/acl/authorize", [{"Resource": resource, "Segment": "a", "Access": "write"}], token=token)[0]["Allow"], rules
+    for blocks in 'partition_prefix "" { namespace_prefix ""', 'partition "east" { namespace "default"':
+        token = token_in(agent, "default&partition=east", blocks + ' { query_prefix "" { policy = "read" } service_prefix "" { policy = "read" } } }')
+        questions = [{"Resource": resource, "Segment": "a", "Access": "read"} for resource in ("service", "query")]
+        assert [it["Allow"] for it in agent.call("POST", "/v1/internal/acl/authorize", questions, token=token)] == [True, False]
     for rules in 'namespace "default" { node_prefix "" { policy = "write" } }', 'partition "east" { namespace "default" { acl = "write" } }':
         assert status(agent, "PUT /v1/acl/policy?ns=shop&partition=east", {"Name": "beyond", "Rules": rules}) != 200
 

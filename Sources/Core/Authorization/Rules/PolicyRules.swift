@@ -76,7 +76,7 @@ package struct PolicyRules: Sendable, Equatable {
   package var blocks: [NamespaceBlock: AccessLevel?] = [:]
   /// Without those that only stand for the rules directly in a partition block.
   private var namespaceBlocks: Set<NamespaceBlock> = []
-  /// Whether `namespace "default"` has a rule about the whole partition, which release 0.4.0 cannot read.
+  /// Whether a namespace block has a rule about the whole partition, which release 0.4.0 cannot read.
   package private(set) var hasWideRuleInBlock = false
 
   package init() {}
@@ -105,7 +105,9 @@ package struct PolicyRules: Sendable, Equatable {
       throw .otherPartition(other.name, own: scope)
     }
     if scope.isDefaultNamespace {
-      if let rule = rules.first(where: \.resource.isOfDatacenter) { throw .beyondPartition(rule) }
+      if let rule = rules.first(where: { $0.resource.isOfDatacenter && !($0.readsQueries && hasWideRuleInBlock) }) {
+        throw .beyondPartition(rule)
+      }
       return
     }
     if let rule = rules.first(where: { !$0.fitsInNamespace }) { throw .beyondNamespace(rule) }
@@ -118,6 +120,9 @@ package struct PolicyRules: Sendable, Equatable {
 extension Rule {
   /// Whether a `namespace` block, or a policy in another namespace than the default, may have it.
   var fitsInNamespace: Bool { resource.isNamespaced || (resource == .node && level != .write) }
+
+  /// Policies for DNS have such a rule in any partition, although running a query needs none.
+  var readsQueries: Bool { resource == .query && level == .read }
 
   /// Whether a policy of this namespace may have it. Its blocks must be those of `placed(in:from:)`.
   func canBeStored(in scope: Scope) -> Bool {

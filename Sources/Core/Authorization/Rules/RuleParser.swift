@@ -270,11 +270,15 @@ struct RuleParser {
     guard rules.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
     if let block, !rule.fitsInNamespace {
       // The default namespace stands for its partition, as in the guides of Consul Enterprise.
-      guard block.name == Scope.defaultName, !block.isPrefix, rule.resource != .operator, rule.resource != .keyring
+      guard block.containsName(of: .default), rule.resource != .operator, rule.resource != .keyring
       else { throw .beyondNamespace(rule) }
       hasWideRuleInBlock = true
     }
-    if partition?.contains(.default) == false, rule.resource.isOfDatacenter { throw .beyondPartition(rule) }
+    if partition?.contains(.default) == false, rule.resource.isOfDatacenter {
+      guard block != nil, rule.readsQueries else { throw .beyondPartition(rule) }
+      return warnings.append(
+        "At \(rule.position): prepared queries belong to the default partition, so this rule grants nothing")
+    }
     var rule = rule
     rule.block = rule.fitsInNamespace ? block : nil
     rule.partition = partition
