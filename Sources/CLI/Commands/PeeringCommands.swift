@@ -121,9 +121,15 @@ enum PeeringCommands {
       var request = APIRequest("GET", "/v1/internal/ui/exported-services")
       request.add("peer", peer)
       let answer = try await call(request, invocation, failure: "Error listing exported services").json()
-      let names = (answer.array ?? []).compactMap { $0["Name"]?.string }
-      if isJSON { return invocation.console.out(Dynamic.array(names.map { ["ID": .string($0)] }).json) }
-      for name in names { invocation.console.out(name.printable()) }
+      let services = try [ServiceName](from: answer, DecodingContext(.api))
+      let records = services.map { service -> Dynamic in
+        service.scope.isDefaultNamespace
+          ? ["ID": .string(service.name)] : ["ID": .string(service.name), "Namespace": .string(service.namespace)]
+      }
+      if isJSON { return invocation.console.out(Dynamic.array(records).json) }
+      for service in services {
+        invocation.console.out(service.label(from: service.scope.defaultNamespace).printable())
+      }
     }
   }
 

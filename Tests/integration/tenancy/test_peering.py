@@ -36,6 +36,7 @@ def test_imports_keep_their_namespace_whether_or_not_it_exists_here(agent, binar
         export_all(far, "near")
         peer(agent, far)
         wait_until("each is in its namespace", has_all)
+        assert far.cli("peering", "exported-services", "-name=near").stdout.split() == ["api", "billing/api", "shop/api"]
         assert names(agent) == ["default", "shop"] and status(agent, "PUT /v1/kv/k?ns=billing", "x") == 400
         assert agent.get("/v1/namespace/shop")["Usage"]["Instances"] == 0
         assert agent.call("GET", "/v1/health/service/api?ns=billing&peer=far", token="") == []

@@ -156,20 +156,21 @@ enum InternalUI {
     let options = request.readOptions(exchange)
     let peer = request.peer
     let datacenter = options.datacenter.isEmpty ? api.backend.datacenter : options.datacenter
-    let respond: @Sendable ([String], ResponseHead) -> Void = { names, head in
+    let respond: @Sendable ([ServiceName], ResponseHead) -> Void = { names, head in
       exchange.list(head, names) { writer, name in
         var listing = UIServiceListing()
-        listing.summary.name = name
+        listing.summary.name = name.name
+        listing.summary.scope = name.scope
         listing.summary.datacenter = datacenter
         listing.encodeJSON(&writer)
       }
     }
     if peer.isEmpty {
       exchange.read(ResolvedExportedServices(), options) {
-        respond($0.value.map(\.service), exchange.head($0, options))
+        respond($0.value.map { ServiceName($0.service, in: $0.scope) }, exchange.head($0, options))
       }
     } else {
-      exchange.read(ExportsToPeer(peer: peer), options) { respond($0.value.map(\.name), exchange.head($0, options)) }
+      exchange.read(ExportsToPeer(peer: peer), options) { respond($0.value, exchange.head($0, options)) }
     }
   }
 

@@ -1,3 +1,4 @@
+import { inNamespace } from "../../data/agent";
 import { grouped } from "../../data/causes";
 import { useLive } from "../../data/live";
 import { useMissing } from "../../data/rights";
@@ -92,7 +93,10 @@ function MeshGraph(): JSX.Element {
   });
   const denied = calls.filter(({ verdict }) => verdict === "denied").length;
   return (
-    <Page title="Mesh" summary={live.value && dotted(count(calls.length, "connection"), denied && `${denied} denied`)}>
+    <Page
+      title="Mesh"
+      summary={live.value && dotted(inNamespace(count(calls.length, "connection")), denied && `${denied} denied`)}
+    >
       <div className="bar">
         <SearchField label="connections" />
         <Toggle name="unhealthy">Denied or unhealthy</Toggle>

@@ -1,4 +1,4 @@
-import { url } from "../../data/agent";
+import { hasNamespaces, qualified, url } from "../../data/agent";
 import { countedHealth, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health, ServiceSummary } from "../../data/records";
@@ -10,7 +10,7 @@ import { SearchedList } from "../../parts/SearchedList";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { Facts, Page, Section, Split } from "../../parts/Page";
 import { Status } from "../../parts/Status";
-import { go, listQuery, page, useParameter } from "../../shell/route";
+import { go, listQuery, page, pageIn, useParameter } from "../../shell/route";
 import { ServiceStatus } from "../services/ServiceStatus";
 import { ImportedService } from "./ImportedService";
 import { Pairing } from "./Pairing";
@@ -24,19 +24,23 @@ const State = ({ peering }: { peering: Peering }) => (
 
 function Imports({ peer }: { peer: string }): JSX.Element {
   return (
-    <Loaded live={useLive<ServiceSummary[]>(url`/v1/internal/ui/services?stale&peer=${peer}`)}>
+    <Loaded
+      live={useLive<ServiceSummary[]>(
+        url`/v1/internal/ui/services?stale&peer=${peer}` + (hasNamespaces ? "&ns=*" : ""),
+      )}
+    >
       {(all) => (
         <List
           label="imported services"
           items={worstFirst(all?.filter(({ Kind }) => !Kind) ?? [], countedHealth)}
-          id={({ Name }) => Name}
+          id={({ Name, Namespace }) => qualified(Name, Namespace)}
           reorders
           empty={<p className="muted">None. The other cluster decides what it exports.</p>}
           row={(service) => ({
-            to: page("peers", peer, service.Name),
-            name: service.Name,
+            to: pageIn({ namespace: service.Namespace }, "peers", peer, service.Name),
+            name: qualified(service.Name, service.Namespace),
             state: <ServiceStatus service={service} />,
-            detail: `${service.Name}.service.${peer}.peer`,
+            detail: `${service.Name}.service.${service.Namespace ? `${service.Namespace}.ns.` : ""}${peer}.peer`,
             version: countedHealth(service),
           })}
         />
@@ -100,15 +104,15 @@ function Exports({ peer }: { peer?: string }): JSX.Element {
         <List
           label="exported services"
           items={exported?.filter(({ Consumers }) => !peer || Consumers?.Peers?.includes(peer)) ?? []}
-          id={({ Service }) => Service}
+          id={({ Service, Namespace }) => qualified(Service, Namespace)}
           empty={
             <p className="muted">
               None. An <code>exported-services</code> entry in <a href={page("config")}>Config</a> names them.
             </p>
           }
-          row={({ Service, Consumers }) => ({
-            to: page("services", Service),
-            name: Service,
+          row={({ Service, Namespace, Consumers }) => ({
+            to: pageIn({ namespace: Namespace }, "services", Service),
+            name: qualified(Service, Namespace),
             detail: `to ${[...(Consumers?.Peers ?? []), ...(Consumers?.Partitions ?? [])].join(", ")}`,
           })}
         />

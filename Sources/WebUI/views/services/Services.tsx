@@ -130,7 +130,7 @@ function ServiceList(): JSX.Element {
               return {
                 // The red mark leads to the failing check.
                 to: service.PeerName
-                  ? page("peers", service.PeerName, service.Name)
+                  ? pageIn({ namespace: service.Namespace }, "peers", service.PeerName, service.Name)
                   : pageIn(
                       { namespace: service.Namespace },
                       "services",
