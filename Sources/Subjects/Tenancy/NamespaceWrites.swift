@@ -33,6 +33,8 @@ struct NamespaceWrite: DescribedWrite {
       namespace.defaults, replacing: old?.defaults ?? Namespace.Defaults())
     new.budget = (namespace.budget ?? old?.budget).flatMap { $0.isEmptyValue ? nil : $0 }
     if new.budget != old?.budget { try context.requireControl(ofPartition: scope) }
+    // A secondary datacenter that cannot read one record stops replicating all.
+    try context.requireAllAgents(toSupport: new.budget == old?.budget ? [] : new.features)
     var command = NamespaceCommand(.set, new)
     if !scope.isDefaultNamespace, context.components[AccessControlSettings.self] != nil {
       command.policy = BuiltinPolicies.namespaceManagement(id: Identifier.random())
