@@ -25,7 +25,7 @@ enum EventCommand {
       throw CommandFailure("Too many command line arguments.", showsHelp: true)
     }
     guard !invocation[name].isEmpty else { throw CommandFailure("Event name must be specified", showsHelp: true) }
-    let target = try EventTarget.target(invocation)
+    let target = try await EventTarget.target(invocation)
     let client = try invocation.client()
     // Check that the agent is reachable first.
     _ = try await explaining("Error querying Consul agent") { try await client.agent.describe() }

@@ -12,8 +12,9 @@ enum EventTarget {
   static var flags: [AnyFlag] { [node.any, service.any, tag.any] }
 
   /// - Throws: `CommandFailure` for invalid expressions, and for a tag without a service.
-  static func target(_ invocation: Invocation) throws -> Events.Target {
-    try invocation.requireDefaultScope(selectsServices: !invocation[service].isEmpty)
+  static func target(_ invocation: Invocation) async throws -> Events.Target {
+    try await invocation.requirePartitionOfAgent()
+    if !invocation[service].isEmpty { try invocation.requireDefault(\.namespace) }
     guard invocation[tag].isEmpty || !invocation[service].isEmpty else {
       throw CommandFailure("-tag filters the tags of services: add -service")
     }

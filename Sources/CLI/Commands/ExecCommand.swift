@@ -31,7 +31,7 @@ enum ExecCommand {
   @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     let job = try job(invocation)
-    let target = try EventTarget.target(invocation)
+    let target = try await EventTarget.target(invocation)
     let client = try invocation.quietClient()
     _ = try await explaining("Error querying Consul agent") { try await client.agent.describe() }
     let execution = RemoteExecution(

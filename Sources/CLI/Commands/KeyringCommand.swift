@@ -27,7 +27,7 @@ enum KeyringCommand {
 
   @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
-    try invocation.requireDefaultScope()
+    try invocation.requireDefault(\.partition)
     let changes = [invocation[install], invocation[use], invocation[remove]].filter { !$0.isEmpty }
     let count = changes.count + (invocation[list] ? 1 : 0) + (invocation[listPrimary] ? 1 : 0)
     if count == 0 { throw CommandFailure(Help.page(of: command)) }

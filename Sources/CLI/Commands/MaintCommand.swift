@@ -43,8 +43,10 @@ enum MaintCommand {
       let checks = try await explaining("Error getting checks") { try await agent.healthChecks() }
       let report = report(checks)
       if !report.isEmpty { invocation.console.out(report) }
+      await invocation.noteOtherScopes()
       return 0
     }
+    try await invocation.requirePartitionOfAgent()
     let subject = id.isEmpty ? "node" : "service"
     try await explaining("Error \(enables ? "enabling" : "disabling") \(subject) maintenance") {
       try await agent.setMaintenance(enables, service: id.isEmpty ? nil : id, reason: invocation[reason])
@@ -63,7 +65,9 @@ enum MaintCommand {
         blocks.append(Lines.block(["Node:", "  Name:   \(check.node)", "  Reason: \(check.notes)"]))
       } else if id.hasPrefix("_service_maintenance:") {
         blocks.append(
-          Lines.block(["Service:", "  ID:     \(check.serviceID)", "  Reason: \(check.notes)"]))
+          Lines.block([
+            "Service:", "  ID:     \(ServiceName(check.serviceID, in: check.scope).label)", "  Reason: \(check.notes)",
+          ]))
       }
     }
     return blocks.joined(separator: "\n")

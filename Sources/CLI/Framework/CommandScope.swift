@@ -94,6 +94,17 @@ extension Invocation {
     }
   }
 
+  /// For the other end of an export or an intention, which may be meant for later.
+  func warn(ofUnknownScopes scopes: [NamedScope]) async {
+    for scope in Set(scopes) where scope != NamedScope() {
+      var placed = self
+      placed.fileScope = scope
+      do { try await placed.checkScope(.readsExports, includesNamespace: scope.namespace != nil) } catch {
+        console.warn(describe(error))
+      }
+    }
+  }
+
   func hasTenancy() async throws -> Bool {
     let response = try await quietClient().inNamespace("").inPartition("").send(APIRequest("OPTIONS", "/v1/namespaces"))
     return response.status == 200
@@ -133,24 +144,30 @@ extension Invocation {
 
   /// Says what a list leaves out, if the user has not chosen that.
   func noteOtherScopes() async {
-    guard namedScope.namespace ?? "*" == "*", let scope = try? await resolvedScope(), let client = try? quietClient()
+    guard namedScope.namespace ?? "*" == "*", let client = try? impatientClient(Self.checkTimeout),
+      (try? await hasTenancy()) == true,
+      let namespaces = try? await client.namespaces.list(queryOptions).value, let scope = try? await resolvedScope()
     else { return }
-    if namedScope.namespace == nil, let all = try? await client.namespaces.list(queryOptions).value, all.count > 1 {
-      console.warn("This covers only the namespace \(scope.namespace.goQuoted); add -namespace='*' for all")
+    if namedScope.namespace == nil, namespaces.count > 1 {
+      console.warn("This covers only the namespace \(scope.namespace.goQuoted); add -namespace for another")
     }
     if namedScope.partition == nil, let all = try? await client.partitions.list(queryOptions).value, all.count > 1 {
       console.warn("This covers only the partition \(scope.partition.goQuoted); add -partition for another")
     }
   }
 
-  /// For commands that reach only the agents of the default partition, and the services of its default namespace.
-  func requireDefaultScope(selectsServices: Bool = false) throws {
-    let names = [
-      ("CONSUL_PARTITION", namedScope.partition), ("CONSUL_NAMESPACE", selectsServices ? namedScope.namespace : nil),
-    ]
-    for case (let variable, let name?) in names where name != Scope.defaultName {
-      throw CommandFailure("This command works only in \"default\", but \(variable) names \(name.goQuoted)")
-    }
+  /// For commands that know only the default namespace, or only the default partition.
+  func requireDefault(_ path: KeyPath<NamedScope, String?>) throws {
+    guard let name = namedScope[keyPath: path], name != Scope.defaultName else { return }
+    throw CommandFailure("This command works only in \"default\", but the environment names \(name.goQuoted)")
+  }
+
+  /// For commands about the agent's node or its gossip pool, whose routes ignore the partition.
+  func requirePartitionOfAgent() async throws {
+    guard namedScope.partition != nil,
+      let response = try? await quietClient().send(APIRequest("GET", "/v1/agent/checks"))
+    else { return }
+    if response.status == 400 { throw CommandFailure(response.text.trimmed) }
   }
 }
 

@@ -132,7 +132,9 @@ def test_an_export_returns_to_its_partition_and_namespaces_are_not_merged(plain)
     exported = plain.cli("kv", "export", "-partition=east").stdout
     plain.call("DELETE", "/v1/kv/k?partition=east")
     plain.cli("kv", "import", "-", stdin=exported)
-    assert "would merge" in run(plain, "kv import -namespace=shop -", stdin=plain.cli("kv", "export", "-namespace=*").stdout).stderr
+    mixed = plain.cli("kv", "export", "-namespace=*").stdout
+    assert "would merge" in run(plain, "kv import -namespace=shop -", stdin=mixed).stderr
+    assert "The file names" in run(plain, "kv import -", {"CONSUL_NAMESPACE": "shop"}, stdin=mixed).stderr
     for query in "", "ns=shop", "partition=east":
         assert plain.request("GET", f"/v1/kv/k?raw&{query}").text == f"of {query}"
 
@@ -141,8 +143,14 @@ def test_an_export_returns_to_its_partition_and_namespaces_are_not_merged(plain)
     ("event -name=deploy", {"CONSUL_PARTITION": "east"}), ("exec -service=web true", {"CONSUL_NAMESPACE": "shop"}),
     ("keyring -list", {"CONSUL_PARTITION": "east"})])
 def test_a_command_for_the_default_refuses_another_scope(plain, words, variables):
-    assert "works only in" in run(plain, words, variables).stderr
+    done = run(plain, words, variables)
+    assert done.returncode == 1 and '"default"' in done.stderr
     assert plain.get("/v1/event/list") == []
+
+
+def test_maintenance_does_not_begin_at_an_agent_of_another_partition(plain):
+    assert "This agent is in partition" in run(plain, "maint -enable -partition=east").stderr
+    assert plain.get("/v1/agent/checks") == {}
 
 
 def test_the_audit_covers_all_namespaces_and_partitions(plain):

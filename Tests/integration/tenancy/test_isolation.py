@@ -68,7 +68,9 @@ def ask(agent, route, team, *options, token=None, ids=None, beside=None):
 def observation(route, response):
     """All that a caller can tell answers apart by."""
     index = None if route.pattern in FEEDS else response.consul_index
-    return response.status, index, response.headers.get("X-Consul-Results-Filtered-By-ACLs"), response.text
+    # The caveats of a report change as it gets older.
+    text = re.sub(r',"Caveats":\[[^]]*]', "", response.text)
+    return response.status, index, response.headers.get("X-Consul-Results-Filtered-By-ACLs"), text
 
 
 def view(agent, team, *options, token=None, routes=None):

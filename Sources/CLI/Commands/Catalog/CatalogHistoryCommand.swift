@@ -43,6 +43,7 @@ enum CatalogHistoryCommand {
         let head = ["Index", "Time", "Node", "Subject", "Change", "Cause", "Token", "Output"]
         invocation.console.out(Columns.render([head] + page.elements.map(row)))
       }
+      if invocation.arguments.isEmpty || page.elements.isEmpty { await invocation.noteOtherScopes() }
       if page.hasMore, let last = page.elements.last {
         invocation.console.err("For older changes, add -before=\(last.index)")
       }

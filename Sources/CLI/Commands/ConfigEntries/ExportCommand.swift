@@ -55,6 +55,7 @@ enum ExportCommand {
       invocation.console.out("Successfully exported service \(label.goQuoted) to \(consumers)")
       await invocation.warn(ofUnknownServices: [service])
       await invocation.warn(ofUnknownPeers: peers)
+      await invocation.warn(ofUnknownScopes: partitions.map { NamedScope(partition: $0) })
       return 0
     }
   }

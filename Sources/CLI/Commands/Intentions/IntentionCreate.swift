@@ -49,6 +49,10 @@ enum IntentionCreate {
         invocation.console.out("Created: \(intention.summary)")
       }
       await invocation.warn(
+        ofUnknownScopes: intentions.filter(\.sourcePeer.isEmpty).map {
+          NamedScope(namespace: $0.sourceNS, partition: $0.sourcePartition)
+        })
+      await invocation.warn(
         ofUnknownServices: intentions.flatMap { intention in
           // Names are looked up in the command's namespace.
           guard intention.source.scope.isDefault, intention.destination.scope.isDefault else { return [String]() }

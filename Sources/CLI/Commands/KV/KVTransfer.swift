@@ -70,9 +70,14 @@ extension KVCommands {
   /// The flags move an export into another namespace or partition, but never merge several into one.
   private static func destinations(of pairs: [KVPair], _ invocation: Invocation) throws -> [NamedScope] {
     var scopes = pairs.map { NamedScope(namespace: $0.namespace, partition: $0.partition) }
-    for (flag, path) in [(ClientFlags.namespace, \NamedScope.namespace), (ClientFlags.partition, \.partition)]
-    where invocation[flag] != nil {
-      guard Set(scopes.map { $0[keyPath: path] }).count < 2 else {
+    for (flag, path) in [(ClientFlags.namespace, \NamedScope.namespace), (ClientFlags.partition, \.partition)] {
+      let isMixed = Set(scopes.map { $0[keyPath: path] }).count > 1
+      // An export leaves the default unnamed. Beside other names, that must not stand for the token's.
+      for place in scopes.indices where isMixed && scopes[place][keyPath: path] == nil {
+        scopes[place][keyPath: path] = Scope.defaultName
+      }
+      guard invocation[flag] != nil else { continue }
+      if isMixed {
         throw CommandFailure(
           "Error! The keys are from several \(flag.name)s, which -\(flag.name) would merge: remove the flag")
       }
