@@ -56,7 +56,11 @@ struct TokenUseReport: DescribedWrite {
     use.agent = agent
     use.datacenter = datacenter
     return context.observe { [use, now = context.now] draft in
-      if draft.state.trackingStart == nil { draft[TrackingStart.self, ""] = TrackingStart(time: now) }
+      if draft.state.trackingStart == nil {
+        // Agents do not know of a restore, and report a token again only in the next hour.
+        let isRestored = draft.state.tables.sharedIndex(of: IndexName.restore) > 0
+        draft[TrackingStart.self, ""] = TrackingStart(time: isRestored ? now.adding(.hours(1)).startOfHour : now)
+      }
       for secret in tokens {
         guard let token = draft.state.aclTokenRow(secret: secret) else { continue }
         var use = use

@@ -70,6 +70,9 @@ def test_the_last_use_names_its_agent_needs_no_write_for_each_request_and_surviv
     client.cli("snapshot", "restore", "backup.snap")
     assert client.get("/v1/acl/token-uses").get("TrackedSince") != tracked
     assert last_use(client, accessor_of(client, reader))
+    # Agents report a token once an hour, so the rest of this hour is not known either.
+    client.request("GET", KEY, token=idle)
+    assert wait_until("the tracking begins", lambda: client.get("/v1/acl/token-uses").get("TrackedSince")).endswith(":00:00Z")
 
 
 @pytest.mark.duration(30)

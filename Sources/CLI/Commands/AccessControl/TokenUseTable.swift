@@ -26,6 +26,8 @@ struct TokenUseTable {
     let now = WallClock.now()
     if all.trackedSince.isUnset {
       invocation.console.warn("No token is known to be unused until all datacenters have reported")
+    } else if now < all.trackedSince {
+      invocation.console.warn("After a restore, no token is known to be unused until \(all.trackedSince)")
     } else if now.since(all.trackedSince) < age {
       invocation.console.warn(
         "No token is known to be unused for that long: uses are tracked since \(all.trackedSince)")
@@ -34,14 +36,15 @@ struct TokenUseTable {
   }
 
   var text: String {
-    let lines = rows.map { token, use in
+    let showsNamespaces = Set(rows.map(\.token.scope)).count > 1
+    let lines = rows.map { token, use -> [String] in
       let agent = use.map { "\($0.agent.isEmpty ? "unknown" : $0.agent) (\($0.datacenter))" }
-      return [
-        token.accessorID, use?.hour.description ?? "-", agent ?? "-", token.isDisabled ? "disabled" : "enabled",
-        token.description,
-      ]
+      let place = showsNamespaces ? [token.scope.namespace] : []
+      let state = token.isDisabled ? "disabled" : "enabled"
+      return [token.accessorID] + place + [use?.hour.description ?? "-", agent ?? "-", state, token.description]
     }
-    return Columns.render([["AccessorID", "Last used", "Agent", "State", "Description"]] + lines)
+    let head = ["AccessorID"] + (showsNamespaces ? ["Namespace"] : []) + ["Last used", "Agent", "State", "Description"]
+    return Columns.render([head] + lines)
   }
 
   var json: Dynamic {

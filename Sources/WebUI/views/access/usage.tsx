@@ -18,7 +18,8 @@ export function useLastUses(): { text(token: ACLToken): string | undefined; time
     text({ AccessorID, CreateTime }) {
       const use = uses.get(AccessorID);
       if (use) return dotted(`used ${clock(use.LastUsed)}`, use.Agent);
-      if (!all?.TrackedSince) return undefined;
+      // After a restore, the tracking begins with the next hour.
+      if (!all?.TrackedSince || Date.parse(all.TrackedSince) > Date.now()) return undefined;
       return Date.parse(CreateTime) > Date.parse(all.TrackedSince)
         ? "never used"
         : `not used since ${clock(all.TrackedSince)}`;
