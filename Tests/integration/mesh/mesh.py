@@ -100,7 +100,9 @@ class Mesh:
 
     def tap(self, *arguments: str) -> Process:
         """Starts `consul connect tap`, and waits until it listens."""
-        tap = self.agent.spawn([self.agent.binary, "connect", "tap", f"-http-addr={self.agent.url}", *arguments])
+        environment = self.agent.cli_environment() if self.agent.tls else None
+        address = [] if environment else [f"-http-addr={self.agent.url}"]
+        tap = self.agent.spawn([self.agent.binary, "connect", "tap", *address, *arguments], environment)
         wait_until("the tap is open", lambda: "Tapping" in tap.output())
         return tap
 

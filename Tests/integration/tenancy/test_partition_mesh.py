@@ -82,6 +82,16 @@ def test_a_call_between_partitions_needs_an_export_and_an_intention(site):
         assert who(west.at(9191)) == "api-west"
 
 
+@pytest.mark.parametrize("site", ["builtin"], indirect=True)
+def test_a_service_of_a_partition_can_be_tapped(site):
+    east = site("east")
+    east.start("api", 9090)
+    east.start("web", 8080, Upstreams=[east.upstream("api", 9191)])
+    east.allow({})
+    tap = east.tap("api")
+    wait_until("the tap shows a call", lambda: who(east.at(9191)) == "api-east" and "GET" in tap.output())
+
+
 @pytest.mark.duration(20)
 def test_without_gateways_a_sidecar_still_refuses_what_is_not_exported(site):
     east, west = site("east"), site("west")

@@ -119,12 +119,14 @@ struct GRPCCheck: AuthorizationCheck {
 
   /// The namespace `consul`, as a `google.protobuf.Struct` of strings.
   private static func writeMetadata(of caller: PeerIdentity, to writer: inout ProtobufWriter) {
-    guard case .service(let namespace, let datacenter, let service)? = SPIFFEIdentity(uri: caller.uri)?.kind else {
-      return
-    }
-    let parts: KeyValuePairs = [
-      "trust-domain": caller.trustDomain, "namespace": namespace, "datacenter": datacenter, "service": service,
+    guard let identity = SPIFFEIdentity(uri: caller.uri),
+      case .service(let namespace, let datacenter, let service) = identity.kind
+    else { return }
+    var parts: [(key: String, value: String)] = [
+      ("trust-domain", caller.trustDomain), ("namespace", namespace), ("datacenter", datacenter), ("service", service),
     ]
+    // As in the SPIFFE ID, the default partition is left out.
+    if identity.partition != Scope.defaultName { parts.append(("partition", identity.partition)) }
     writer.message(1) { entry in
       entry.string(1, "consul")
       entry.message(2) { members in

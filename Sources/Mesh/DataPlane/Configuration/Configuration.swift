@@ -83,7 +83,8 @@ struct Configuration: Sendable {
 
     let own = SPIFFEIdentity(
       trustDomain: received.trustDomain,
-      .service(namespace: received.scope.namespace, datacenter: received.datacenter, name: received.service))
+      .service(namespace: received.scope.namespace, datacenter: received.datacenter, name: received.service),
+      partition: received.scope.partition)
     identity = own.uri
     clusters = snapshot.clusters
     if let collector = received.tracing?.cluster { clusters.append(collector) }
