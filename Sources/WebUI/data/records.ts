@@ -27,12 +27,22 @@ export const isInMesh = (service: UIServiceListing): boolean =>
   service.ConnectedWithProxy || service.ConnectedWithGateway || service.ConnectNative || !!service.Kind;
 
 export type IntentionEnds = Pick<Intention, "SourceName" | "DestinationName"> &
-  Partial<Pick<Intention, "SourceNS" | "DestinationNS" | "SourcePeer" | "SourcePartition" | "SourceSamenessGroup">>;
-export const sourceOf = (one: IntentionEnds): string => qualified(one.SourceName, one.SourceNS, one.SourcePartition);
+  Partial<
+    Pick<
+      Intention,
+      "SourceNS" | "SourcePartition" | "SourcePeer" | "SourceSamenessGroup" | "DestinationNS" | "DestinationPartition"
+    >
+  >;
+/** A record leaves out the default partition. A name that was typed has no namespace field, and is qualified already. */
+const storedEnd = (name: string, namespace?: string, partition?: string): string =>
+  qualified(name, namespace, partition || (namespace && "default"));
+export const sourceOf = (one: IntentionEnds): string =>
+  (originOf(one) ? qualified : storedEnd)(one.SourceName, one.SourceNS, one.SourcePartition);
 /** The peer or the sameness group of a source; undefined for a single service of this datacenter. */
 export const originOf = ({ SourcePeer, SourceSamenessGroup }: IntentionEnds): string | undefined =>
   SourcePeer ? `peer ${SourcePeer}` : SourceSamenessGroup ? `group ${SourceSamenessGroup}` : undefined;
-export const destinationOf = (one: IntentionEnds): string => qualified(one.DestinationName, one.DestinationNS);
+export const destinationOf = (one: IntentionEnds): string =>
+  storedEnd(one.DestinationName, one.DestinationNS, one.DestinationPartition);
 
 /** What tokens and roles get their rights from. */
 export type Grants = Partial<

@@ -2,7 +2,7 @@
 import re
 
 import pytest
-from harness import Agent
+from harness import Agent, wait_until
 from playwright.sync_api import expect
 from tenancy.partitions import create_partition
 from tenancy.teams import ENABLED, NODE, Team
@@ -131,3 +131,35 @@ def test_deleting_a_default_policy_names_the_namespaces_that_lose_it(browser, ag
     browser.open(f"acls/policies/{policy['ID']}")
     browser.press("Delete…")
     browser.sees("All tokens of 2 namespaces have it by default")
+
+
+def test_an_intention_of_another_partition_is_changed_there(browser, agent):
+    create_partition(agent, "east")
+    agent.put("/v1/connect/intentions/exact?source=web&destination=api", {"Action": "deny"})
+    browser.open("intentions")
+    expect(browser.page).to_have_url(re.compile("/ui/~default/"))
+    browser.press("New intention")
+    browser.fill("Source", "web")
+    browser.fill("Destination", "east/default/api")
+    browser.save()
+    browser.sees("web → east/default/api")
+    browser.press("Delete…", "Delete")
+    wait_until("east has none", lambda: agent.get("/v1/connect/intentions?partition=east") == [])
+    assert [it["Action"] for it in agent.get("/v1/connect/intentions")] == ["deny"]
+
+
+def test_an_arrow_to_another_partition_leads_to_the_verdict_of_that_call(browser, agent):
+    create_partition(agent, "east")
+    for namespace in "shop", "billing":
+        agent.put("/v1/namespace?partition=east", {"Name": namespace})
+    upstreams = [{"DestinationName": "pay", "DestinationPartition": "east", "DestinationNamespace": namespace, "LocalBindPort": 9191 + number}
+                 for number, namespace in enumerate(["shop", "billing"])]
+    agent.register("front", "front", agent.ip, 80, Connect={"SidecarService": {"Proxy": {"Upstreams": upstreams}}})
+    agent.put("/v1/connect/intentions/exact?source=front&destination=east/billing/pay", {"Action": "allow"})
+    browser.open("intentions/test/east%2Fbilling%2Fpay/front", "is not exported")
+    agent.cli("services", "export", "-name=east/billing/pay", "-consumer-partitions=default")
+    for path in "mesh", "services/front/topology":
+        for namespace, verdict in ("shop", "Denied by default"), ("billing", "Allowed by front → east/billing/pay"):
+            browser.open(path, f"east/{namespace}/pay")
+            browser.page.locator(f'main a[href$="mesh/front/east%2F{namespace}%2Fpay"]').first.dispatch_event("click")
+            browser.sees(verdict)

@@ -20,8 +20,10 @@ struct MeshCaller: Record {
       upstream.destinationPeer = listed.destinationPeer
       upstream.datacenter = listed.datacenter
       upstream.destinationNamespace = listed.destinationNamespace
+      upstream.destinationPartition = listed.destinationPartition
       let key = [
-        name, upstream.destinationType, listed.destinationNamespace, listed.destinationName, listed.destinationPeer,
+        name, upstream.destinationType, listed.destinationPartition, listed.destinationNamespace,
+        listed.destinationName, listed.destinationPeer,
         listed.datacenter,
       ]
       if seen.insert(key).inserted { callers[name, default: MeshCaller(name: name)].upstreams.append(upstream) }

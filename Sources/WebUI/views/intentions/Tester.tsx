@@ -15,6 +15,9 @@ import { deciding } from "../mesh/calls";
 import { intention, intentionPage, useServiceNames } from "./intention";
 import { permissionText } from "./Permissions";
 
+const crossesPartitions = (one: Intention): boolean =>
+  (one.SourcePartition || "default") !== (one.DestinationPartition || "default");
+
 const Outcome = ({ isAllowed }: { isAllowed?: boolean }) => (
   <Status health={isAllowed ? "passing" : "critical"}>{isAllowed ? "Allowed" : "Denied"}</Status>
 );
@@ -80,13 +83,21 @@ export function Decision({ source, destination }: { source: string; destination:
             ) : (
               <Outcome isAllowed={answer?.Allowed} />
             )}
-            {found ? (
+            {found?.Action === "allow" && !answer?.Allowed && crossesPartitions(found) ? (
+              <>
+                , although <a href={intentionPage(found)}>{intention.title(found)}</a> allows it: the service is not
+                exported to the caller’s partition.
+              </>
+            ) : found ? (
               <>
                 {" "}
                 by <a href={intentionPage(found)}>{intention.title(found)}</a>
               </>
             ) : (
-              matches.value && " by default: no intention matches."
+              matches.value &&
+              (answer?.Allowed === (agent.intentions === "allow")
+                ? " by default: no intention matches."
+                : ", although none of the intentions that you can see matches.")
             )}
             {matches.failure?.status === 403 &&
               !answer?.Allowed &&

@@ -29,7 +29,12 @@ const exact = (source: string, destination: string) =>
 /** Sources at peers and in sameness groups can be changed in the config entry only. */
 export function intentionPage(ends: IntentionEnds): string {
   if (originOf(ends))
-    return pageIn({ namespace: ends.DestinationNS }, "config", "service-intentions", ends.DestinationName);
+    return pageIn(
+      { partition: ends.DestinationPartition, namespace: ends.DestinationNS },
+      "config",
+      "service-intentions",
+      ends.DestinationName,
+    );
   if (namespace.value !== "*") return page("intentions", "exact", destinationOf(ends), sourceOf(ends));
   const home = ends.DestinationNS === "*" ? "default" : ends.DestinationNS;
   return pageIn(

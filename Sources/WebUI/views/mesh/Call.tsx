@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import { begin, reasonOf, url } from "../../data/agent";
+import { begin, hasNamespaces, reasonOf, url } from "../../data/agent";
 import { names } from "../../data/commands";
 import { TapFailure } from "../../data/schema";
 import { dotted } from "../../data/text";
@@ -25,6 +25,9 @@ interface Request {
 }
 
 const requestsMax = 100;
+
+/** Without its namespace and partition, as a sidecar reports the services that it calls. */
+const bare = (service: string): string => (hasNamespaces ? service.replace(/^.*\//, "") : service);
 
 /** Passes on the lines of the tap in batches. The agent ends each response after a while, so it is asked again. */
 async function followTap(
@@ -65,7 +68,7 @@ function LiveRequests({
     followTap(tapped, end.signal, (lines) => {
       for (const line of lines) {
         if ("Error" in line) setProblems((before) => ({ ...before, [line.Proxy]: line.Error }));
-        else if (line.Source === source && line.Destination === destination) arrived.push(line);
+        else if (line.Source === source && line.Destination === bare(destination)) arrived.push(line);
       }
     }).catch((error) => end.signal.aborted || setProblems({ [tapped]: reasonOf(error) }));
     // A busy service sends more lines than are worth a paint each.
@@ -113,8 +116,10 @@ function LiveRequests({
 /** What is behind an arrow. */
 export function CallPage({ source, destination }: { source: string; destination: string }): JSX.Element {
   const [side, setSide] = useParameter("sidecars");
-  const tapped = side === destination ? destination : source;
-  const figures = useCallTraffic(source).between(source, destination);
+  // Only the sidecars of this namespace can be tapped from its pages.
+  const sides = bare(destination) === destination ? [source, destination] : [source];
+  const tapped = sides.includes(side) ? side : source;
+  const figures = useCallTraffic(source).between(source, bare(destination));
   return (
     <Page
       title={`${source} → ${destination}`}
@@ -125,7 +130,7 @@ export function CallPage({ source, destination }: { source: string; destination:
       <Decision source={source} destination={destination} />
       <Section title="Live requests">
         <div className="bar">
-          <Choice label="Seen by the sidecars of" options={[source, destination]} value={tapped} set={setSide} />
+          <Choice label="Seen by the sidecars of" options={sides} value={tapped} set={setSide} />
         </div>
         <IfAllowed right={["service", tapped]}>
           <LiveRequests key={tapped} source={source} destination={destination} tapped={tapped} />

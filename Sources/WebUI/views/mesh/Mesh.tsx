@@ -1,4 +1,4 @@
-import { inNamespace } from "../../data/agent";
+import { hasNamespaces, inNamespace } from "../../data/agent";
 import { grouped } from "../../data/causes";
 import { useLive } from "../../data/live";
 import { useMissing } from "../../data/rights";
@@ -14,7 +14,16 @@ import { page, useParameter } from "../../shell/route";
 import { ServiceStatus } from "../services/ServiceStatus";
 import { instanceRights, useServices } from "../services/Services";
 import { CallPage } from "./Call";
-import { callPage, deciding, elsewhere, upstreamPage, upstreamsOf, verdictOf } from "./calls";
+import {
+  arrowPage,
+  deciding,
+  elsewhere,
+  otherScopesNote,
+  upstreamName,
+  upstreamPage,
+  upstreamsOf,
+  verdictOf,
+} from "./calls";
 import { useLacksSidecar } from "./reach";
 import { useCallTraffic } from "./traffic";
 
@@ -77,7 +86,7 @@ function MeshGraph(): JSX.Element {
     boxes.set(name, { id: name, title: name, note, to: page("services", name, service ? "topology" : "routing") });
   };
   const arrows = shown.map(({ source, upstream, place, verdict }): Arrow => {
-    const name = upstream.DestinationName;
+    const name = upstreamName(upstream);
     const to = dotted(name, place);
     addService(source);
     if (place) boxes.set(to, { id: to, title: name, note: place, to: upstreamPage(upstream) });
@@ -87,8 +96,8 @@ function MeshGraph(): JSX.Element {
       from: source,
       to,
       isBroken: !!fault,
-      link: callPage(source, name),
-      lines: [fault ?? verdict ?? "calls", ...traffic.between(source, name).slice(0, 1)],
+      link: arrowPage(source, upstream),
+      lines: [fault ?? verdict ?? "calls", ...traffic.between(source, upstream.DestinationName).slice(0, 1)],
     };
   });
   const denied = calls.filter(({ verdict }) => verdict === "denied").length;
@@ -117,6 +126,7 @@ function MeshGraph(): JSX.Element {
           {count(found.length - arrowsMax, "more connection")} not drawn. Search for a service to see its own.
         </p>
       )}
+      {hasNamespaces && <p className="muted">{otherScopesNote}</p>}
       {!!missing?.length && (
         <p className="muted">
           Whether calls are allowed is not shown: that needs <code>intention:read</code> on all services.

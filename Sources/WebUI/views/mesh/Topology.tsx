@@ -1,4 +1,4 @@
-import { url } from "../../data/agent";
+import { hasNamespaces, url } from "../../data/agent";
 import { healthOf, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Instance } from "../../data/records";
@@ -11,7 +11,7 @@ import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { intentionPage, testPage } from "../intentions/intention";
 import { ServiceStatus } from "../services/ServiceStatus";
-import { callPage, elsewhere, upstreamPage } from "./calls";
+import { arrowPage, callPage, elsewhere, otherScopesNote, upstreamName, upstreamPage } from "./calls";
 import { useLacksSidecar } from "./reach";
 import { useCallTraffic } from "./traffic";
 
@@ -24,7 +24,7 @@ function unlisted(proxies: Instance[], listed: UINeighbor[]): Map<string, Upstre
   const upstreams = proxies
     .flatMap(({ Service }) => Service.Proxy?.Upstreams ?? [])
     .filter((one) => one.DestinationName !== "*" && (elsewhere(one) || !names.has(one.DestinationName.toLowerCase())));
-  return new Map(upstreams.map((one) => [dotted("Unlisted", one.DestinationName, elsewhere(one)), one]));
+  return new Map(upstreams.map((one) => [dotted("Unlisted", upstreamName(one), elsewhere(one)), one]));
 }
 
 interface TopologyProps {
@@ -110,7 +110,7 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
     );
     boxes.push({
       id,
-      title: upstream.DestinationName,
+      title: upstreamName(upstream),
       to: upstreamPage(upstream),
       note: elsewhere(upstream) ?? absence,
     });
@@ -118,7 +118,7 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
       from: "",
       to: id,
       lines: traffic.between(name, upstream.DestinationName),
-      link: callPage(name, upstream.DestinationName),
+      link: arrowPage(name, upstream),
     });
   }
   return (
@@ -131,6 +131,7 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
             <Notice title="No known connections">Services appear here once a sidecar names them as upstreams.</Notice>
           )}
           {hidden > 0 && <p className="muted">{count(hidden, "more service")} not drawn.</p>}
+          {hasNamespaces && <p className="muted">{otherScopesNote}</p>}
           {traffic.problem && <p className="muted">No metrics: {traffic.problem}</p>}
         </>
       )}

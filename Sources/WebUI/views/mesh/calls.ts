@@ -1,17 +1,29 @@
 // Who calls whom, from what proxies register and what intentions allow.
 
-import { agent, datacenter, isOtherPartition, qualified } from "../../data/agent";
+import { agent, datacenter, hasNamespaces, isOtherPartition, namespace, qualified } from "../../data/agent";
 import { destinationOf, sourceOf } from "../../data/records";
 import { Intention, MeshCaller, Upstream } from "../../data/schema";
 import { page, pageIn } from "../../shell/route";
 
 export type Verdict = "allowed" | "denied" | "by request";
 
-/** The intention that decides a call between two local services. `intentions` are in the order of their precedence. */
+/** A typed name, such as `default/shop/web`, as the current namespace writes it. */
+function relative(label: string): string {
+  if (!hasNamespaces) return label;
+  const [name, itsNamespace, itsPartition] = label.split("/").reverse();
+  return qualified(name, itsNamespace, itsPartition);
+}
+
+/** The intention that decides a call between two services of this cluster. `intentions` are in the order of their precedence. */
 export function deciding(intentions: Intention[], source: string, destination: string): Intention | undefined {
-  // The wildcard of a service's own namespace is what precedes its name, and a star.
+  // A wildcard takes the place of the name, or of the name and the namespace.
+  const patterns = (service: string) => [
+    service,
+    service.replace(/[^/]*$/, "*"),
+    service.replace(/([^/]*\/)?[^/]*$/, "*/*"),
+  ];
   const fits = (name: string, service: string) =>
-    [service, service.replace(/[^/]*$/, "*"), "*/*"].some((one) => one.toLowerCase() === name.toLowerCase());
+    patterns(relative(service)).some((one) => one.toLowerCase() === name.toLowerCase());
   return intentions.find(
     (one) => !one.SourcePeer && fits(sourceOf(one), source) && fits(destinationOf(one), destination),
   );
@@ -37,6 +49,14 @@ export function elsewhere({
   return qualified("", DestinationNamespace) ? `in namespace ${DestinationNamespace}` : undefined;
 }
 
+/** The name of an upstream as the current namespace writes it. The partition of a peer's service is always the caller's. */
+export const upstreamName = (upstream: Partial<Upstream> & Pick<Upstream, "DestinationName">): string =>
+  qualified(
+    upstream.DestinationName,
+    upstream.DestinationNamespace || namespace.value,
+    upstream.DestinationPeer ? undefined : upstream.DestinationPartition,
+  );
+
 /** Prepared queries have no page. */
 export function upstreamPage({
   DestinationType,
@@ -48,7 +68,7 @@ export function upstreamPage({
 }: Upstream): string | undefined {
   if (DestinationType === "prepared_query") return undefined;
   return DestinationPeer
-    ? page("peers", DestinationPeer, DestinationName)
+    ? pageIn({ namespace: DestinationNamespace }, "peers", DestinationPeer, DestinationName)
     : pageIn(
         { partition: DestinationPartition, namespace: DestinationNamespace, datacenter: Datacenter },
         "services",
@@ -73,3 +93,12 @@ export function upstreamsOf(caller: MeshCaller, intentions: Intention[]): Upstre
 }
 
 export const callPage = (source: string, destination: string): string => page("mesh", source, destination);
+
+/** Where an arrow leads. Only a peer knows its own intentions, and a query names no single service. */
+export const arrowPage = (source: string, upstream: Upstream): string | undefined =>
+  upstream.DestinationPeer || upstream.DestinationType === "prepared_query"
+    ? upstreamPage(upstream)
+    : callPage(source, upstreamName(upstream));
+
+export const otherScopesNote =
+  "Callers in other namespaces and partitions are not drawn. For the verdict on a call to one of their services, follow its arrow.";

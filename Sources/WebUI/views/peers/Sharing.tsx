@@ -21,7 +21,7 @@ interface Party {
 
 const consumerOf = ({ kind, name }: Party): ServiceConsumer => ({ [fields[kind]]: name });
 
-const useGroups = () => useLive<SamenessGroup[]>("/v1/config/sameness-group?stale", "seldom").value ?? [];
+const useGroups = () => useLive<SamenessGroup[]>("/v1/config/sameness-group?stale", "seldom");
 
 function PartyFields({
   party,
@@ -88,12 +88,14 @@ export function ExportForm({ peer }: { peer?: string }): JSX.Element {
 }
 
 export function Groups(): JSX.Element {
+  const groups = useGroups();
+  const none = groups.isFiltered || groups.failure ? "None that you may see." : "None.";
   return (
     <List
       label="sameness groups"
-      items={useGroups()}
+      items={groups.value ?? []}
       id={({ Name }) => Name}
-      empty={<p className="muted">None. In a group, services of the same name count as one.</p>}
+      empty={<p className="muted">{none} In a group, services of the same name count as one.</p>}
       row={({ Name, Members, DefaultForFailover }) => ({
         to: page("config", "sameness-group", Name),
         name: Name,

@@ -11,7 +11,7 @@ import { Loaded } from "../../parts/Loaded";
 import { Page } from "../../parts/Page";
 import { SearchedList, Selection } from "../../parts/SearchedList";
 import { tally } from "../../parts/Status";
-import { page, pageIn, useParameter } from "../../shell/route";
+import { pageIn, useParameter } from "../../shell/route";
 import { Service } from "./Service";
 import { ServiceStatus } from "./ServiceStatus";
 

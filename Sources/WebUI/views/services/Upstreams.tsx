@@ -5,7 +5,7 @@ import { dotted, hostPort } from "../../data/text";
 import { List } from "../../parts/List";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { page, pageIn } from "../../shell/route";
-import { upstreamPage } from "../mesh/calls";
+import { upstreamName, upstreamPage } from "../mesh/calls";
 import { ServiceStatus } from "./ServiceStatus";
 
 export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
@@ -24,7 +24,7 @@ export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
       }
       row={([, upstream]) => ({
         to: upstreamPage(upstream) ?? page("mesh"),
-        name: qualified(upstream.DestinationName, upstream.DestinationNamespace, upstream.DestinationPartition),
+        name: upstreamName(upstream),
         detail:
           upstream.LocalBindSocketPath ?? hostPort(upstream.LocalBindAddress ?? "127.0.0.1", upstream.LocalBindPort),
         aside: dotted(
