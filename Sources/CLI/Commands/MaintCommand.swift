@@ -43,7 +43,7 @@ enum MaintCommand {
       let checks = try await explaining("Error getting checks") { try await agent.healthChecks() }
       let report = report(checks)
       if !report.isEmpty { invocation.console.out(report) }
-      await invocation.noteOtherScopes()
+      await invocation.noteOtherScopes(isAboutAgent: true)
       return 0
     }
     try await invocation.requirePartitionOfAgent()

@@ -24,6 +24,16 @@ struct Advice {
     ),
     ("No cluster leader", "\"consul operator diagnose\" says why there is none."),
     ("No known Consul servers", "The agent has joined no server: see \"consul members\", and check retry_join."),
+    (
+      "are managed as a service-intentions config entry",
+      "\"consul config read -kind=service-intentions -name=NAME\" prints the entry. Add the source, and store it with "
+        + "\"consul config write\"."
+    ),
+    (
+      MatchedPhrase.Recorded.missingNode,
+      "The node is not in the catalog of this partition. Check the node's name and its agent's token, or use an agent of the "
+        + "token's partition."
+    ),
     ("time: invalid duration", "A duration has a unit, such as \"500ms\", \"10s\" or \"1h30m\"."),
     ("time: missing unit", "A duration has a unit, such as \"500ms\", \"10s\" or \"1h30m\"."),
     ("gzip: invalid header", "That file is not an archive from \"consul snapshot save\"."),
@@ -35,6 +45,9 @@ struct Advice {
       return "\(damaged) ends in a carriage return, as from a file with Windows line ends: remove it with tr -d '\\r'."
     }
     if message.contains("(ACL not found") || message.contains(": ACL not found") { return unknownToken }
+    if message.hasPrefix("Failed to ask the Envoy") {
+      return "Check that the proxy runs, and name its admin interface with -envoy-admin-endpoint."
+    }
     if message.contains("\": dial tcp"), !message.contains("Unexpected response code") { return noAgent }
     return Self.fixed.first { message.contains($0.phrase) }?.advice
   }

@@ -89,7 +89,7 @@ struct Invocation: Sendable {
   let environment: Environment
   let console: Console
   let hiddenResults: HiddenResults
-  /// Takes precedence over flags and environment; see `within(file:)`.
+  /// Takes precedence over flags and environment; see `within(file:)` and `placing(service:)`.
   var fileScope = NamedScope()
 
   init(values: FlagValues, arguments: [String], environment: Environment, console: Console) {

@@ -105,10 +105,7 @@ extension Invocation {
     }
   }
 
-  func hasTenancy() async throws -> Bool {
-    let response = try await quietClient().inNamespace("").inPartition("").send(APIRequest("OPTIONS", "/v1/namespaces"))
-    return response.status == 200
-  }
+  func hasTenancy() async throws -> Bool { try await quietClient().hasTenancy() }
 
   /// The namespace that the agent chooses for this command's requests; nil if it has no tenancy.
   func resolvedScope() async throws -> Scope? {
@@ -143,7 +140,9 @@ extension Invocation {
   }
 
   /// Says what a list leaves out, if the user has not chosen that.
-  func noteOtherScopes() async {
+  ///
+  /// - Parameter isAboutAgent: whether the list comes from the agent itself, which knows only its own partition.
+  func noteOtherScopes(isAboutAgent: Bool = false) async {
     guard namedScope.namespace ?? "*" == "*", let client = try? impatientClient(Self.checkTimeout),
       (try? await hasTenancy()) == true,
       let namespaces = try? await client.namespaces.list(queryOptions).value, let scope = try? await resolvedScope()
@@ -152,7 +151,8 @@ extension Invocation {
       console.warn("This covers only the namespace \(scope.namespace.goQuoted); add -namespace for another")
     }
     if namedScope.partition == nil, let all = try? await client.partitions.list(queryOptions).value, all.count > 1 {
-      console.warn("This covers only the partition \(scope.partition.goQuoted); add -partition for another")
+      let remedy = isAboutAgent ? "for another, ask one of its agents" : "add -partition for another"
+      console.warn("This covers only the partition \(scope.partition.goQuoted); \(remedy)")
     }
   }
 
@@ -172,6 +172,10 @@ extension Invocation {
 }
 
 extension ConsulClient {
+  func hasTenancy() async throws -> Bool {
+    try await inNamespace("").inPartition("").send(APIRequest("OPTIONS", "/v1/namespaces")).status == 200
+  }
+
   /// Only the leader's denial counts, since a follower may not know a new name yet.
   fileprivate func lacks(_ kind: String, named name: String) async -> Bool {
     for allowsStale in [true, false] {

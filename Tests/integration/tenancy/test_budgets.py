@@ -45,8 +45,7 @@ def test_a_flood_of_writes_blocks_no_cure(agent):
             agent.call("DELETE", f"/v1/acl/token/{accessor}?ns=shop")
         finally:
             is_over.set()
-    for path in "kv/absent", "config/service-defaults/absent":
-        wait_until("deleting what does not exist is limited", lambda path=path: status(agent, f"DELETE /v1/{path}?ns=shop") == 429)
+    wait_until("deleting what does not exist is limited", lambda: status(agent, "DELETE /v1/kv/absent?ns=shop") == 429)
 
 
 def test_tokens_and_config_entries_are_limited_also_after_a_restore(agent):

@@ -38,6 +38,11 @@ def contents(client, team):
     return found
 
 
+def intentions(agent):
+    return {(f"{it['SourceNS']}/{it['SourceName']}", f"{it['DestinationNS']}/{it['DestinationName']}", it["Action"])
+            for it in agent.get("/v1/connect/intentions?ns=*")}
+
+
 def test_every_command_with_a_scope_is_listed():
     assert {call.command for call in READS + WRITES} | WITHOUT_CALL == SCOPED["partition"]
 
@@ -153,6 +158,47 @@ def test_maintenance_does_not_begin_at_an_agent_of_another_partition(plain):
     assert plain.get("/v1/agent/checks") == {}
 
 
+def test_a_service_is_named_as_commands_print_it(plain):
+    for namespace, name in ("shop", "web"), ("default", "web"), ("default", "shop/literal"):
+        plain.put(f"/v1/catalog/register?ns={namespace}", NODE | {"Service": {"ID": f"in-{namespace}-{len(name)}", "Service": name}})
+    assert "in-shop-3" in plain.cli("catalog", "service", "shop/web").stdout
+    assert "in-default-12" in plain.cli("catalog", "service", "shop/literal").stdout
+    plain.cli("services", "export", "-name=shop/web", "-consumer-peers=far")
+    assert [(it["Namespace"], it["Name"]) for it in plain.get("/v1/config/exported-services/default")["Services"]] == [("shop", "web")]
+    for words, error in [("services export -namespace=default -name=shop/web -consumer-peers=far", "remove -namespace"),
+                         ("services export -name=typo/web -consumer-peers=far", 'There is no namespace "typo"'),
+                         ("intention check a typo/web", 'There is no namespace "typo"'),
+                         ("connect expose -service=east/default/web -ingress-gateway=gate -port=80", "its own partition")]:
+        done = run(plain, words)
+        assert done.returncode != 0 and error in done.stderr, words
+
+
+def test_a_gateway_exposes_equal_names_of_two_namespaces(plain):
+    plain.put("/v1/config", {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}})
+    for service in "web", "default/web", "default/web":
+        plain.cli("connect", "expose", "-namespace=shop", f"-service={service}", "-ingress-gateway=gate", "-port=80", "-protocol=http")
+    listener, = plain.get("/v1/config/ingress-gateway/gate?ns=shop")["Listeners"]
+    assert [(it["Namespace"], it["Name"]) for it in listener["Services"]] == [("shop", "web"), ("default", "web")]
+    assert intentions(plain) == {("shop/gate", "shop/web", "allow"), ("shop/gate", "default/web", "allow")}
+
+
+def test_the_default_namespace_in_an_intention_is_not_taken_for_the_commands(plain):
+    for arguments in "a db", "default/a db", "-replace -deny default/a db":
+        assert run(plain, f"intention create -namespace=shop {arguments}").returncode == 0
+    assert intentions(plain) == {("shop/a", "shop/db", "allow"), ("default/a", "shop/db", "deny")}
+    assert "=> east/default/db" in plain.cli("intention", "create", "-partition=east", "west/shop/a", "db").stdout
+
+
+def test_deleting_a_default_names_the_namespaces_that_lose_it(agent):
+    for name in "direct", "indirect", "unused":
+        agent.put("/v1/acl/policy", {"Name": name})
+    agent.put("/v1/acl/role", {"Name": "staff", "Policies": [{"Name": "indirect"}]})
+    create_namespace(agent, "shop", ACLs={"PolicyDefaults": [{"Name": "direct"}], "RoleDefaults": [{"Name": "staff"}]})
+    warnings = [agent.cli("acl", kind, "delete", f"-name={name}").stderr
+                for kind, name in [("policy", "unused"), ("policy", "direct"), ("policy", "indirect"), ("role", "staff")]]
+    assert ["have lost it: shop" in it for it in warnings] == [False, True, True, True]
+
+
 def test_the_audit_covers_all_namespaces_and_partitions(plain):
     teams = Team("shop"), Team("east", "partition")
     for team in teams:
@@ -170,5 +216,9 @@ def test_other_summaries_cover_all_namespaces_or_say_what_they_leave_out(plain):
     assert "shop/WEB, shop/web" in done.stdout and "API" not in done.stdout and "only the partition" in done.stderr
     assert 'only the namespace "default"' in run(plain, "intention list").stderr
     plain.put("/v1/kv/app/config?ns=shop", "x")
+    assert plain.cli("kv", "get", "-recurse", "-namespace=*").stdout == "shop: app/config:x\n"
+    plain.cli("catalog", "maint", "-enable", "-namespace=shop", f"-node={NODE['Node']}", f"-service={b'web'.hex()}")
+    assert 'only the namespace "default"' in run(plain, "catalog maint").stderr
+    assert f"shop/{b'web'.hex()}" in run(plain, "catalog maint -namespace=*").stdout
     plain.cli("snapshot", "save", "all.snap")
     assert "shop: app/config" in plain.cli("snapshot", "inspect", "-kvdetails", "all.snap").stdout

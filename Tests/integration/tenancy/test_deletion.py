@@ -95,6 +95,42 @@ def test_a_restored_token_does_not_get_another_policy_of_the_same_name(agent):
     assert [status(agent, f"{method} /v1/kv/k", token=token) for token in tokens for method in ("GET", "PUT")] == [404, 403] * 2
 
 
+def test_a_restored_namespace_has_the_same_defaults_whatever_their_names_are_now(agent):
+    ids = {name: agent.put("/v1/acl/policy", {"Name": name})["ID"] for name in ("renamed", "replaced")}
+    create_namespace(agent, "shop", ACLs={"PolicyDefaults": [{"Name": name} for name in ids]})
+    agent.cli("snapshot", "save", "all.snap")
+    agent.cli("namespace", "delete", "shop")
+    agent.put(f"/v1/acl/policy/{ids['renamed']}", {"Name": "new-name"})
+    agent.call("DELETE", f"/v1/acl/policy/{ids['replaced']}")
+    agent.put("/v1/acl/policy", {"Name": "replaced", "Rules": 'operator = "write"'})
+    assert '"replaced", which is gone' in agent.cli("namespace", "restore", "shop", "all.snap").stderr
+    assert agent.get("/v1/namespace/shop")["ACLs"]["PolicyDefaults"] == [{"ID": ids["renamed"], "Name": "new-name"}]
+
+
+def test_a_restored_partition_has_its_bare_nodes_its_defaults_and_intentions_that_commands_can_extend(agent):
+    agent.put("/v1/partition", {"Name": "east"})
+    agent.put("/v1/acl/policy?partition=east", {"Name": "shared"})
+    agent.put("/v1/acl/role?partition=east", {"Name": "staff", "Policies": [{"Name": "shared"}]})
+    agent.put("/v1/namespace?partition=east", {"Name": "shop", "ACLs": {"PolicyDefaults": [{"Name": "shared"}], "RoleDefaults": [{"Name": "staff"}]}})
+    agent.put("/v1/catalog/register?partition=east", {"Node": "printer", "Address": "127.53.9.9", "Check": {"Name": "ping", "Status": "passing"}})
+    place = "-partition=east", "-namespace=shop"
+    for arguments in ("*", "db"), ("-deny", "default/default/a", "db"), ("default/b", "db"):
+        agent.cli("intention", "create", *place, *arguments)
+
+    def contents():
+        defaults = agent.get("/v1/namespace/shop?partition=east")["ACLs"]
+        return ([it["Name"] for it in defaults["PolicyDefaults"] + defaults["RoleDefaults"]],
+                [it["Name"] for it in agent.get("/v1/health/node/printer?partition=east")], agent.cli("intention", "match", *place, "db").stdout)
+
+    before = contents()
+    agent.cli("snapshot", "save", "all.snap")
+    agent.cli("partition", "delete", "east")
+    for _ in "restored", "repeated":
+        agent.cli("partition", "restore", "east", "all.snap")
+        assert contents() == before
+    agent.cli("intention", "create", *place, "c", "db")
+
+
 @pytest.mark.duration(15)
 def test_the_local_tokens_of_an_orphan_get_their_policies_back(binary):
     acl = {"enabled": True, "default_policy": "deny", "enable_token_replication": True, "tokens": {"replication": ROOT_TOKEN, "agent": ROOT_TOKEN}}

@@ -18,12 +18,13 @@ def test_an_intention_tells_callers_of_one_name_apart(agent, kind):
     agent.put("/v1/acl/policy", {"Name": "discovery", "Rules": DISCOVERY})
     agent.put("/v1/config", {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}})
     admins = {name: create_namespace(agent, name, ACLs={"PolicyDefaults": [{"Name": "discovery"}]}) for name in "ab"}
+    proxies = {}
     for number, (team, admin) in enumerate(admins.items()):
         upstreams = [mesh.upstream("api", 9190 + 2 * number), mesh.upstream("api", 9191 + 2 * number, DestinationNamespace="ba"[number])]
         for name, port, proxy in ("api", 9090, {}), ("web", 8080, {"Upstreams": upstreams}):
             agent.token = agent.call("PUT", "/v1/acl/token", {"ServiceIdentities": [{"ServiceName": name}]}, token=admin)["SecretID"]
             mesh.service(name, port + number, f"{name}-{team}", proxy=proxy)
-            mesh.sidecars(f"{name}-{team}")
+            proxies[name, team], = mesh.sidecars(f"{name}-{team}")
     agent.token = root
 
     def calls_are(*expected):
@@ -36,6 +37,11 @@ def test_an_intention_tells_callers_of_one_name_apart(agent, kind):
     calls_are(403, 403, 403, 403)
     decide("b", "web", "api", "allow")
     calls_are(403, 403, "api-b", 403)
+    # The command's own namespace is the default, and the caller is the proxy's.
+    decide("b", "default/web", "api", "allow")
+    for team, verdict in ("a", "deny a/web"), ("b", "allow b/web"):
+        lines = mesh.consul("troubleshoot", "upstreams", f"-envoy-admin-endpoint={proxies['web', team].admin}", f"-http-addr={agent.url}")
+        assert f"b/api in dc1: 1 of 1 instances healthy; intentions {verdict}" in lines
     decide("b", "a/web", "api", "allow")
     calls_are(403, "api-b", "api-b", 403)
     listed = agent.call("GET", "/v1/agent/connect/proxies?ns=a")

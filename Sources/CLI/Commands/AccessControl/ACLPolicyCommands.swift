@@ -170,6 +170,7 @@ enum ACLPolicyCommands {
     ) { invocation in
       let id = try await identify(invocation)
       let client = try invocation.client()
+      let defaults = await NamespaceDefaults(with: id, invocation)
       try await explaining("Error deleting policy \(id.goQuoted)") {
         try await client.acl.deletePolicy(id)
       } unless: { error in
@@ -178,6 +179,7 @@ enum ACLPolicyCommands {
         return CommandFailure("Error deleting policy \(id.goQuoted): Unexpected response code: \(code) ()")
       }
       invocation.console.out("Policy \(id.goQuoted) deleted successfully")
+      defaults.warnOfLoss(on: invocation.console)
       return 0
     }
   }

@@ -172,8 +172,10 @@ enum ACLRoleCommands {
         }
         return role.id
       }
+      let defaults = await NamespaceDefaults(with: id, invocation)
       try await LockoutFlag.change("Error deleting role \(id.goQuoted)", invocation) { try await $0.deleteRole(id) }
       invocation.console.out("Role \(id.goQuoted) deleted successfully")
+      defaults.warnOfLoss(on: invocation.console)
       return 0
     }
   }

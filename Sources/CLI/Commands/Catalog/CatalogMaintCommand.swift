@@ -58,9 +58,10 @@ enum CatalogMaintCommand {
       try await health.checks(in: .critical, invocation.queryOptions)
     }
     let rows = checks.value.filter(\.isCentralMaintenance).map {
-      [$0.node, $0.serviceID.isEmpty ? "-" : $0.serviceID, $0.notes]
+      [$0.node, $0.serviceID.isEmpty ? "-" : ServiceName($0.serviceID, in: $0.scope).label, $0.notes]
     }
     if !rows.isEmpty { invocation.console.out(Columns.render([["Node", "Instance", "Reason"]] + rows)) }
+    await invocation.noteOtherScopes()
     return 0
   }
 }

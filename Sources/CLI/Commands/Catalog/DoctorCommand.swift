@@ -47,7 +47,7 @@ enum DoctorCommand {
         diagnosis.findings.isEmpty
         ? "No problems on \(checkup.nodes.count) nodes." : DiagnosisCommands.text(of: diagnosis)
       invocation.console.out(isJSON ? try Dynamic(json: Array(diagnosis.json.utf8)).prettyText : text)
-      try? await invocation.acrossNamespaces().noteOtherScopes()
+      try? await invocation.acrossNamespaces().noteOtherScopes(isAboutAgent: true)
       return diagnosis.findings.isEmpty ? 0 : 1
     }
   }

@@ -16,10 +16,11 @@ enum ServiceInstancesCommand {
             $ consul catalog service web
         """,
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [filter.any, tag.any]
-    ) { invocation in
-      guard invocation.arguments.count == 1, let name = invocation.arguments.first else {
+    ) { given in
+      guard given.arguments.count == 1, let label = given.arguments.first else {
         throw CommandFailure("Expected one argument: the name of the service")
       }
+      let (name, invocation) = try await given.placing(onlyService: label, .readsExports)
       var options = invocation.queryOptions
       options.filter = invocation[filter]
       let health = try invocation.client().health

@@ -20,14 +20,14 @@ enum ExportCommand {
             $ consul services export -name=web -consumer-peers=other-cluster
         """,
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [name.any, peers.any, partitions.any]
-    ) { invocation in
-      let service = invocation[name]
-      if service.isEmpty { throw CommandFailure("Missing the required -name flag") }
-      let peers = try words(invocation, peers)
-      let partitions = try words(invocation, partitions)
+    ) { given in
+      if given[name].isEmpty { throw CommandFailure("Missing the required -name flag") }
+      let peers = try words(given, peers)
+      let partitions = try words(given, partitions)
       if peers.isEmpty && partitions.isEmpty {
         throw CommandFailure("Missing the required -consumer-peers or -consumer-partitions flag")
       }
+      let (service, invocation) = try await given.placing(onlyService: given[name])
       let scope = try await explaining("Error finding the namespace") { try await invocation.resolvedScope() }
       // The entry is in the default namespace, whichever the service is in.
       let client = try scope == nil ? invocation.client() : invocation.client().inNamespace(Scope.defaultName)

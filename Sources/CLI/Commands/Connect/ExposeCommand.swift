@@ -31,17 +31,37 @@ enum ExposeCommand {
       if invocation[port] == 0 {
         throw CommandFailure("Missing -port: pass the port on which the gateway should listen")
       }
-      let client = try invocation.quietClient()
-      try await open(invocation, client)
-      try await allow(invocation, client)
+      let gateway = try await End(invocation[gateway], invocation)
+      let service = try await End(invocation[service], invocation)
+      guard gateway.scope?.partition == service.scope?.partition else {
+        throw CommandFailure("An ingress gateway reaches only the services of its own partition")
+      }
+      try await open(gateway, to: service, invocation)
+      try await allow(gateway, toCall: service, invocation)
       return 0
     }
   }
 
+  /// The gateway or the service.
+  private struct End {
+    let name: String
+    /// Nil without tenancy.
+    let scope: Scope?
+    /// Works in that namespace.
+    let client: ConsulClient
+
+    init(_ label: String, _ invocation: Invocation) async throws {
+      let placed = try await invocation.placing(service: label)
+      name = placed.name
+      scope = try await explaining("Error finding the namespace") { try await placed.invocation.resolvedScope() }
+      client = try placed.invocation.quietClient()
+    }
+  }
+
   /// Adds the service to the listener.
-  private static func open(_ invocation: Invocation, _ client: ConsulClient) async throws {
+  private static func open(_ gateway: End, to service: End, _ invocation: Invocation) async throws {
     let kind = ConfigEntryKind.ingressGateway.rawValue
-    let name = invocation[gateway]
+    let (name, client) = (gateway.name, gateway.client)
     var entry = IngressGateway(name: name)
     do {
       let old = try await client.configEntries.read(kind, name)
@@ -51,9 +71,10 @@ enum ExposeCommand {
       throw CommandFailure("Error fetching existing ingress configuration: \(describe(error))")
     }
     var exposed = IngressService()
-    exposed.name = invocation[service]
+    exposed.name = service.name
+    if let scope = service.scope, scope != gateway.scope { exposed.namespace = scope.namespace }
     exposed.hosts = invocation[hosts]
-    if entry.expose(exposed, port: invocation[port], transport: invocation[transport]) {
+    if entry.expose(exposed, from: gateway.scope, port: invocation[port], transport: invocation[transport]) {
       invocation.console.out(
         "Updating service definition for \(exposed.name.goQuoted) on listener with port \(invocation[port])")
     }
@@ -65,9 +86,9 @@ enum ExposeCommand {
     invocation.console.out("Successfully updated config entry for ingress service \(name.goQuoted)")
   }
 
-  private static func allow(_ invocation: Invocation, _ client: ConsulClient) async throws {
-    let source = invocation[gateway]
-    let destination = invocation[service]
+  private static func allow(_ gateway: End, toCall service: End, _ invocation: Invocation) async throws {
+    let source = ServiceName(gateway.name, in: gateway.scope ?? .default).label(from: service.scope ?? .default)
+    let (destination, client) = (service.name, service.client)
     let ends = "\(source.goQuoted) -> \(destination.goQuoted)"
     let old = try await explaining("Error looking up existing intention") {
       try await client.intentions.read(source: source, destination: destination)
@@ -87,8 +108,10 @@ enum ExposeCommand {
 }
 
 extension IngressGateway {
+  /// - Parameter scope: that of the gateway; nil without tenancy, where the namespace of a service is ignored.
   /// - Returns: whether the listener already had the service.
-  fileprivate mutating func expose(_ service: IngressService, port: Int, transport: String) -> Bool {
+  fileprivate mutating func expose(_ service: IngressService, from scope: Scope?, port: Int, transport: String) -> Bool
+  {
     guard let place = listeners.firstIndex(where: { $0.port == port }) else {
       var listener = IngressListener()
       listener.port = port
@@ -98,7 +121,9 @@ extension IngressGateway {
       return false
     }
     listeners[place].protocol = transport
-    if let known = listeners[place].services.firstIndex(where: { $0.name == service.name }) {
+    func home(of service: IngressService) -> Scope? { scope?.changed(namespace: service.namespace, partition: "") }
+    let known = listeners[place].services.firstIndex { $0.name == service.name && home(of: $0) == home(of: service) }
+    if let known {
       listeners[place].services[known] = service
       return true
     }

@@ -40,7 +40,7 @@ enum IntentionAudit {
           try await auditDefaultDeny(invocation[start], invocation.client())
         }
         let place =
-          (try? await invocation.resolvedScope()).map { " in all namespaces of partition \($0.partition)" } ?? ""
+          (try? await invocation.resolvedScope()).map { " in partition \($0.partition.goQuoted)" } ?? ""
         invocation.console.out("Default deny is \(invocation[start] ? "in" : "not in") audit mode\(place).")
         return 0
       }

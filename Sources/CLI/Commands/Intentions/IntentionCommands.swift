@@ -38,6 +38,7 @@ enum IntentionCommands {
       }
       let client = try invocation.client()
       do {
+        _ = try await invocation.placing(service: invocation.arguments[1], .readsExports)
         let isAllowed = try await client.intentions.check(
           source: invocation.arguments[0], destination: invocation.arguments[1], invocation.queryOptions)
         invocation.console.out(isAllowed ? "Allowed" : "Denied")
@@ -168,6 +169,8 @@ enum IntentionCommands {
       }
       let client = try invocation.client()
       let side = invocation[bySource] ? "source" : "destination"
+      // A source may be in a namespace that is made later.
+      if !invocation[bySource] { _ = try await invocation.placing(service: service, .readsExports) }
       let found = try await explaining("Error matching the connection") {
         try await client.intentions.match(service, by: side, invocation.queryOptions)
       }

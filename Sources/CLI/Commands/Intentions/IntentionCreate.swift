@@ -31,22 +31,25 @@ enum IntentionCreate {
         throw CommandFailure("-audit goes with -deny; in a file, set AuditDeny")
       }
       let client = try invocation.client()
-      let intentions = try await withNamespaces(intentions(invocation), client)
+      var intentions = try intentions(invocation)
+      let own = try await explaining("Error finding the namespace") { try await invocation.resolvedScope() }
+      if own != nil { intentions = intentions.map(withNamespaces) }
       if invocation[file] {
         _ = try await invocation.clients(
           forRecordsIn: intentions.map { NamedScope(namespace: $0.destinationNS, partition: $0.destinationPartition) })
       }
       for intention in intentions {
+        let ends = Ends(of: intention, from: own)
         if invocation[audit] {
-          try await createAudited(intention, client)
-          invocation.console.out("Created: \(intention.summary)")
+          try await createAudited(intention, at: ends, client)
+          invocation.console.out("Created: \(ends.summary)")
           continue
         }
-        if invocation[replace], try await replaced(intention, client) { continue }
-        _ = try await explaining("Error creating intention \(intention.summary.goQuoted)") {
+        if invocation[replace], try await replaced(intention, at: ends, client) { continue }
+        _ = try await explaining("Error creating intention \(ends.summary.goQuoted)") {
           try await client.intentions.create(intention)
         }
-        invocation.console.out("Created: \(intention.summary)")
+        invocation.console.out("Created: \(ends.summary)")
       }
       await invocation.warn(
         ofUnknownScopes: intentions.filter(\.sourcePeer.isEmpty).map {
@@ -80,21 +83,47 @@ enum IntentionCreate {
   }
 
   /// Reads names as `[[PARTITION/]NAMESPACE/]SERVICE`. To an agent without namespaces, a slash is part of the name.
-  private static func withNamespaces(_ intentions: [Intention], _ client: ConsulClient) async throws -> [Intention] {
-    guard intentions.contains(where: { ($0.sourceName + $0.destinationName).contains("/") }),
-      try await client.send(APIRequest("GET", "/v1/namespaces")).status != 404
-    else { return intentions }
+  private static func withNamespaces(_ intention: Intention) -> Intention {
     func split(_ name: inout String, _ namespace: inout String, _ partition: inout String) {
       var parts = name.split(separator: "/", maxSplits: 2).map(String.init)
       name = parts.popLast() ?? name
       namespace = parts.popLast() ?? namespace
       partition = parts.popLast() ?? partition
     }
-    return intentions.map { intention in
-      var intention = intention
-      split(&intention.sourceName, &intention.sourceNS, &intention.sourcePartition)
-      split(&intention.destinationName, &intention.destinationNS, &intention.destinationPartition)
-      return intention
+    var intention = intention
+    split(&intention.sourceName, &intention.sourceNS, &intention.sourcePartition)
+    split(&intention.destinationName, &intention.destinationNS, &intention.destinationPartition)
+    return intention
+  }
+
+  /// The source and the destination, spelled so that `default/web` is not taken for the `web` of the command's namespace.
+  private struct Ends {
+    let source: String
+    let destination: String
+    /// For messages.
+    let summary: String
+
+    /// - Parameter own: the command's namespace; nil without tenancy.
+    init(of intention: Intention, from own: Scope?) {
+      func label(_ name: String, _ namespace: String, _ partition: String) -> String {
+        own.map { ServiceName(name, in: $0.changed(namespace: namespace, partition: partition)).fullLabel } ?? name
+      }
+      source = label(intention.sourceName, intention.sourceNS, intention.sourcePartition)
+      destination = label(intention.destinationName, intention.destinationNS, intention.destinationPartition)
+      var placed = intention
+      // The summary names both partitions if it names one.
+      if own != nil, !intention.source.scope.isDefaultPartition || !intention.destination.scope.isDefaultPartition {
+        placed.source = ServiceName(label: source)
+        placed.destination = ServiceName(label: destination)
+      }
+      summary = placed.summary
+    }
+
+    func upsert(_ intention: Intention, _ client: ConsulClient) async throws {
+      var request = APIRequest("PUT", "/v1/connect/intentions/exact", body: Array(intention.json.utf8))
+      request.add("source", source)
+      request.add("destination", destination)
+      try await client.perform(request)
     }
   }
 
@@ -116,13 +145,13 @@ enum IntentionCreate {
   }
 
   /// A denial in audit mode lets calls pass, so this refuses one that would take the place of an enforced denial.
-  private static func createAudited(_ intention: Intention, _ client: ConsulClient) async throws {
-    let (source, destination) = intention.shownEnds
+  private static func createAudited(_ intention: Intention, at ends: Ends, _ client: ConsulClient) async throws {
+    let (source, destination) = (ends.source, ends.destination)
     try await explaining("Error creating intention \(intention.summary.goQuoted)") {
       if var old = try await client.intentions.read(source: source, destination: destination), old.knownAction != .deny
       {
         old.auditsDenial = true
-        return old.id.isEmpty ? try await client.intentions.upsert(old) : try await client.intentions.update(old)
+        return old.id.isEmpty ? try await ends.upsert(old, client) : try await client.intentions.update(old)
       }
       let precedence = SourceIntention.precedence(source: intention.source, destination: intention.destination)
       func overlap(_ one: String, _ other: String) -> Bool {
@@ -139,14 +168,14 @@ enum IntentionCreate {
       }
       var new = intention
       new.meta = StringMap()
-      try await client.intentions.upsert(new)
+      try await ends.upsert(new, client)
     }
   }
 
   /// Replaces the intention with the same source and destination.
   /// - Returns: whether there was one.
-  private static func replaced(_ intention: Intention, _ client: ConsulClient) async throws -> Bool {
-    let (source, destination) = intention.shownEnds
+  private static func replaced(_ intention: Intention, at ends: Ends, _ client: ConsulClient) async throws -> Bool {
+    let (source, destination) = (ends.source, ends.destination)
     let failure =
       "Error replacing intention with source \(source.goQuoted) and destination \(destination.goQuoted)"
     return try await explaining(failure) {
@@ -156,7 +185,7 @@ enum IntentionCreate {
       if old.id.isEmpty {
         // This one is part of a config entry, whose metadata belongs to the whole entry.
         new.meta = old.meta
-        try await client.intentions.upsert(new)
+        try await ends.upsert(new, client)
       } else {
         try await client.intentions.update(new)
       }

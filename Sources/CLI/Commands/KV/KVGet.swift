@@ -37,7 +37,9 @@ extension KVCommands {
       }
       let kv = try invocation.client().kv
       let options = invocation.queryOptions
-      let format = KVFormat(isDetailed: invocation[detailed], asBase64: invocation[asBase64])
+      let format = KVFormat(
+        isDetailed: invocation[detailed], asBase64: invocation[asBase64],
+        showsNamespaces: invocation.namedScope.namespace == "*")
       let output = try await explaining("Error querying Consul agent") { () async throws -> [UInt8] in
         if listsKeys {
           let separator = invocation[recurse] ? "" : invocation[separator]
@@ -66,6 +68,8 @@ struct KVFormat {
 
   var isDetailed: Bool
   var asBase64: Bool
+  /// For a list of several namespaces, which may have equal keys.
+  var showsNamespaces = false
 
   /// A single entry requested by key.
   func single(_ pair: KVPair) -> [UInt8] {
@@ -75,7 +79,10 @@ struct KVFormat {
   /// The entries with a prefix: `key:value` lines, or blocks separated by empty lines.
   func list(_ pairs: [KVPair]) -> [UInt8] {
     guard isDetailed else {
-      return pairs.flatMap { "\($0.key.printable()):".wireBytes + shownValue(of: $0) + [Self.lineBreak] }
+      return pairs.flatMap { pair -> [UInt8] in
+        let place = showsNamespaces ? "\(pair.namespace ?? Scope.defaultName): " : ""
+        return "\(place)\(pair.key.printable()):".wireBytes + shownValue(of: pair) + [Self.lineBreak]
+      }
     }
     return Array(pairs.map(detailed).joined(separator: [Self.lineBreak]))
   }
@@ -102,6 +109,7 @@ struct KVFormat {
       ["LockIndex", String(pair.lockIndex)], ["ModifyIndex", String(pair.modifyIndex)],
       ["Session", pair.session ?? "-"], ["Value"],
     ]
+    if showsNamespaces { rows.insert(["Namespace", pair.namespace ?? Scope.defaultName], at: rows.count - 2) }
     if let time = pair.expirationTime { rows.insert(["Expires", time.description], at: 1) }
     let value = shownValue(of: pair)
     // Aligns the value with its column, unless it is empty.

@@ -150,7 +150,7 @@ enum TenantCommands<Value: ManagedTenant> {
       usage: "Usage: consul \(kind) restore [options] NAME FILE",
       about: """
         Brings one \(kind) back from a snapshot file, and leaves all others as they are. It adds the keys, tokens, policies, roles,
-        auth methods, config entries and external services that are missing, and replaces nothing, so it can be repeated.
+        auth methods, config entries, and external nodes and services that are missing, and replaces nothing, so it can be repeated.
 
         Sessions, their keys, keys with a TTL, disabled tokens, tokens from logins, peerings and what agents had registered do not come back. Run it in
         the primary datacenter first, and then in each other one with that datacenter's own snapshot.

@@ -92,6 +92,45 @@ extension TenantRestore {
     }
   }
 
+  /// Links the defaults of a namespace to the same policies and roles, or to restored copies of them.
+  ///
+  /// A default that was deleted is left out, since its deletion would have removed it from the namespace, too.
+  ///
+  /// - Parameters:
+  ///   - state: the saved default namespace of the partition, which holds the policies and roles.
+  ///   - acl: works in that namespace.
+  func relinked(
+    _ defaults: Namespace.Defaults, of namespace: String, _ state: StateSnapshot, _ acl: AccessControlEndpoint
+  ) async throws -> Namespace.Defaults {
+    if defaults.policies.isEmpty, defaults.roles.isEmpty { return defaults }
+    let policies = try await acl.policies()
+    let roles = try await acl.roles()
+    var new = defaults
+    new.policies = []
+    new.roles = []
+    func leaveOut(_ kind: String, _ link: ACLLink) {
+      console.warn("The namespace \(namespace.goQuoted) had the default \(kind) \(link.name.goQuoted), which is gone")
+    }
+    for link in defaults.policies {
+      var id = policies.first { $0.id == link.id }?.id
+      if id == nil, let copy = try await acl.policy(name: link.name),
+        state.aclPolicy(name: link.name).value?.value.hasGrants(of: copy) == true
+      {
+        id = copy.id
+      }
+      if let id { new.policies.append(ACLLink(id: id, name: "")) } else { leaveOut("policy", link) }
+    }
+    for link in defaults.roles {
+      let copy = roles.first {
+        $0.name == link.name && !displaced.contains(link.id)
+          && state.aclRole(name: link.name).value?.hasGrants(of: $0) == true
+      }
+      let role = roles.first { $0.id == link.id } ?? copy
+      if let role { new.roles.append(ACLLink(id: role.id, name: "")) } else { leaveOut("role", link) }
+    }
+    return new
+  }
+
   /// Reports a record that would come back with other permissions than it had.
   private func hasDisplacedLink(
     _ kind: String, _ name: String, _ links: [ACLLink], _ templates: [ACLTemplatedPolicy] = []
@@ -127,15 +166,5 @@ extension ACLRole {
   fileprivate func hasGrants(of other: ACLRole) -> Bool {
     policies.byName == other.policies.byName && templatedPolicies.byName == other.templatedPolicies.byName
       && serviceIdentities == other.serviceIdentities && nodeIdentities == other.nodeIdentities
-  }
-}
-
-extension Namespace.Defaults {
-  /// The same links without their ids, which the servers then look up.
-  var byName: Self {
-    var defaults = self
-    defaults.policies = policies.byName
-    defaults.roles = roles.byName
-    return defaults
   }
 }

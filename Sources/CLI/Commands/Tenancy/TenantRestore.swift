@@ -4,6 +4,7 @@ import Model
 import ProconsulACL
 import ProconsulBaseSubjects
 import ProconsulKernel
+import ProconsulMeshRules
 import ProconsulStore
 import ProconsulSubjects
 
@@ -11,7 +12,7 @@ import ProconsulSubjects
 final class TenantRestore {
   private let saved: StateSnapshot
   private let client: ConsulClient
-  private let console: Console
+  let console: Console
   /// By the kind of record.
   private var added: [String: Int] = [:]
   private var failures = 0
@@ -78,12 +79,10 @@ final class TenantRestore {
   private func add(_ scopes: [Scope]) async throws {
     for state in scopes.map(saved.in) {
       let client = client(in: state.scope)
-      var record = saved.tables.record(of: state.scope)
-      if let defaults = record?.defaults { record?.defaults = state.withCurrentLinks(defaults).byName }
-      if let record, !state.scope.isDefaultNamespace { try await create(record, with: client.namespaces) }
+      if !state.scope.isDefaultNamespace { try await addRecord(of: state) }
       try await addAccessControl(of: state, client.acl)
       // The record of a default namespace links to the policies in it.
-      if let record, state.scope.isDefaultNamespace { try await create(record, with: client.namespaces) }
+      if state.scope.isDefaultNamespace { try await addRecord(of: state) }
     }
     // Intentions come before the services that they protect.
     try await addConfigEntries(of: scopes)
@@ -96,6 +95,15 @@ final class TenantRestore {
       }
       try await addExternalServices(of: state, client)
     }
+  }
+
+  private func addRecord(of state: StateSnapshot) async throws {
+    guard var record = saved.tables.record(of: state.scope) else { return }
+    let home = state.scope.defaultNamespace
+    record.defaults = try await explaining("Error reading the defaults of the namespace \(record.name.goQuoted)") {
+      try await relinked(state.withCurrentLinks(record.defaults), of: record.name, saved.in(home), client(in: home).acl)
+    }
+    try await create(record, with: client(in: state.scope).namespaces)
   }
 
   private func create<Value>(_ record: Value, with endpoint: TenantsEndpoint<Value>) async throws {
@@ -127,7 +135,11 @@ final class TenantRestore {
           !$0.traits.isServerManaged && ($0.traits.isNamespaced || scope.isDefaultNamespace)
         }
       ).value
-    }.sorted { $0.modifyIndex < $1.modifyIndex }.map(\.asWrittenByUsers)
+    }.sorted { $0.modifyIndex < $1.modifyIndex }
+    for entry in remaining {
+      if let intentions = entry.as(ServiceIntentions.self), intentions.isLegacy { try await addEach(of: intentions) }
+    }
+    remaining = remaining.filter { $0.as(ServiceIntentions.self)?.isLegacy != true }.map(\.asWrittenByUsers)
     func write(_ entry: ConfigEntry) async throws -> Bool {
       try await patiently { try await client(in: entry.scope).configEntries.write(entry, ifIndex: 0) }
     }
@@ -145,13 +157,35 @@ final class TenantRestore {
     }
   }
 
+  /// Intentions with ids return through the API that made them, since it refuses a destination that was written as a config entry.
+  /// They get new ids.
+  private func addEach(of entry: ServiceIntentions) async throws {
+    let client = client(in: entry.scope)
+    // Without the denials, a wildcard would allow too much.
+    let isDenial = { (intention: Intention) in intention.knownAction == .deny }
+    let failuresBefore = failures
+    for var intention in entry.intentions.filter(isDenial) + entry.intentions.filter({ !isDenial($0) }) {
+      if failures > failuresBefore { return }
+      let (source, destination) = (intention.source, intention.destination)
+      intention.id = ""
+      try await attempt("intention", intention.summary) {
+        let present = try await client.intentions.match(destination.fullLabel, by: "destination")
+          .filter { $0.destination.folded == destination.folded }
+        if present.contains(where: { $0.id.isEmpty || $0.source.folded == source.folded }) { return false }
+        _ = try await client.intentions.create(intention)
+        return true
+      }
+    }
+  }
+
   /// An agent would remove an instance on its node that it does not know.
   private func addExternalServices(of state: StateSnapshot, _ client: ConsulClient) async throws {
-    for details in state.nodeDetails().value where !details.services.isEmpty {
+    // Nodes belong to the default namespace of their partition.
+    for details in state.nodeDetails().value where !details.services.isEmpty || state.scope.isDefaultNamespace {
       let node = details.node.value
       guard saved.in(state.scope.defaultNamespace).check(CheckID.serfHealth, node: node.node) == nil else { continue }
       let present = try await client.perform(APIRequest("GET", "/v1/catalog/node/" + node.node)).json()
-      for service in details.services.map(\.value) {
+      func register(_ service: NodeService?) async throws -> APIResponse {
         var request = RegisterRequest()
         request.take(from: node)
         request.datacenter = ""
@@ -159,12 +193,16 @@ final class TenantRestore {
         request.skipNodeUpdate = true
         request.service = service
         request.checks = details.checks.map(\.value).filter {
-          $0.serviceID == service.id || ($0.serviceID.isEmpty && present["Node"] == nil)
+          $0.serviceID.isEmpty ? present["Node"] == nil : $0.serviceID == service?.id
         }
-        let call = APIRequest("PUT", "/v1/catalog/register", body: Array(request.json.utf8))
+        return try await client.perform(APIRequest("PUT", "/v1/catalog/register", body: Array(request.json.utf8)))
+      }
+      if details.services.isEmpty {
+        try await attempt("node", node.node, unless: { present["Node"] != nil }, { try await register(nil) })
+      }
+      for service in details.services.map(\.value) {
         try await attempt(
-          "instance", service.id, unless: { present["Services"]?[service.id] != nil },
-          { try await client.perform(call) })
+          "instance", service.id, unless: { present["Services"]?[service.id] != nil }, { try await register(service) })
       }
     }
   }

@@ -32,9 +32,13 @@ struct EnvoyReport {
     (configuration["configs"]?.array ?? []).flatMap { $0[list]?.array ?? [] }
   }
 
-  /// The service that the proxy represents.
+  /// The service that the proxy represents, as `[[PARTITION/]NAMESPACE/]NAME`.
   var service: String? {
-    (configuration["configs"]?.array ?? []).lazy.compactMap { $0["bootstrap"]?["node"]?["cluster"]?.string }.first
+    let node = (configuration["configs"]?.array ?? []).lazy.compactMap { $0["bootstrap"]?["node"] }.first
+    let scope = Scope(
+      namespace: node?["metadata"]?["namespace"]?.string ?? "", partition: node?["metadata"]?["partition"]?.string ?? ""
+    )
+    return node?["cluster"]?.string.map { ServiceName($0, in: scope).label }
   }
 
   /// The services that can be reached, in the order of Envoy's listeners.

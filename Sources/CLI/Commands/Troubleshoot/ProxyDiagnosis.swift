@@ -70,7 +70,10 @@ struct ProxyDiagnosis {
         return [
           .problem(
             "No listener for upstream \(name.goQuoted) found",
-            advice: ["Check that the proxy's registration has an upstream of that name", advice])
+            advice: [
+              "Check that the proxy's registration has an upstream of that name",
+              "A service of another partition or of a peer has to be exported to the proxy's partition", advice,
+            ])
         ]
       case .address(let address):
         return [

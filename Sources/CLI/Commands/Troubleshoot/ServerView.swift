@@ -27,11 +27,17 @@ struct ServerView {
 
   private let client: ConsulClient
   private let options: QueryOptions
+  private let hasTenancy: Bool
 
-  init(_ invocation: Invocation) throws {
+  init(_ invocation: Invocation) async throws {
     client = try invocation.impatientClient(.seconds(5))
     options = invocation.queryOptions
+    // An agent that does not answer fails the questions that follow, too.
+    hasTenancy = (try? await client.hasTenancy()) == true
   }
+
+  /// A proxy's labels leave the defaults out. In a request, the namespace of the token would take their place.
+  private func spelledOut(_ label: String) -> String { hasTenancy ? ServiceName(label: label).fullLabel : label }
 
   /// Whether a flag names the agent or the query.
   static func isRequested(by invocation: Invocation) -> Bool {
@@ -70,21 +76,22 @@ struct ServerView {
   private func verdict(from source: String, to target: Target) async throws -> ProxyDiagnosis.Finding {
     let options = options(for: target)
     let call = "\(source) to call \(target.service)"
-    if try await client.intentions.check(source: source, destination: target.service, options) {
+    let (caller, callee) = (spelledOut(source), spelledOut(target.service))
+    if try await client.intentions.check(source: caller, destination: callee, options) {
       return .good("Intentions allow \(call)")
     }
-    let inspect = "Run \"consul intention match \(target.service)\" to see them"
-    guard let all = try? await client.intentions.match(target.service, by: "destination", options) else {
+    let inspect = "Run \"consul intention match \(callee)\" to see them"
+    guard let all = try? await client.intentions.match(callee, by: "destination", options) else {
       return .problem("Intentions do not allow \(call), or only some of its requests", advice: [inspect])
     }
     let deciding = IntentionDecision(source: ServiceName(label: source), among: all, allowsByDefault: false).intention
     if deciding?.permissions.isEmpty == false {
       return .unknown("Intentions allow \(call) with some requests only", advice: [inspect])
     }
-    let cause = deciding.map { "the intention \($0.sourceName) => \($0.destinationName) denies it" }
+    let cause = deciding.map { "the intention \($0.shownEnds.source) => \($0.shownEnds.destination) denies it" }
     return .problem(
       "Intentions do not allow \(call): \(cause ?? "none matches, and the default is deny")",
-      advice: ["To allow it, run \"consul intention create -replace -allow \(source) \(target.service)\""])
+      advice: ["To allow it, run \"consul intention create -replace -allow \(caller) \(callee)\""])
   }
 
   private static func targets(of upstreams: [EnvoyReport.Upstream]) -> [Target] {
@@ -126,7 +133,7 @@ struct ServerView {
   private func instances(of service: String, _ options: QueryOptions) async throws -> String {
     let service = ServiceName(label: service)
     var options = options
-    if !service.scope.isDefault {
+    if hasTenancy {
       options.namespace = service.namespace
       options.partition = service.partition
     }
@@ -140,7 +147,8 @@ struct ServerView {
   }
 
   private func intention(from source: String, to service: String, _ options: QueryOptions) async throws -> String {
-    let isAllowed = try await client.intentions.check(source: source, destination: service, options)
+    let isAllowed = try await client.intentions.check(
+      source: spelledOut(source), destination: spelledOut(service), options)
     return isAllowed ? "intentions allow \(source)" : "intentions deny \(source), or allow only some of its requests"
   }
 }

@@ -69,7 +69,7 @@ enum TroubleshootCommands {
     of upstreams: [EnvoyReport.Upstream], in envoy: some ProxyFacts, _ invocation: Invocation
   ) async throws {
     guard ServerView.isRequested(by: invocation) else { return }
-    let view = try ServerView(invocation)
+    let view = try await ServerView(invocation)
     invocation.console.out(Lines.join(try await view.lines(for: upstreams, of: envoy.service)))
   }
 

@@ -17,11 +17,10 @@ enum TapCommand {
             $ consul connect tap web
         """,
       clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [json.any]
-    ) { invocation in
-      try invocation.requireArguments(atMost: 1)
-      guard let name = invocation.arguments.first else {
-        throw CommandFailure("Missing SERVICE argument", showsHelp: true)
-      }
+    ) { given in
+      try given.requireArguments(atMost: 1)
+      guard let label = given.arguments.first else { throw CommandFailure("Missing SERVICE argument", showsHelp: true) }
+      let (name, invocation) = try await given.placing(onlyService: label)
       let client = try invocation.quietClient()
       let sidecars = try await client.perform(APIRequest("GET", "/v1/catalog/connect/\(name)")).json().array?
         .filter { $0["ServiceKind"]?.string == ServiceKind.connectProxy }
