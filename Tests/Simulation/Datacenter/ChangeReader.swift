@@ -15,9 +15,12 @@ import ProconsulSubjectTestSupport
 struct ChangeReader {
   /// Small, so that the reader falls behind it at times.
   static let rules = [RetentionRule(sizeLimit: 16 << 10)]
+  private static let auditedKeysMax = 4
 
   private var random: SeededRandom
   private let losesChanges: Bool
+  /// Of the keys that it mirrors. Only an audit narrows it.
+  private var prefix = ""
   private var index: LogIndex = 0
   private var mirror: [String: KVEntry] = [:]
   /// The committed commands up to `index`.
@@ -44,11 +47,19 @@ struct ChangeReader {
 
   /// Reads all the history of a server that has received it from another.
   private mutating func audit(_ server: DatacenterSimulation.Server, _ oversight: Oversight) {
+    audited[server.id] = server.machine.inheritedAt
+    // A full history drops the changes of its heaviest keys first, so the other keys reach back further than all together.
+    let names = server.machine.store.current.kvEntries(prefix: "").value.prefix(Self.auditedKeysMax).map(\.value.key)
+    for prefix in [""] + names { audit(prefix: prefix, at: server, oversight) }
+  }
+
+  private mutating func audit(prefix: String, at server: DatacenterSimulation.Server, _ oversight: Oversight) {
     let snapshotIndex = server.machine.inheritedAt
-    audited[server.id] = snapshotIndex
+    let log = server.machine.store.current.tables.keyHistory.log(for: KeySelection(prefix, isPrefix: true))
     var reader = self
-    reader.list(at: server.machine.store.current.tables.keyHistory.logs[0].oldestIndex, oversight)
-    if reader.index < snapshotIndex { inherited += 1 }
+    reader.prefix = prefix
+    reader.list(at: log.oldestIndex, oversight)
+    if prefix.isEmpty, reader.index < snapshotIndex { inherited += 1 }
     while case let before = reader.index, before < snapshotIndex {
       guard reader.readPage(at: server, oversight) else {
         return oversight.checker.report("\(server.id): the history that it has received has a gap after \(before)")
@@ -60,7 +71,8 @@ struct ChangeReader {
   /// - Returns: false if the server does not have the next changes.
   private mutating func readPage(at server: DatacenterSimulation.Server, _ oversight: Oversight) -> Bool {
     let state = server.machine.store.current
-    let page = KVListChanges(prefix: "", after: index, count: .random(in: 1...20, using: &random)).evaluate(state).value
+    let page = KVListChanges(prefix: prefix, after: index, count: .random(in: 1...20, using: &random)).evaluate(state)
+      .value
       .page
     guard page.refusal == nil else { return false }
     if state.restoredAt > index { oversight.checker.report("\(server.id): the changes of keys hide a restore") }
@@ -72,7 +84,7 @@ struct ChangeReader {
       while let change = changes.first, change.index == index {
         mirror[change.key] = changes.removeFirst().entry?.value
       }
-      guard mirror == Self.keys(of: reference.current) else {
+      guard mirror == keys(of: reference.current) else {
         oversight.checker.report("\(server.id): the changes of keys do not lead to the keys at \(index)")
         break
       }
@@ -83,10 +95,10 @@ struct ChangeReader {
   private mutating func list(at index: LogIndex, _ oversight: Oversight) {
     self.index = index
     reference = oversight.store(at: index)
-    mirror = Self.keys(of: reference.current)
+    mirror = keys(of: reference.current)
   }
 
-  private static func keys(of state: StateSnapshot) -> [String: KVEntry] {
-    Dictionary(uniqueKeysWithValues: state.kvEntries(prefix: "").value.map { ($0.value.key, $0.value) })
+  private func keys(of state: StateSnapshot) -> [String: KVEntry] {
+    Dictionary(uniqueKeysWithValues: state.kvEntries(prefix: prefix).value.map { ($0.value.key, $0.value) })
   }
 }
