@@ -25,7 +25,7 @@ let variant = Context.environment["PROCONSUL_VARIANT"].flatMap(Variant.init)
 /// Modules that run once or rarely, and leave the heavy work to others.
 let cold: Set = [
   "ProconsulCLI", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthorities", "ProconsulCertificates",
-  "ProconsulCloudJoin", "ProconsulKubernetes", "ProconsulOutbound", "ProconsulProcesses",
+  "ProconsulCloudJoin", "ProconsulEnrollment", "ProconsulKubernetes", "ProconsulOutbound", "ProconsulProcesses",
 ]
 
 /// Small modules on the path of every request. Other modules inline their functions and specialise their generic code.
@@ -247,7 +247,11 @@ let core: [Target] = [
     ]),
   module("ProconsulRPCFraming", at: "Sources/Core/RPCFraming", ["Model", "NIOCore"]),
   module(
-    "ProconsulSnapshotArchive", at: "Sources/Core/SnapshotArchive", ["Basics", "Crypto", "Model", "ProconsulZlib"]),
+    "ProconsulSnapshotArchive", at: "Sources/Core/SnapshotArchive",
+    [
+      "Basics", "Crypto", "Model", "ProconsulAge", "ProconsulFiles", "ProconsulSystem", "ProconsulZlib",
+      "SystemPackage",
+    ]),
   module(
     "ProconsulAuthorization", at: "Sources/Core/Authorization", ["Basics", "Model", "ProconsulHCL", "ProconsulSystem"]),
   module("ProconsulStore", at: "Sources/Core/Store", ["Basics", "Model", "ProconsulCodec", "ProconsulSystem"]),
@@ -309,6 +313,14 @@ let subjects: [Target] = [
       "ProconsulSubjectAPI",
     ]),
   module(
+    "ProconsulEnrollment", at: "Sources/Subjects/Enrollment",
+    [
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "ProconsulACL", "ProconsulAuthorization",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulHTTPServer", "ProconsulJWT",
+      "ProconsulKernel",
+      "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSystem", "ProconsulTelemetry",
+    ]),
+  module(
     "ProconsulFederation", at: "Sources/Subjects/Federation",
     [
       "Basics", "Logging", "Model", "NIOCore", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA",
@@ -332,10 +344,10 @@ let subjects: [Target] = [
     "ProconsulSubjects", at: "Sources/Subjects",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthorization",
-      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulComparison", "ProconsulFederation", "ProconsulHTTPServer",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulPeering", "ProconsulPlantedBugs",
-      "ProconsulRaft", "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSystem",
-      "ProconsulTelemetry",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulComparison", "ProconsulEnrollment", "ProconsulFederation",
+      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulPeering",
+      "ProconsulPlantedBugs", "ProconsulRaft", "ProconsulRoutes", "ProconsulStore", "ProconsulSubjectAPI",
+      "ProconsulSystem", "ProconsulTelemetry",
     ]),
 ]
 
@@ -345,20 +357,20 @@ let server: [Target] = [
     "ProconsulServer", at: "Sources/Server/Node",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAuthorization",
-      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulComparison", "ProconsulFederation",
-      "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering",
-      "ProconsulRaft", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects",
-      "ProconsulSystem", "ProconsulTelemetry", "TransportSecurity",
+      "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulComparison", "ProconsulEnrollment",
+      "ProconsulFederation", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound",
+      "ProconsulPeering", "ProconsulRaft", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI",
+      "ProconsulSubjects", "ProconsulSystem", "ProconsulTelemetry", "TransportSecurity",
     ]),
   module(
     "ProconsulRPC", at: "Sources/Server/RPC",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL",
-      "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulFederation",
-      "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator",
-      "ProconsulPeering", "ProconsulPlantedBugs", "ProconsulRPCFraming", "ProconsulRaft", "ProconsulServer",
-      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem",
-      "ProconsulTelemetry", "SystemPackage", "TransportSecurity",
+      "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulEnrollment",
+      "ProconsulFederation", "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules",
+      "ProconsulOperator", "ProconsulPeering", "ProconsulPlantedBugs", "ProconsulRPCFraming", "ProconsulRaft",
+      "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects",
+      "ProconsulSystem", "ProconsulTelemetry", "SystemPackage", "TransportSecurity",
     ]),
 ]
 
@@ -450,16 +462,16 @@ let agent: [Target] = [
     "ProconsulAgent", at: "Sources/Agent/Main",
     [
       "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
-      "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL", "ProconsulAgentConfiguration",
+      "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL", "ProconsulAge", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulAuthorization", "ProconsulBaseSubjects",
       "ProconsulCA", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
-      "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulFileDescriptors", "ProconsulFiles",
-      "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulKernel",
-      "ProconsulLastGood", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound",
-      "ProconsulPeering", "ProconsulProcesses", "ProconsulProxyConfiguration", "ProconsulProxySpec", "ProconsulRPC",
-      "ProconsulRaft", "ProconsulRoutes", "ProconsulServer", "ProconsulStore", "ProconsulSubjectAPI",
-      "ProconsulSubjects", "ProconsulSystem", "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage",
-      "TransportSecurity", "UnixSignals",
+      "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnrollment", "ProconsulFileDescriptors",
+      "ProconsulFiles", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer",
+      "ProconsulKernel", "ProconsulLastGood", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOperator",
+      "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses", "ProconsulProxyConfiguration",
+      "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer",
+      "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem",
+      "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
     ]),
   .target(name: "ProconsulCommit", path: "Sources/Agent/Commit"),
   .target(name: "ProconsulWebUI", path: "Sources/WebUI/embedded", cSettings: [.headerSearchPath(".")]),
@@ -500,13 +512,13 @@ let commandLine: [Target] = [
     "ProconsulCLI", at: "Sources/CLI",
     [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAWS",
-      "ProconsulAge", "ProconsulCloudJoin", "ProconsulStore", "ProconsulSubjects",
-      "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthentication", "ProconsulAuthorization",
-      "ProconsulBaseSubjects", "ProconsulCertificates", "ProconsulComparison", "ProconsulDataPlane", "ProconsulFiles",
-      "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes",
-      "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses",
-      "ProconsulProxySpec", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulSystem",
-      "ProconsulTelemetry", "ProconsulXML", "Subprocess", "SystemPackage",
+      "ProconsulAge", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthentication",
+      "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCertificates", "ProconsulCloudJoin",
+      "ProconsulComparison", "ProconsulDataPlane", "ProconsulEnrollment", "ProconsulFiles", "ProconsulHCL",
+      "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes", "ProconsulMeshRules",
+      "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses", "ProconsulProxySpec",
+      "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects",
+      "ProconsulSystem", "ProconsulTelemetry", "ProconsulXML", "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]
@@ -609,9 +621,9 @@ let unitTests: [Target] = [
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "ProconsulACL", "ProconsulAuthorization",
       "ProconsulBackendTestSupport", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates",
-      "ProconsulFederation", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules", "ProconsulOperator",
-      "ProconsulOutbound", "ProconsulPeering", "ProconsulRaft", "ProconsulStore", "ProconsulSubjectTestSupport",
-      "ProconsulSubjects", "ProconsulTestSupport",
+      "ProconsulEnrollment", "ProconsulFederation", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules",
+      "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulRaft", "ProconsulStore",
+      "ProconsulSubjectTestSupport", "ProconsulSubjects", "ProconsulTestSupport",
     ]),
   tests(
     "ProconsulServerTests", at: "Tests/Unit/Server/Node",
@@ -628,9 +640,9 @@ let unitTests: [Target] = [
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL",
       "ProconsulACL", "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates",
-      "ProconsulComparison", "ProconsulFederation", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules",
-      "ProconsulOperator", "ProconsulPeering", "ProconsulRPC", "ProconsulRPCFraming", "ProconsulRaft",
-      "ProconsulServer", "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport",
+      "ProconsulComparison", "ProconsulEnrollment", "ProconsulFederation", "ProconsulGRPC", "ProconsulKernel",
+      "ProconsulMeshRules", "ProconsulOperator", "ProconsulPeering", "ProconsulRPC", "ProconsulRPCFraming",
+      "ProconsulRaft", "ProconsulServer", "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport",
       "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
     ]),
   tests(

@@ -2,6 +2,7 @@ import ProconsulACL
 import ProconsulBaseSubjects
 import ProconsulCA
 import ProconsulComparison
+import ProconsulEnrollment
 import ProconsulFederation
 package import ProconsulKernel
 import ProconsulOperator
@@ -29,7 +30,7 @@ package enum Subjects {
     SystemMetadataSubject.self,
     PeeringSubject.self,
     ResourceSubject.self,
-    ComparisonSubject.self, TenancySubject.self, ThrottleSubject.self, UsageSubject.self,
+    ComparisonSubject.self, TenancySubject.self, ThrottleSubject.self, UsageSubject.self, EnrollmentSubject.self,
   ]
 
   package static let commands = CommandTable(all.flatMap { $0.commands })

@@ -20,6 +20,12 @@ enum AgentCommand {
 
             $ consul agent -dev
 
+        The first server of a secure datacenter, and a machine that joins it with a token from
+        `consul operator join-token create`:
+
+            $ consul agent -server -init -data-dir=/opt/consul
+            $ consul agent -join-token=TOKEN -data-dir=/opt/consul
+
         A server configured by the files in a directory:
 
             $ consul agent -config-dir=/etc/consul.d

@@ -9,7 +9,10 @@ struct Advice {
   var flags: Set<String> = []
 
   private static let fixed: [(phrase: String, advice: String)] = [
-    ("anonymous token lacks", "No token was given: pass -token, or set CONSUL_HTTP_TOKEN."),
+    (
+      "anonymous token lacks",
+      "No token was given: pass -token, or set CONSUL_HTTP_TOKEN. A server that was started with -init has one in the file management-token of its data directory."
+    ),
     (
       "server gave HTTP response to HTTPS client",
       "That port has no TLS: use http://, or the agent's HTTPS port, and check CONSUL_HTTP_SSL."

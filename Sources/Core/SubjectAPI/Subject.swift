@@ -12,6 +12,8 @@ package protocol Subject: SendableMetatype {
   static var snapshotSections: [SnapshotSection] { get }
   /// The file that it keeps beside the snapshots and that a leader sends along with them, if any.
   static var snapshotAttachment: SnapshotAttachment? { get }
+  /// Snapshot records of the present state that outlast an operator's restore. They follow those of the archive.
+  static func recordsOutlastingRestore(in state: StateSnapshot) -> [UInt8]
   /// Its RPC methods that read.
   static var queries: [any ReadQuery.Type] { get }
   /// Its RPC methods that write.
@@ -40,6 +42,7 @@ extension Subject {
   package static var commands: [any LogCommand.Type] { [] }
   package static var snapshotSections: [SnapshotSection] { [] }
   package static var snapshotAttachment: SnapshotAttachment? { nil }
+  package static func recordsOutlastingRestore(in state: StateSnapshot) -> [UInt8] { [] }
   package static var queries: [any ReadQuery.Type] { [] }
   package static var writes: [any WriteRequest.Type] { [] }
   package static var endpoints: [Endpoint] { [] }

@@ -17,7 +17,8 @@ struct ServerCertificate: Sendable {
     let isKnown = (try? FileReader.readTrimmed(secrets.path("ca.pem"))) == bundle.trimmed
     guard !isKnown || IssuedCertificate.isDue(present, lifetime: lifetime) else { return }
     let issued = try IssuedCertificate(
-      names: Self.dnsNames(secrets.settings, namespace: secrets.api.namespace), addresses: ["127.0.0.1", "::1"],
+      names: Self.dnsNames(secrets.settings, namespace: secrets.api.namespace),
+      addresses: AlternativeNames.loopback.addresses,
       lifetime: lifetime, by: authority)
     try secrets.write(Secret(bundle + "\n"), secrets.path("ca.pem"))
     try secrets.write(Secret(issued.certificate + issued.key), secrets.path("server.pem"))
@@ -26,10 +27,9 @@ struct ServerCertificate: Sendable {
 
   /// The names by which agents verify a server, and those of its two Services.
   static func dnsNames(_ settings: ServerCompanion.Settings, namespace: String) -> [String] {
-    let role = "server.\(settings.datacenter).\(settings.domain)"
+    let own = AlternativeNames.server(settings.nodeName, datacenter: settings.datacenter, domain: settings.domain)
     let services = ["\(settings.prefix)-server", "\(settings.prefix)-api"]
-    return [role, "\(settings.nodeName).\(role)", "localhost"]
-      + services.flatMap { [$0, "\($0).\(namespace)", "\($0).\(namespace).svc"] }
+    return own.dnsNames + services.flatMap { [$0, "\($0).\(namespace)", "\($0).\(namespace).svc"] }
   }
 
   /// Key and certificate are stored in one write. The copy without the key is for everybody else.

@@ -37,9 +37,7 @@ struct ServerSecrets: Sendable {
     var configuration: Dynamic = [:]
     var tokens = ServerTokens()
     if settings.encryptsGossip {
-      let key = try await lastingValue("gossip-encryption-key", "key") {
-        Base64.encode((0..<32).map { _ in UInt8.random(in: .min ... .max) })
-      }
+      let key = try await lastingValue("gossip-encryption-key", "key") { Secret.randomKey().revealed }
       configuration.set("encrypt", .string(key))
     }
     if settings.usesACLs {

@@ -57,6 +57,13 @@ package final class CatchUp: Sendable {
     if begins { ask() }
   }
 
+  /// - Returns: whether the leader has answered, and this server has reached its index.
+  func wait() async -> Bool {
+    let index = await withCheckedContinuation { continuation in run { continuation.resume(returning: $0) } }
+    guard let index, let applied = state.withLock({ $0.indexes })?.applied() else { return false }
+    return applied >= index
+  }
+
   private func ask() {
     let (waiting, indexes) = state.withLock { state in
       defer { state.waiting = [] }

@@ -5,6 +5,7 @@ package import ProconsulACL
 package import ProconsulAuthorization
 package import ProconsulBaseSubjects
 package import ProconsulCA
+package import ProconsulEnrollment
 import ProconsulFederation
 package import ProconsulKernel
 package import ProconsulOutbound
@@ -46,6 +47,8 @@ package final class ServerNode: Sendable {
     package var initialConfigEntries: [ConfigEntry] = []
     /// Nil if `auto_config` is disabled.
     package var autoConfiguration: AutoConfigService?
+    /// Nil where no machine can enroll, as in simulations.
+    package var enrollment: (any EnrollmentHost)?
     /// `tenancy.enabled`
     package var hasTenancy = false
     /// Nil if cluster peering is disabled.
@@ -209,6 +212,14 @@ package final class ServerNode: Sendable {
 
   /// Nil if cluster peering is disabled.
   package var peerings: PeeringManager? { leaderTasks.components[PeeringManager.self] }
+
+  /// Nil without `Settings.enrollment`.
+  package var enrollmentLeader: EnrollmentLeader? { leaderTasks.components[EnrollmentLeader.self] }
+
+  /// Waits for what the leader has logged so far.
+  ///
+  /// - Returns: whether this server has all of it.
+  package func catchUpWithLeader() async -> Bool { isLeader ? true : await catchUp.wait() && answersStaleReads }
 
   /// For configuration reloads.
   package func setRequestLimits(_ limits: RequestLimits) { limiter.set(limits) }

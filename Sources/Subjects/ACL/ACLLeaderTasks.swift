@@ -1,5 +1,5 @@
 import Basics
-import Model
+package import Model
 import NIOCore
 import ProconsulAuthorization
 package import ProconsulKernel
@@ -99,7 +99,8 @@ package final class ACLLeaderTasks: LeaderTask {
     return commands
   }
 
-  private static func command(_ token: ACLToken, isBootstrap: Bool) -> Command {
+  /// The command that stores a new token.
+  package static func command(_ token: ACLToken, isBootstrap: Bool) -> Command {
     var token = token
     token.hash = token.contentHash
     if isBootstrap {

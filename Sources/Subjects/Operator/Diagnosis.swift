@@ -104,6 +104,8 @@ package struct ServerStats: Record {
   /// Of the last ten seconds.
   package var busiest: [BusyCaller] = []
   package var throttles: [Throttle] = []
+  /// What the agent's background work reports about itself, such as a failing backup.
+  package var findings: [Diagnosis.Finding] = []
 
   package init() {}
 
@@ -141,5 +143,6 @@ package struct ServerStats: Record {
     $0.field("DroppedLogLines", \.droppedLogLines)
     $0.field("Busiest", \.busiest)
     $0.field("Throttles", \.throttles)
+    $0.field("Findings", \.findings, [.omitEmpty, .omitEmptyOnWire])
   }
 }

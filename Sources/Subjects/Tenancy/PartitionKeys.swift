@@ -23,8 +23,9 @@ package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuer
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<Secret> {
     let partition = state.tables.partition(of: state.scope)
-    let key = partition?.hasGossip == true ? (wantsAll ? partition?.gossipKeys : partition?.gossipKey) : nil
-    return QueryResult(index: partition?.modifyIndex ?? 0, value: key ?? Secret(), watch: [.partitions])
+    var key = Secret()
+    if let partition, partition.hasGossip { key = wantsAll ? partition.gossipKeys : partition.gossipKey }
+    return QueryResult(index: partition?.modifyIndex ?? 0, value: key, watch: [.partitions])
   }
 
   package func permission(_ reader: Reader) -> Permission? { .nodeWrite(node) }
@@ -56,8 +57,6 @@ extension LogFeature {
 }
 
 extension Partition {
-  static func randomGossipKey() -> Secret { Secret(Base64.encode((0..<32).map { _ in UInt8.random(in: 0...255) })) }
-
   /// The keys that its agents accept, separated by commas. They encrypt with the first.
   package var gossipKeys: Secret {
     Secret([gossipKey, nextGossipKey, formerGossipKey].filter { !$0.isEmpty }.map(\.revealed).joined(separator: ","))
@@ -96,7 +95,7 @@ struct PartitionKeyRotate: DescribedWrite {
     }
     try context.requireAllAgents(toSupport: [.partitionKeyRotation])
     var command = PartitionCommand(.set, Partition(name: stored.name))
-    command.partition.nextGossipKey = Partition.randomGossipKey()
+    command.partition.nextGossipKey = .randomKey()
     command.keyStep = step
     return .command(Command(command)) { (result) throws(ServerError) in _ = try result.success(prefix: "") }
   }

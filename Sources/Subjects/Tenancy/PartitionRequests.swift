@@ -89,7 +89,7 @@ struct PartitionWrite: DescribedWrite {
     var command = PartitionCommand(.set, new)
     if !scope.isDefault {
       command.partition.id = Identifier.random()
-      command.partition.gossipKey = Partition.randomGossipKey()
+      command.partition.gossipKey = .randomKey()
       if context.components[AccessControlSettings.self] != nil {
         command.policy = BuiltinPolicies.partitionManagement(id: Identifier.random())
       }

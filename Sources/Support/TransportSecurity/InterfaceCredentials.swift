@@ -8,31 +8,36 @@ struct InterfaceCredentials: Sendable {
   let nativeContext: NIOSSLContext?
   /// For clients that have no certificate yet.
   let anonymousContext: NIOSSLContext?
+  /// The same with the certificate of an enrolled server, whichever one its other connections present.
+  let enrollmentContext: NIOSSLContext?
   let rpcClientContext: NIOSSLContext?
   /// For connections through mesh gateways, by the one ALPN protocol that each offers.
   let gatewayContexts: [String: NIOSSLContext]
   /// For the servers of peered clusters, which trust only the mesh's roots and have no certificate.
   let peeringContext: NIOSSLContext?
   private let certificate: CertificatePair?
-  /// In seconds since 1970; nil for the certificate of the mesh.
+  /// In seconds since 1970; nil for the certificate of the mesh, and for that of an enrolled agent.
   let expiry: Int?
   /// The same for the CAs from files that this interface depends on.
   let authorityExpiry: Int?
   let isCertificateFromFile: Bool
-  /// Only those from files.
+  /// Those from files, and the agent CA of an enrolled datacenter.
   let ownAuthorities: [NIOSSLCertificate]
   private let authorities: [NIOSSLCertificate]?
   private let settings: TLSSettings
 
   init(
     _ interface: TransportSecurity.Interface, _ settings: TLSSettings, _ automatic: AutomaticCertificate?,
-    mesh: AutomaticCertificate?, clientAuthorities: [String]
+    enrolled: AutomaticCertificate?, mesh: AutomaticCertificate?, clientAuthorities: [String]
   ) throws(TLSError) {
     self.settings = settings
     let own = try settings.loadAuthorities()
-    ownAuthorities = own ?? []
+    // The CA files of HTTPS and gRPC say who may connect there, and agents are not added to that.
+    let ofAgents = interface == .internalRPC || own == nil ? try enrolled?.loadAuthorities() : nil
+    ownAuthorities = (own ?? []) + (ofAgents ?? [])
     let given = try automatic?.loadAuthorities()
-    authorities = own == nil && given == nil ? nil : (own ?? []) + (given ?? [])
+    authorities = own == nil && given == nil && ofAgents == nil ? nil : ownAuthorities + (given ?? [])
+    enrollmentContext = interface == .internalRPC ? try Self.enrollmentContext(settings, enrolled) : nil
     let mayUseAutomatic = interface != .grpc || settings.usesAutomaticCertificate
     var found = try settings.loadCertificate()
     isCertificateFromFile = found != nil
@@ -42,6 +47,7 @@ struct InterfaceCredentials: Sendable {
     authorityExpiry = [ofIssuers, own?.map { Int($0.notValidAfter) }.max()].compactMap(\.self).min()
     if found == nil, mayUseAutomatic { found = try automatic?.loadCertificate() }
     expiry = found?.chain.first.map { Int($0.notValidAfter) }
+    if found == nil, mayUseAutomatic { found = try enrolled?.loadCertificate() }
     if found == nil { found = try mesh?.loadCertificate() }
     certificate = found
     rpcClientContext = try Self.rpcClientContext(interface, settings, authorities, certificate, automatic)
@@ -116,6 +122,16 @@ struct InterfaceCredentials: Sendable {
     return try context(.grpc, configuration)
   }
 
+  private static func enrollmentContext(
+    _ settings: TLSSettings, _ enrolled: AutomaticCertificate?
+  ) throws(TLSError) -> NIOSSLContext? {
+    guard let certificate = try enrolled?.loadCertificate() else { return nil }
+    var configuration = serverConfiguration(.internalRPC, settings, certificate, [])
+    configuration.certificateVerification = .none
+    configuration.sendCANameList = false
+    return try context(.internalRPC, configuration)
+  }
+
   /// Created once, because every connection to another server needs it.
   private static func rpcClientContext(
     _ interface: TransportSecurity.Interface, _ settings: TLSSettings, _ authorities: [NIOSSLCertificate]?,
@@ -132,7 +148,7 @@ struct InterfaceCredentials: Sendable {
     return try context(interface, configuration)
   }
 
-  private static func context(
+  static func context(
     _ interface: TransportSecurity.Interface, _ configuration: TLSConfiguration
   ) throws(TLSError) -> NIOSSLContext {
     do {

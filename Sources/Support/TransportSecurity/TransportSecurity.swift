@@ -5,6 +5,7 @@
 //
 //     settings, PEM files ─▶ TransportSecurity ─▶ serverContext(.https), clientConfiguration(.internalRPC) …
 
+import NIOCore
 public import NIOSSL
 import Synchronization
 
@@ -37,6 +38,8 @@ public final class TransportSecurity: Sendable {
     case native
     /// The client has no certificate yet and requests one.
     case withoutCertificate
+    /// The client enrolls or renews its certificate, and trusts only the agent CA of the datacenter.
+    case enrollment
   }
 
   /// Certificates issued at run time, in addition to the files.
@@ -46,19 +49,23 @@ public final class TransportSecurity: Sendable {
     var mesh: AutomaticCertificate?
     /// Additional CAs (PEM) that may have issued the certificates of internal RPC clients.
     var clientAuthorities: [String] = []
+    var enrolled: EnrolledCertificate?
   }
 
   private struct State {
-    var settings: AgentTLSSettings
+    var configured: AgentTLSSettings
     var issued = Issued()
     var interfaces: [Interface: InterfaceCredentials]
+    var revokedURIs: Set<String> = []
+
+    var settings: AgentTLSSettings { issued.enrolled?.applied(to: configured) ?? configured }
   }
 
   private let state: Mutex<State>
 
   /// - Throws: `TLSError` for an unreadable file or a key that does not match its certificate.
   public init(_ settings: AgentTLSSettings) throws(TLSError) {
-    state = Mutex(State(settings: settings, interfaces: try Self.load(settings, Issued())))
+    state = Mutex(State(configured: settings, interfaces: try Self.load(settings, Issued())))
   }
 
   /// Reloads all files. On error nothing changes.
@@ -70,7 +77,7 @@ public final class TransportSecurity: Sendable {
     let interfaces = try Self.load(settings, issued)
     return { [self] in
       let latest = state.withLock { state in
-        state.settings = settings
+        state.configured = settings
         state.interfaces = interfaces
         return state.issued
       }
@@ -81,7 +88,7 @@ public final class TransportSecurity: Sendable {
     }
   }
 
-  /// The current configuration.
+  /// The settings in force.
   public var settings: AgentTLSSettings { state.withLock { $0.settings } }
 
   /// Installs a certificate issued by the servers, for interfaces without configured certificate files.
@@ -101,17 +108,34 @@ public final class TransportSecurity: Sendable {
     try issue { $0.clientAuthorities = authorities }
   }
 
+  /// Installs the certificate and the requirements of an enrolled agent.
+  package func setEnrolledCertificate(_ certificate: EnrolledCertificate) throws(TLSError) {
+    try issue { $0.enrolled = certificate }
+  }
+
+  /// Whether internal RPC no longer presents a certificate from a file.
+  package var presentsEnrolledCertificate: Bool { state.withLock { $0.issued.enrolled?.replacesFiles == true } }
+
+  /// Replaces the URIs whose certificates are refused, although they may be valid.
+  package func setRevokedURIs(_ uris: Set<String>) { state.withLock { $0.revokedURIs = uris } }
+
+  package func isRevoked(_ certificate: NIOSSLCertificate?) -> Bool {
+    let revoked = state.withLock { $0.revokedURIs }
+    guard !revoked.isEmpty, let certificate else { return false }
+    return CertificateNames(certificate).uris.contains(where: revoked.contains)
+  }
+
   /// Files are read without the lock, so this retries if something else changed in the meantime.
   private func issue(_ change: (inout Issued) -> Void) throws(TLSError) {
     var isDone = false
     while !isDone {
-      let (settings, before) = state.withLock { ($0.settings, $0.issued) }
+      let (settings, before) = state.withLock { ($0.configured, $0.issued) }
       var issued = before
       change(&issued)
       if issued == before { return }
       let interfaces = try Self.load(settings, issued)
       isDone = state.withLock { state in
-        guard state.settings == settings, state.issued == before else { return false }
+        guard state.configured == settings, state.issued == before else { return false }
         state.issued = issued
         state.interfaces = interfaces
         return true
@@ -120,12 +144,14 @@ public final class TransportSecurity: Sendable {
   }
 
   private static func load(
-    _ settings: AgentTLSSettings, _ issued: Issued
+    _ configured: AgentTLSSettings, _ issued: Issued
   ) throws(TLSError) -> [Interface: InterfaceCredentials] {
+    let settings = issued.enrolled?.applied(to: configured) ?? configured
     var interfaces: [Interface: InterfaceCredentials] = [:]
     for interface in Interface.allCases {
       interfaces[interface] = try InterfaceCredentials(
-        interface, settings[interface], issued.automatic, mesh: interface == .grpc ? issued.mesh : nil,
+        interface, settings[interface], issued.automatic, enrolled: issued.enrolled?.material,
+        mesh: interface == .grpc ? issued.mesh : nil,
         clientAuthorities: interface == .internalRPC ? issued.clientAuthorities : [])
     }
     return interfaces
@@ -165,6 +191,7 @@ public final class TransportSecurity: Sendable {
       case .announced: return interface.serverContext
       case .native: return interface.nativeContext
       case .withoutCertificate: return interface.anonymousContext
+      case .enrollment: return interface.enrollmentContext
       }
     }
   }
@@ -205,6 +232,18 @@ public final class TransportSecurity: Sendable {
     state.withLock { $0.interfaces[.internalRPC]?.gatewayContexts[protocolName] }
   }
 
+  /// The context for a machine that enrolls or renews its certificate.
+  ///
+  /// - Parameter authorities: in PEM. Nil accepts any server, for a call that sends no secret.
+  package static func enrollmentContext(trusting authorities: [String]?) throws(TLSError) -> NIOSSLContext {
+    var configuration = TLSConfiguration.makeClientConfiguration()
+    configuration.trustRoots = .certificates(try AutomaticCertificate.load(authorities ?? []))
+    configuration.certificateVerification = authorities == nil ? .none : .fullVerification
+    configuration.minimumTLSVersion = .tlsv13
+    configuration.shutdownTimeout = .seconds(1)
+    return try InterfaceCredentials.context(.internalRPC, configuration)
+  }
+
   /// The names in this agent's certificate for internal RPC; nil without one.
   package var rpcCertificateNames: CertificateNames? { rpcCertificate.map { CertificateNames($0) } }
   var rpcCertificate: NIOSSLCertificate? { state.withLock { $0.interfaces[.internalRPC] }?.leaf }
@@ -235,6 +274,7 @@ public final class TransportSecurity: Sendable {
   public var usesTLSForRPC: Bool {
     state.withLock { state in
       let rpc = state.settings.internalRPC
+      if let enrolled = state.issued.enrolled, enrolled.usesTLS { return true }
       return state.issued.automatic != nil || rpc.verifiesOutgoing || rpc.hasAuthority || rpc.awaitsAutomaticCertificate
     }
   }

@@ -8,7 +8,10 @@ import Testing
     ("consul oper", ["operator"]),
     (
       "consul operator ",
-      ["accept-cluster", "autopilot", "diagnose", "preflight", "raft", "requests", "state", "throttle", "usage"]
+      [
+        "accept-cluster", "autopilot", "diagnose", "enrollment", "join-token", "preflight", "raft", "requests", "state",
+        "throttle", "usage",
+      ]
     ),
     ("consul operator raft l", ["list-peers"]), ("consul operator raft list-peers -st", ["-stale"]),
     ("consul kv get -det", ["-detailed"]), ("consul nonsense ", []), ("consul", []),

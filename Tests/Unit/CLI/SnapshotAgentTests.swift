@@ -2,6 +2,7 @@ import Model
 import Testing
 
 @testable import ProconsulCLI
+import ProconsulSnapshotArchive
 
 @Suite struct SnapshotAgentTests {
   private func id(_ minutes: Int64) -> ArchiveID { ArchiveID(nanoseconds: minutes * 60_000_000_000) }
@@ -20,7 +21,7 @@ import Testing
   )
   func onlyGoodArchivesOfThePastTakeThePlacesThatAreRetained(retain: Int, now: Int64, deleted: [Int64]) {
     let stored = [3, 1, 6, 4, 2, 5].map { StoredArchive(id: id($0), size: $0 == 4 ? 0 : 100) }
-    let retention = Retention(stored, keeping: retain, now: id(now)) { $0.size > 0 }
+    let retention = ArchiveRetention(stored, keeping: retain, now: id(now)) { $0.size > 0 }
     #expect(retention.surplus == deleted.map(id) && retention.kept.first == id(now))
   }
 

@@ -19,7 +19,7 @@ QUIET = re.compile(r"""consul_(
     | cache_(bypass|evict|fetch_error) | client_(api_|rpc_) | federation_state | peering | leader_(replication|reapTombstones) | fsm_tombstone
     | fsm_(system_metadata|coordinate) | prepared_query_execute_remote | rpc_(cross_dc|rate_limit|queries_blocking) | xds | mesh_proxies_closed | leaf_certs_cert_renewal | throttle
     | raft_(wal_(head|tail|log_entries_read|log_entry_bytes_read)|rpc_installSnapshot|fsm_lastRestore)
-    | namespace | partition | last_good_(served|missed) | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_(connect|differing))""", re.VERBOSE)
+    | enrollment | local_snapshots | namespace | partition | last_good_(served|missed) | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_(connect|differing))""", re.VERBOSE)
 
 
 def query(expression):

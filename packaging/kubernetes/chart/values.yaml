@@ -1,5 +1,5 @@
 # The image of servers, controller and sidecars: packaging/docker/Dockerfile.
-image: proconsul:0.4.1
+image: proconsul:0.4.2
 imagePullPolicy: IfNotPresent
 # For the pods of this chart. Pods with a sidecar need their own.
 imagePullSecrets: []

@@ -8,6 +8,9 @@ extension AgentFlag {
       "advertise-wan", .string, "advertise_addr_wan",
       "Address at which other datacenters reach this agent. Defaults to the -advertise address."),
     AgentFlag(
+      "age-identity-file", .string, "enrollment.restore_identity_file",
+      "File with the private key for the snapshot of -restore, if that snapshot is encrypted."),
+    AgentFlag(
       "allow-write-http-from", .strings, "http_config.allow_write_http_from",
       "Network, in CIDR notation, whose clients may send write requests to the HTTP API; by default all may. May be given several times."
     ),
@@ -96,8 +99,20 @@ extension AgentFlag {
       "https-port", .int, "ports.https",
       "Port of the HTTP API over TLS. Disabled by default."),
     AgentFlag(
+      "init", .bool, "enrollment.init",
+      "With -server and an empty data directory: create a datacenter with TLS, encrypted gossip and ACLs, and write its management token to the file management-token there. Later starts use the existing data."
+    ),
+    AgentFlag(
       "join", .strings, "retry_join",
       "Deprecated: use -retry-join, which does the same."),
+    AgentFlag(
+      "join-token", .string, "enrollment.join_token",
+      "Token from \"consul operator join-token create\", with which this machine gets its certificate, gossip key and ACL tokens. Only the first start needs it. Defaults to CONSUL_JOIN_TOKEN."
+    ),
+    AgentFlag(
+      "join-token-file", .string, "enrollment.join_token_file",
+      "File that contains the join token, which other users of the machine then cannot see among its processes. Defaults to CONSUL_JOIN_TOKEN_FILE."
+    ),
     AgentFlag(
       "join-wan", .strings, "retry_join_wan",
       "Deprecated: use -retry-join-wan, which does the same."),
@@ -159,6 +174,9 @@ extension AgentFlag {
     AgentFlag(
       "rejoin", .bool, "rejoin_after_leave",
       "On start, contact the members known from the last run, even if the agent left the cluster gracefully."),
+    AgentFlag(
+      "restore", .string, "enrollment.restore_from",
+      "With -init: recover a datacenter from this snapshot, or from the newest snapshot in this directory."),
     AgentFlag(
       "retry-interval", .string, "retry_interval",
       "Pause after a failed attempt of -retry-join. Defaults to 30s."),

@@ -13,7 +13,7 @@ package struct LoadedConfiguration: Sendable, Equatable {
 /// order, fragments (`-hcl`), flags. Lists are appended, maps are merged by key.
 package struct ConfigurationLoader: Sendable {
   package let flags: AgentFlags
-  /// Settings from the servers (`auto_config`), which apply where no other source sets a value.
+  /// Settings from the servers (`auto_config`, enrollment), which apply where no other source sets a value.
   package var automatic = SettingValues()
   private let host: HostEnvironment
 
@@ -42,6 +42,7 @@ package struct ConfigurationLoader: Sendable {
     values.merge(sources.map(\.implied) + sources.map(\.values))
     let warnings = files.warnings + refusals + sources.flatMap(\.warnings)
     var builder = RuntimeBuilder(values, isDevelopment: flags.isDevelopment, host: host)
+    builder.knowsServerSettings = !automatic.paths.isEmpty
     let configuration = try builder.build(sourcePaths: flags.configPaths)
     return LoadedConfiguration(configuration: configuration, warnings: warnings + builder.warnings)
   }

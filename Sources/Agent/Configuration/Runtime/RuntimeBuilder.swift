@@ -8,13 +8,18 @@ struct RuntimeBuilder {
   private let host: HostEnvironment
   private let interfaces: [NetworkInterface]
   private let isDevelopment: Bool
+  /// Whether the values include the settings from the servers.
+  var knowsServerSettings = false
   private let isServer: Bool
+  private let enrollment: RuntimeConfiguration.Enrollment
 
   init(_ values: SettingValues, isDevelopment: Bool, host: HostEnvironment) {
     self.host = host
     self.isDevelopment = isDevelopment
     interfaces = host.interfaces()
-    reader = SettingReader(values, interfaces: interfaces)
+    var reader = SettingReader(values, interfaces: interfaces)
+    enrollment = .init(&reader, host)
+    self.reader = reader
     isServer = reader.bool("server")
   }
 
@@ -56,7 +61,8 @@ struct RuntimeBuilder {
       autopilot: .init(&reader), performance: .init(&reader), dns: .init(&reader), http: .init(&reader),
       ui: .init(reader), limits: .init(&reader), checkSettings: .init(&reader), externalChecks: .init(&reader),
       acl: .init(&reader), tls: tls,
-      autoEncrypt: .init(&reader), autoConfig: .init(&reader, host), connect: .init(reader), logging: .init(&reader),
+      autoEncrypt: .init(&reader), autoConfig: .init(&reader, host), enrollment: enrollment,
+      localSnapshots: .init(&reader), connect: .init(reader), logging: .init(&reader),
       telemetry: telemetry, tracing: .init(&reader), audit: .init(&reader), cache: .init(reader),
       lastGoodAnswers: .init(&reader), cloud: .init(reader),
       services: services, checks: checks,
@@ -122,6 +128,8 @@ struct RuntimeBuilder {
 
   private func validate(_ scope: Scope, of definition: String) throws(ConfigurationError) {
     if scope.isDefault { return }
+    // The servers tell an enrolled agent its partition, and whether there are namespaces. It is validated again then.
+    if enrollment.isInUse, !knowsServerSettings { return }
     guard scope.isDefaultPartition || scope.isInSamePartition(as: self.scope) else {
       throw .invalid("\(definition): it names another partition than that of the agent; remove partition")
     }

@@ -83,6 +83,8 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var tls: TLS
   package var autoEncrypt: AutoEncrypt
   package var autoConfig: AutoConfig
+  package var enrollment: Enrollment
+  package var localSnapshots: LocalSnapshots
   package var connect: Connect
   package var logging: Logging
   package var telemetry: Telemetry

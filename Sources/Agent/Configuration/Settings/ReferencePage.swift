@@ -10,6 +10,7 @@ package enum ReferencePage {
       ("DNS", SettingTable.dns), ("HTTP API", SettingTable.http), ("Web UI", SettingTable.userInterface),
       ("Access control", SettingTable.accessControl), ("Gossip encryption", SettingTable.encryption),
       ("TLS", SettingTable.tls), ("Automatic TLS and configuration", SettingTable.automaticTLS),
+      ("Enrollment", SettingTable.enrollment), ("Local snapshots", SettingTable.localSnapshots),
       ("Service mesh", SettingTable.mesh), ("Raft", SettingTable.raft),
     ] + SettingTable.subjects + [
       ("Gossip", SettingTable.gossip),

@@ -5,7 +5,8 @@ package enum SettingTable {
   /// In the order of the reference page.
   package static let all: [Setting] =
     general + addresses + ports + cluster + node + logging + checks + limits + performance + dns + http + userInterface
-    + accessControl + encryption + tls + automaticTLS + mesh + raft + subjects.flatMap(\.settings) + gossip + telemetry
+    + accessControl + encryption + tls + automaticTLS + enrollment + localSnapshots + mesh + raft
+    + subjects.flatMap(\.settings) + gossip + telemetry
     + tracingAndAudit
     + definitions
     + enterprise

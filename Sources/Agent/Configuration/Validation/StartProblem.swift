@@ -28,7 +28,7 @@ extension RuntimeConfiguration {
   }
 
   private var tlsProblem: ConfigurationError? {
-    let automatic = autoEncrypt.tls || autoConfig.enabled
+    let automatic = autoEncrypt.tls || autoConfig.enabled || enrollment.isInUse
     for interface in [tls.internalRPC, tls.grpc, tls.https] {
       if interface.verifyOutgoing, !interface.hasAuthority, !automatic {
         return .invalid(MatchedPhrase.Output.missingAuthority(for: "VerifyOutgoing"))

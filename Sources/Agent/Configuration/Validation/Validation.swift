@@ -12,6 +12,8 @@ enum Validation {
     try checkIdentity(configuration, host, &warnings)
     try checkAddresses(configuration)
     try checkJoinEntries(configuration, &warnings)
+    try checkEnrollment(configuration)
+    try checkLocalSnapshots(configuration)
     try checkServerRole(configuration, &warnings)
     try checkSecurity(configuration, &warnings)
     try checkMesh(configuration)

@@ -31,12 +31,11 @@ struct AutoConfigClient: Sendable {
     let outgoing = OutgoingSecurity(
       try TransportSecurity(AgentTLSSettings(configuration)), members: MemberTable(datacenter: configuration.datacenter)
     )
-    let bind = configuration.addresses.bind.description
     self.init(
       configuration,
       call: UncertifiedCall(
         group: MultiThreadedEventLoopGroup.singleton, security: outgoing,
-        localAddress: ["0.0.0.0", "::"].contains(bind) ? nil : bind))
+        localAddress: ClusterConnections.localAddress(configuration)))
   }
 
   /// `host:port` of the configured and discovered servers.

@@ -20,6 +20,11 @@ extension GossipPools: GossipServices {
       response.error = "gossip is not running"
       return response
     }
+    guard operation == .list || !hasManagedKeys else {
+      response.error =
+        "the servers manage the keys of an enrolled datacenter: use `consul operator enrollment rotate-gossip-key`"
+      return response
+    }
     do {
       response.take(try await pool.keys(try KeyOperation(operation), relayFactor: relayFactor))
     } catch {

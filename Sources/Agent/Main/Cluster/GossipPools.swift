@@ -2,6 +2,7 @@ import Model
 import Logging
 import NIOCore
 import ProconsulAgentConfiguration
+import ProconsulEnrollment
 import ProconsulGossip
 import ProconsulLocalAgent
 import ProconsulServer
@@ -199,6 +200,29 @@ final class GossipPools: Sendable {
     await partitions.stop()
     await was.wan?.stop()
     await was.lan.stop()
+  }
+
+  // MARK: Enrollment
+
+  /// Whether the servers manage the keys, so that `consul keyring` must not change them.
+  var hasManagedKeys: Bool { setup.keyrings.areManaged }
+
+  /// Gives the running pools the keys that the machine has got from the servers.
+  func useStoredKeys() {
+    let stored = setup.keyrings.gossipKeys
+    guard hasManagedKeys, let keyring = try? GossipKeyring(keys: setup.keyrings.keys(wan: false)) else { return }
+    for pool in [lan, wan].compactMap(\.self) {
+      pool.setKeyring(keyring)
+      pool.setVerification(incoming: stored.verifiesIncoming, outgoing: stored.verifiesOutgoing)
+    }
+  }
+
+  /// Joins a server that gossip does not have as alive.
+  ///
+  /// - Parameter all: the servers that may know the key of this agent's partition.
+  func rejoin(_ pool: GossipPool, at server: ServerAddresses, among all: [ServerAddresses]) async {
+    guard await partitionKey?.refresh(pool, fromServers: all.map(\.rpc)) == nil else { return }
+    _ = await pool.join([server.gossip], ignoresOldEvents: true)
   }
 
   // MARK: Operators

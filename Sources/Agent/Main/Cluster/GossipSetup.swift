@@ -1,6 +1,7 @@
 import Model
 import Basics
 import ProconsulAgentConfiguration
+import ProconsulEnrollment
 import ProconsulGossip
 import ProconsulServer
 
@@ -102,8 +103,9 @@ struct GossipSetup: Sendable {
     } catch {
       throw .configuration("\(error)")
     }
-    settings.verifiesIncoming = configuration.encryption.verifyIncoming
-    settings.verifiesOutgoing = configuration.encryption.verifyOutgoing
+    let stored = keyrings.gossipKeys
+    settings.verifiesIncoming = stored.verifiesIncoming
+    settings.verifiesOutgoing = stored.verifiesOutgoing
     if !allowed.isEmpty { settings.allowedNetworks = allowed }
   }
 }

@@ -93,9 +93,12 @@ final class PartitionKey: Sendable {
   /// - Parameter addresses: those to join. Until gossip knows a server, they are asked at this agent's `ports.server`.
   /// - Returns: why the agent has no key; nil if it has one.
   func refresh(_ pool: GossipPool, from addresses: [String]) async -> String? {
-    if !members.servers.contains(where: { $0.status == .alive }) {
-      servers.servers.update(ClusterConnections.serverAddresses(addresses, configuration))
-    }
+    await refresh(pool, fromServers: ClusterConnections.serverAddresses(addresses, configuration))
+  }
+
+  /// - Parameter addresses: of server ports.
+  func refresh(_ pool: GossipPool, fromServers addresses: [String]) async -> String? {
+    if !members.servers.contains(where: { $0.status == .alive }) { servers.servers.update(addresses) }
     let partition = configuration.scope.partition.goQuoted
     do {
       guard await take(try await fetch(), for: pool) else {

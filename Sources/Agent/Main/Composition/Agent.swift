@@ -51,6 +51,8 @@ package final class Agent: Sendable {
     var externalChecks: ExternalChecks?
     /// Reports the use of tokens and audited calls, once started.
     var usage: UsageReports?
+    /// Keep the credentials of an enrolled machine up to date, and save local snapshots.
+    var enrollmentTasks: [Task<Void, Never>] = []
   }
 
   /// How the agent was asked to exit.
@@ -59,6 +61,8 @@ package final class Agent: Sendable {
     case leave
     /// A signal asked it to leave, but no server answers. They would learn of it later, and remove the node that is back by then.
     case stay
+    /// The servers no longer accept this machine, so there is nothing to hand over or to wait for.
+    case expelled
     /// Stop at once; the others will see it as failed.
     case shutdown
     /// Like `shutdown`, but a signal asked for it.
@@ -69,6 +73,12 @@ package final class Agent: Sendable {
   let loader: Mutex<ConfigurationLoader>
   /// The configuration from the servers; nil without `auto_config`.
   let automatic: AutoConfiguration?
+  /// Empty unless the machine is enrolled.
+  let enrollment: CredentialsFile
+  let installer: CredentialsInstaller
+  /// Nil on client agents, and if none are wanted.
+  let localSnapshots: LocalSnapshots?
+  let findings = FindingBoard()
   let state: Mutex<State>
   let nodeID: String
   let logger: Logger
@@ -122,10 +132,12 @@ package final class Agent: Sendable {
   /// - Throws: `TLSError` for unusable certificates, `AgentError` for an unusable data directory or identity.
   init(
     _ given: RuntimeConfiguration, loader: ConfigurationLoader, automatic: AutoConfiguration?,
+    enrollment: CredentialsFile,
     sinks: [any AdjustableLogSink]
   ) throws {
     self.loader = Mutex(loader)
     self.automatic = automatic
+    self.enrollment = enrollment
     self.sinks = sinks
     logger = LogOutput.logger("agent")
     security = try TransportSecurity(AgentTLSSettings(given))
@@ -135,12 +147,13 @@ package final class Agent: Sendable {
     try lastSeen?.check()
     tenancy = try TenancyGuard(given, dataDirectory: dataDirectory)
     tokenStore = AgentTokenStore(given, dataDirectory: dataDirectory)
+    keyrings = try KeyringStore(given, dataDirectory: dataDirectory)
+    installer = CredentialsInstaller(given, security: security, keyrings: keyrings, tokens: tokenStore)
+    if let held = enrollment.current { try installer.install(held) }
     var configuration = given
     try tokenStore.load(into: &configuration.acl.tokens)
     state = Mutex(State(configuration: configuration))
-    nodeID = try NodeIdentity.load(
-      configured: configuration.nodeID, dataDirectory: dataDirectory, usesHost: !configuration.disableHostNodeID)
-    keyrings = try KeyringStore(configuration, dataDirectory: dataDirectory)
+    nodeID = try NodeIdentity.load(for: configuration, dataDirectory: dataDirectory)
     audit = try LogSetup.audit(configuration.audit)
     overload = .make(configuration.limits.overload)
     loops = EventLoops(isServer: configuration.isServer)
@@ -158,10 +171,12 @@ package final class Agent: Sendable {
     self.usage = usage
     cluster = try ClusterConnections(
       configuration, nodeID: nodeID, members: members, security: security, dataDirectory: dataDirectory,
-      keyrings: keyrings, automatic: automatic, credentials: credentials, overload: overload, audit: audit,
+      keyrings: keyrings, automatic: automatic, enrollment: enrollment, findings: findings, credentials: credentials,
+      overload: overload, audit: audit,
       usage: usage, loops: loops
     )
     server = cluster.backend.server
+    localSnapshots = LocalSnapshots(configuration, server, findings: findings, on: loop)
     lastGood = .make(configuration, dataDirectory: dataDirectory, servers: cluster.backend, on: loop)
     cache = AgentCache(over: cluster.backend, streams: cluster.streams, lastGood: lastGood)
     backend = cache
@@ -174,6 +189,9 @@ package final class Agent: Sendable {
       let servers = backend
       var settings = RemoteTokenResolver.Settings(configuration)
       settings?.usage = usage
+      if configuration.autoEncrypt.tls, let encryption = cluster.encryption {
+        settings?.beforeLookup = { encryption.certify(with: $0, $1) }
+      }
       access = settings.map { RemoteTokenResolver($0, backend: servers, on: loop) }
     }
     var enforcing: (any AuthorizerResolver)? = access
@@ -203,6 +221,7 @@ package final class Agent: Sendable {
       configuration, backend: backend, cache: cache, credentials: credentials, usage: usage, tokenCheck: dnsToken,
       group: group)
     api = Mutex(nil)
+    cluster.enrollmentHost?.attach(server, pools)
   }
 
   var httpAPI: API? { api.withLock { $0 } }
@@ -222,6 +241,7 @@ package final class Agent: Sendable {
     cluster.form(configuration, on: group.next())
     cluster.balance(on: group.next())
     server?.observeLeadership { [pools] in pools.announceLeader() }
+    try await startEnrollment()
     if let sender = coordinateSender(configuration) { state.withLock { $0.coordinates = sender } }
     lastGood?.start(self)
     try await startDNS()
@@ -309,6 +329,7 @@ package final class Agent: Sendable {
 
   /// Stops everything in reverse order. Acknowledged writes are on disk when this returns.
   func stop() async {
+    await stopEnrollment()
     await cluster.drain()
     await watches.stop()
     state.withLock { $0.externalChecks }?.stop()

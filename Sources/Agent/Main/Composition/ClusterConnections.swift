@@ -5,6 +5,7 @@ import NIOPosix
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
 import ProconsulCA
+import ProconsulEnrollment
 import ProconsulGRPC
 import ProconsulKernel
 import ProconsulOperator
@@ -29,12 +30,15 @@ struct ClusterConnections: Sendable {
   let gateways: GatewayFederation?
   /// Operator requests to the leader.
   let operators: OperatorService
+  /// Nil on client agents.
+  let enrollmentHost: ServerEnrollmentHost?
+  let enrollmentService: EnrollmentService?
   private let members: MemberTable
   private let security: TransportSecurity
   private let bind: ListenPlace
   private let formation = FormationBox()
   /// Requests a client's certificate from the servers, if configured.
-  private let encryption: AutoEncryption?
+  let encryption: AutoEncryption?
   /// The configuration from the servers; nil without `auto_config`.
   private let automatic: AutoConfiguration?
   /// The server's certificates from the Connect CA; nil without one.
@@ -47,7 +51,8 @@ struct ClusterConnections: Sendable {
 
   init(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, security: TransportSecurity,
-    dataDirectory: String?, keyrings: KeyringStore, automatic: AutoConfiguration?,
+    dataDirectory: String?, keyrings: KeyringStore, automatic: AutoConfiguration?, enrollment: CredentialsFile,
+    findings: FindingBoard,
     credentials: AgentCredentials, overload: Overload?, audit: AuditLog?, usage: UsageJournal?, loops: EventLoops
   ) throws(AgentError) {
     let group = loops.clients
@@ -70,12 +75,14 @@ struct ClusterConnections: Sendable {
         datacenter: configuration.datacenter, servers: servers, client: client, holdTimeout: hold)
       operators = OperatorService(backend, connections: backend.streams)
       listener = nil
+      enrollmentHost = nil
+      enrollmentService = nil
       peerStreams = nil
       serverCredentials = nil
       let call = UncertifiedCall(group: group, security: outgoing, localAddress: Self.localAddress(configuration))
       let settings =
         automatic.map { Self.encryptionSettings(configuration, $0, call) }
-        ?? (configuration.autoEncrypt.tls ? Self.encryptionSettings(configuration, credentials, call) : nil)
+        ?? (configuration.autoEncrypt.tls ? Self.encryptionSettings(configuration, call) : nil)
       encryption = settings.map { [backend, members] settings in
         var settings = settings
         let configured = settings.candidates
@@ -105,12 +112,15 @@ struct ClusterConnections: Sendable {
     let attachment = ServerSetup.attachmentFile(in: dataDirectory)
     raft.attachment = AttachmentTransfer(attachment, members: members)
     let connections = RaftConnections(id: nodeID, address: address, group: loops.cluster, settings: raft)
+    let host = ServerEnrollmentHost(
+      configuration, nodeID: nodeID, file: enrollment, members: members, security: security, keyrings: keyrings)
+    enrollmentHost = host
     let server = try ServerSetup.make(
       configuration, nodeID: nodeID, members: members, usesTLS: security.usesTLSForRPC, dataDirectory: dataDirectory,
       attachment: attachment,
       autoConfiguration: try AutoConfigService(
         configuration, security: security, keyrings: keyrings, members: members),
-      overload: overload, usage: usage,
+      enrollment: host, isFirstServer: enrollment.current?.founding != nil, overload: overload, usage: usage,
       peering: loops.peering.flatMap { PeeringSettings(configuration, on: $0.next()) },
       transport: connections, loop: group.next())
     gateways?.dialer.read(from: server.store)
@@ -146,10 +156,15 @@ struct ClusterConnections: Sendable {
     var methods = RPCMethods.Settings()
     methods.audit = configuration.audit.rpcEnabled ? audit : nil
     methods.authorities = AutoEncryptSettings(security)
-    methods.vitals = { ServerStats(server, security, dataDirectory: dataDirectory ?? "", members) }
+    methods.vitals = { ServerStats(server, security, dataDirectory: dataDirectory ?? "", members, findings) }
     var protocols = ServerProtocols(
       methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,
       grpc: grpc)
+    let service = EnrollmentService(
+      host, store: server.store, backend: backend, on: group.next(), audit: audit,
+      logger: LogOutput.logger("agent.enrollment"), catchUp: { await server.catchUpWithLeader() })
+    enrollmentService = service
+    protocols.enrollment = { [backend] in RPCMethods(enrollment: service, from: $0, backend, server: server) }
     if let gateways { protocols.gossip = { gateways.handlers(of: $0, on: $1) } }
     listener = ServerListener(
       protocols, group: serverPort, settings: settings, logger: LogOutput.logger("agent.server.rpc"))
@@ -157,11 +172,11 @@ struct ClusterConnections: Sendable {
 
   /// Settings for `auto_encrypt`: any agent that can reach the servers gets a certificate.
   private static func encryptionSettings(
-    _ configuration: RuntimeConfiguration, _ credentials: AgentCredentials, _ call: UncertifiedCall
+    _ configuration: RuntimeConfiguration, _ call: UncertifiedCall
   ) -> AutoEncryption.Settings {
     var settings = AutoEncryption.Settings(.init(configuration)) { [datacenter = configuration.datacenter] in
       AgentCertificate(
-        try await call.autoEncrypt(signingRequest: $0, datacenter: datacenter, token: credentials.agent, at: $1))
+        try await call.autoEncrypt(signingRequest: $0, datacenter: datacenter, token: $2, at: $1))
     }
     let discovery = ServerDiscovery("retry_join", configuration.join.lan)
     settings.candidates = { Self.serverAddresses(await discovery.addresses(), configuration) }
@@ -173,7 +188,7 @@ struct ClusterConnections: Sendable {
     _ configuration: RuntimeConfiguration, _ automatic: AutoConfiguration, _ call: UncertifiedCall
   ) -> AutoEncryption.Settings {
     let client = AutoConfigClient(configuration, call: call)
-    var settings = AutoEncryption.Settings(.init(configuration)) { request, server in
+    var settings = AutoEncryption.Settings(.init(configuration)) { request, server, _ in
       let response = try await client.ask(server, signingRequest: request)
       guard let given = AgentCertificate(response) else {
         throw AgentError.configuration("the server sent no certificate")
@@ -214,7 +229,7 @@ struct ClusterConnections: Sendable {
   }
 
   /// The source address of outgoing connections; nil for any.
-  private static func localAddress(_ configuration: RuntimeConfiguration) -> String? {
+  static func localAddress(_ configuration: RuntimeConfiguration) -> String? {
     let bind = configuration.addresses.bind.description
     return ["0.0.0.0", "::"].contains(bind) ? nil : bind
   }

@@ -15,6 +15,10 @@ enum DataDirectory {
     return path
   }
 
+  static func hasServerState(_ configuration: RuntimeConfiguration) -> Bool {
+    (try? FileSystem.names(in: configuration.dataDirectory + "/raft"))?.isEmpty == false
+  }
+
   /// Creates a directory with its missing parents.
   static func make(_ path: String) throws(AgentError) {
     var prefix = path.hasPrefix("/") ? "" : "."

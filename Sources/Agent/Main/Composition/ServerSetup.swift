@@ -7,6 +7,7 @@ import ProconsulAuthorities
 import ProconsulAuthorization
 import ProconsulBaseSubjects
 import ProconsulCA
+import ProconsulEnrollment
 import ProconsulKernel
 import ProconsulPeering
 import ProconsulRPC
@@ -19,9 +20,11 @@ import ProconsulTelemetry
 
 /// Creates the server of an agent from its configuration.
 enum ServerSetup {
+  /// - Parameter isFirstServer: whether `-init` is creating the cluster. A server that has lost its log later must not do so again.
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
-    dataDirectory: String?, attachment: AttachmentFile?, autoConfiguration: AutoConfigService?, overload: Overload?,
+    dataDirectory: String?, attachment: AttachmentFile?, autoConfiguration: AutoConfigService?,
+    enrollment: any EnrollmentHost, isFirstServer: Bool, overload: Overload?,
     usage: UsageJournal?, peering: PeeringSettings?,
     transport: any RaftTransport,
     loop: any EventLoop
@@ -53,6 +56,7 @@ enum ServerSetup {
     settings.providers = OutboundClient.shared
     settings.authority = AuthoritySettings(configuration)
     settings.autoConfiguration = autoConfiguration
+    settings.enrollment = enrollment
     settings.allowsIntentionsByDefault = configuration.allowsIntentionsByDefault
     settings.virtualIPRanges.ipv4 = VirtualAddressRange(configuration.connect.virtualIPv4Range, isIPv4: true)
     settings.virtualIPRanges.ipv6 = VirtualAddressRange(configuration.connect.virtualIPv6Range, isIPv4: false)
@@ -77,7 +81,8 @@ enum ServerSetup {
         }
       }
       let server = try ServerNode(
-        settings: settings, members: members, raftOptions: options(configuration, id: nodeID, address: address),
+        settings: settings, members: members,
+        raftOptions: options(configuration, id: nodeID, address: address, isFirstServer: isFirstServer),
         storage: storage, transport: transport, loop: loop)
       server.raft.observeFailure { error in
         stop(error == .restoreAbandoned ? "\(error)" : "cannot write the Raft log: \(error)")
@@ -94,13 +99,16 @@ enum ServerSetup {
     }
   }
 
-  private static func options(_ configuration: RuntimeConfiguration, id: String, address: String) -> RaftOptions {
+  private static func options(_ configuration: RuntimeConfiguration, id: String, address: String, isFirstServer: Bool)
+    -> RaftOptions
+  {
     let raft = configuration.raft
     var settings = RaftSettings(
       heartbeatTimeout: raft.heartbeatTimeout.duration, electionTimeout: raft.electionTimeout.duration,
       leaderLeaseTimeout: raft.leaderLeaseTimeout.duration)
     settings.preVote = !raft.preVoteDisabled
-    let isAlone = configuration.isDevelopment || configuration.bootstrap || configuration.bootstrapExpect == 1
+    let isAlone =
+      isFirstServer || configuration.isDevelopment || configuration.bootstrap || configuration.bootstrapExpect == 1
     let server = RaftServer(id: id, address: address)
     return RaftOptions(
       id: id, address: address, settings: settings, snapshots: snapshots(configuration),

@@ -71,6 +71,7 @@ extension Agent: AgentControl {
   package func setToken(_ kind: AgentTokenKind, _ token: String, on loop: any EventLoop) -> EventLoopFuture<Void> {
     let tokens = state.withLock { state in
       state.configuration.acl.tokens[kind] = token
+      tokenStore.complete(&state.configuration.acl.tokens)
       return state.configuration.acl.tokens
     }
     useTokens(tokens)

@@ -31,7 +31,7 @@ extension Agent {
         return await group.reduce(into: []) { $0.append($1) }
       }
       let own = try await NIOThreadPool.singleton.runIfActive { [self] in
-        ServerStats(server, security, dataDirectory: configuration.dataDirectory, members)
+        ServerStats(server, security, dataDirectory: configuration.dataDirectory, members, findings)
       }
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       let peered = Set(reports.flatMap { $0.vitals?.tenancy?.partitionsWithPeerings ?? [] })
@@ -91,8 +91,12 @@ extension Agent {
 
 extension ServerStats {
   /// The statistics of this process. Accesses the file system, so it must not run on an event loop.
-  init(_ server: ServerNode?, _ security: TransportSecurity, dataDirectory: String, _ members: MemberTable) {
+  init(
+    _ server: ServerNode?, _ security: TransportSecurity, dataDirectory: String, _ members: MemberTable,
+    _ board: FindingBoard
+  ) {
     self.init()
+    findings = board.all
     if let status = server?.raft.currentStatus {
       // The configuration has the old address of a server that has moved.
       leader = status.leader.map { members.server(id: $0.id)?.rpcAddress ?? $0.address } ?? ""

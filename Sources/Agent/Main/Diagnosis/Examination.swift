@@ -45,7 +45,7 @@ struct Examination {
   var diagnosis: Diagnosis {
     Diagnosis(
       consensus + lastGoodFindings + discovery + deadMembers + tenancyFindings + versions + disks + clocks
-        + certificates + tokens + descriptors
+        + certificates + reportedFindings + tokens + descriptors
         + load + callers + throttles
         + proxyFindings + peeringFindings + federationFindings)
   }

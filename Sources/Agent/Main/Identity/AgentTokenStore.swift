@@ -9,7 +9,7 @@ import ProconsulSystem
 import Synchronization
 
 /// Persists agent tokens set at runtime in `acl-tokens.json` in the data directory, if `acl.enable_token_persistence` is set.
-/// They take precedence over configured tokens.
+/// They take precedence over configured tokens, and those over the tokens of an enrolled machine.
 final class AgentTokenStore: Sendable {
   private struct Kept {
     var tokens: [AgentTokenKind: String] = [:]
@@ -22,6 +22,8 @@ final class AgentTokenStore: Sendable {
 
   private let path: String?
   private let kept = Mutex(Kept())
+  /// The tokens from enrollment, and all that it has given since the start.
+  private let enrolled = Mutex<(agent: String, dns: String, all: Set<String>)>(("", "", []))
 
   init(_ configuration: RuntimeConfiguration, dataDirectory: String?) {
     path = configuration.acl.enableTokenPersistence ? dataDirectory.map { $0 + "/acl-tokens.json" } : nil
@@ -32,10 +34,20 @@ final class AgentTokenStore: Sendable {
     .recovery, .user, .agent, .replication, .configFileRegistration, .dns,
   ]
 
-  /// Replaces configured tokens with persisted ones.
+  func setEnrolled(agent: String, dns: String) { enrolled.withLock { $0 = (agent, dns, $0.all.union([agent, dns])) } }
+
+  /// Puts the present tokens of enrollment where the operator has set none. DNS stays with a default token, which may reveal less.
+  func complete(_ tokens: inout RuntimeConfiguration.ACL.Tokens) {
+    let (agent, dns, all) = enrolled.withLock { $0 }
+    if all.contains(tokens.agent) || tokens.agent.isEmpty { tokens.agent = agent }
+    if all.contains(tokens.dns) || tokens.dns.isEmpty { tokens.dns = tokens.default.isEmpty ? dns : "" }
+  }
+
+  /// Replaces configured tokens with persisted ones, and completes them.
   ///
   /// - Throws: `AgentError` for an unreadable or invalid file.
   func load(into tokens: inout RuntimeConfiguration.ACL.Tokens) throws(AgentError) {
+    defer { complete(&tokens) }
     guard let path, let text = try SmallFile.read(path) else { return }
     let document: Dynamic
     do throws(JSONError) {

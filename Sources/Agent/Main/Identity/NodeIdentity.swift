@@ -1,10 +1,15 @@
 import Basics
 import Crypto
 import Model
+import ProconsulAgentConfiguration
 import ProconsulSystem
 
 /// The node id, which persists with the data directory.
 enum NodeIdentity {
+  static func load(for configuration: RuntimeConfiguration, dataDirectory: String?) throws(AgentError) -> String {
+    try load(configured: configuration.nodeID, dataDirectory: dataDirectory, usesHost: !configuration.disableHostNodeID)
+  }
+
   /// The configured id, else the one in `<data_dir>/node-id`, else a new one, which is saved there.
   ///
   /// - Parameters:

@@ -1,16 +1,22 @@
 import Logging
 import Model
 import ProconsulAgentConfiguration
+import ProconsulEnrollment
 import ProconsulTelemetry
 import Synchronization
 
-/// The gossip encryption keys of an agent's pools, persisted in keyring files. Gossip changes them.
+/// The gossip encryption keys of an agent's pools, persisted in keyring files. Gossip changes them, or the servers do
+/// if the machine is enrolled.
 final class KeyringStore: Sendable {
   /// In base64, the primary key first; empty without encryption.
   private struct State {
     var local: [String]
     /// For the WAN pool; nil on client agents.
     var remote: [String]?
+    var verifiesIncoming: Bool
+    var verifiesOutgoing: Bool
+    /// Whether the keys are those of the enrollment.
+    var areManaged = false
   }
 
   private let state: Mutex<State>
@@ -27,7 +33,11 @@ final class KeyringStore: Sendable {
     let configured = configuration.encryption.key.isEmpty ? [] : [configuration.encryption.key]
     let local = try Self.load(directory, Self.localName) ?? configured
     let remote = configuration.isServer ? try Self.load(directory, Self.remoteName) ?? configured : nil
-    state = Mutex(State(local: local, remote: remote))
+    let encryption = configuration.encryption
+    state = Mutex(
+      State(
+        local: local, remote: remote, verifiesIncoming: encryption.verifyIncoming,
+        verifiesOutgoing: encryption.verifyOutgoing))
     for (name, ring) in [(Self.localName, local), (Self.remoteName, remote ?? [])] {
       warn(of: configuration.encryption.key, ring, name)
     }
@@ -43,7 +53,7 @@ final class KeyringStore: Sendable {
     LogOutput.logger("agent.keyring").warning(
       """
       ignoring `encrypt`: the keyring has another primary key. Change keys with `consul keyring`, or delete the keyring file to \
-      start with the configured key
+      start with the configured key. On an enrolled machine, remove `encrypt`
       """, metadata: ["file": "\(directory)/\(name)"])
   }
 
@@ -82,6 +92,35 @@ final class KeyringStore: Sendable {
 
   /// The primary key of a pool in base64; nil without encryption.
   func primaryKey(wan: Bool) -> String? { state.withLock { (wan ? $0.remote : $0.local)?.first } }
+
+  /// The keys of the LAN pool, and how strictly all pools use their keys.
+  var gossipKeys: GossipKeys {
+    state.withLock { state in
+      var gossip = GossipKeys()
+      gossip.keys = state.local.map { Secret($0) }
+      gossip.verifiesIncoming = state.verifiesIncoming
+      gossip.verifiesOutgoing = state.verifiesOutgoing
+      return gossip
+    }
+  }
+
+  var areManaged: Bool { state.withLock { $0.areManaged } }
+
+  /// Takes the keys of a grant for all pools.
+  ///
+  /// - Parameter areManaged: false while the operator still manages the keys. Only an agent without a key takes them then.
+  func take(_ gossip: GossipKeys, areManaged: Bool) throws(AgentError) {
+    let keys = gossip.keys.map(\.revealed)
+    let isNew = state.withLock { state in
+      guard !keys.isEmpty, areManaged || state.local.isEmpty else { return false }
+      let before = (state.local, state.remote)
+      state = State(
+        local: keys, remote: state.remote.map { _ in keys }, verifiesIncoming: gossip.verifiesIncoming,
+        verifiesOutgoing: gossip.verifiesOutgoing, areManaged: areManaged)
+      return before != (state.local, state.remote)
+    }
+    if isNew { try save() }
+  }
 
   /// Persists the changed keys of a pool.
   ///

@@ -17,6 +17,7 @@ extension Agent {
 
   /// Leaves the gossip pools, so that the others do not treat this agent as failed.
   func leaveCluster() async {
+    await stopEnrollment()
     // The leader deregisters this node. Anti-entropy must not register it again meanwhile.
     local.pauseSync()
     lastGood?.forgetServers()

@@ -71,7 +71,9 @@ extension Agent {
     case .node: return { [local, nodeID] in local.setNode(LocalNode(new, nodeID: nodeID)) }
     case .tokens: return { self.useTokens(new.acl.tokens) }
     case .tls:
-      if new.isServer { try rehearse(TransportSecurity(AgentTLSSettings(new)), in: new.datacenter) }
+      if new.isServer, !security.presentsEnrolledCertificate {
+        try rehearse(TransportSecurity(AgentTLSSettings(new)), in: new.datacenter)
+      }
       let change = try security.updating(to: AgentTLSSettings(new))
       return { [local, security] in
         change()

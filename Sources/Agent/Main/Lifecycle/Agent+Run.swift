@@ -15,7 +15,7 @@ extension Agent {
   ///   stopped it; else 1.
   /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
   package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
-    // Until they are trapped, which may be long after: `auto_config` waits for servers.
+    // Until they are trapped, which may be long after: `auto_config` and a join token wait for servers.
     for signal in [Signal.hangup, .user1] { signal.ignore() }
     var loader = loader
     var loaded = try loader.load()
@@ -31,15 +31,16 @@ extension Agent {
     defer { LogOutput.flush() }
     // Before opening anything that clients can connect to.
     let descriptors = DescriptorBudget.shared.open(logger: LogOutput.logger("agent"))
+    let enrollment = try await CredentialsFile.obtain(for: configuration, &loader)
     let automatic = try await AutoConfiguration.obtain(configuration, LogOutput.logger("agent.auto_config"))
-    if let automatic {
-      loader.automatic = automatic.values
+    if let automatic { loader.automatic = automatic.values }
+    if !loader.automatic.paths.isEmpty {
       loaded = try loader.load()
       configuration = loaded.configuration
       if let problem = configuration.startProblem { throw problem }
     }
     let logger = LogOutput.logger("agent")
-    let agent = try Agent(configuration, loader: loader, automatic: automatic, sinks: sinks)
+    let agent = try Agent(configuration, loader: loader, automatic: automatic, enrollment: enrollment, sinks: sinks)
     if !configuration.logging.json { console.writeText(agent.banner) }
     // Consul logs this under both names, and scripts look for either.
     for log in [LogOutput.logger("agent.auto_config"), logger] {
@@ -90,12 +91,16 @@ extension Agent {
       break
     }
     if mode == .stay { logger.info("stopping without leaving the cluster, since no server answers") }
-    if mode == .leave { await leaveCluster() } else { await transferLeadership() }
+    switch mode {
+    case .leave: await leaveCluster()
+    case .expelled: await pools.leave()
+    case .stay, .shutdown, .terminate: await transferLeadership()
+    }
     await answerLeaveRequests()
     await stop()
-    logger.info("exiting")
+    logger.info(mode == .expelled ? "exiting, because this machine was expelled" : "exiting")
     return switch mode {
-    case .leave, .stay: 0
+    case .leave, .stay, .expelled: 0
     // Consul exits with 1, but systemd would mark the unit as failed after every `systemctl stop`.
     case .terminate: ServiceManager.isPresent ? 0 : 1
     case .shutdown: 1

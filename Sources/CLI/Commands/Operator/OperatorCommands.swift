@@ -1,4 +1,5 @@
 import ConsulClient
+import Model
 
 /// `consul operator …`: tools for operators of the servers.
 enum OperatorCommands {
@@ -16,6 +17,8 @@ enum OperatorCommands {
       .command("accept-cluster", "Lets client agents use servers that have started empty") { acceptCluster },
       .group("autopilot", "Manages autopilot", AutopilotCommands.group),
       .command("diagnose", "Finds what is wrong with the datacenter") { DiagnosisCommands.diagnose },
+      .group("enrollment", "Rotates keys, expels machines, and adopts enrollment", EnrollmentCommands.group),
+      .group("join-token", "Manages the tokens with which machines join", JoinTokenCommands.group),
       .command("preflight", "Lists what would not work after a migration from Consul") { PreflightCommand.command },
       .group("raft", "Manages the Raft peers", RaftCommands.group),
       .command("requests", "Lists the busiest clients and slow requests") { DiagnosisCommands.requests },
@@ -47,5 +50,15 @@ enum OperatorCommands {
       invocation.console.out("The client agents will use this cluster instead of their last good answers.")
       return 0
     }
+  }
+}
+
+extension Invocation {
+  /// Sends a request, and returns the JSON of its answer.
+  ///
+  /// - Parameter failure: begins the message if it fails.
+  func perform(_ request: APIRequest, _ failure: String) async throws -> Dynamic {
+    let client = try client()
+    return try await explaining(failure) { try await client.perform(request).json() }
   }
 }

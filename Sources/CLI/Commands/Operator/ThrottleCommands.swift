@@ -33,7 +33,7 @@ enum ThrottleCommands {
       throttle.rate = invocation[rate]
       guard throttle.rate >= 1 else { throw CommandFailure("-rate must be at least 1") }
       let request = APIRequest("PUT", path, invocation.queryOptions, body: Array(throttle.json.utf8))
-      _ = try await perform(request, "Error setting the throttle", invocation)
+      _ = try await invocation.perform(request, "Error setting the throttle")
       invocation.console.out("Each server allows \(target) \(throttle.rate) requests per second.")
       return 0
     }
@@ -48,7 +48,7 @@ enum ThrottleCommands {
       let (throttle, target) = try named(in: invocation)
       let request = APIRequest(
         "DELETE", path, invocation.queryOptions, ["accessor": throttle.accessorID, "address": throttle.address])
-      _ = try await perform(request, "Error deleting the throttle", invocation)
+      _ = try await invocation.perform(request, "Error deleting the throttle")
       invocation.console.out("The \(target) is not throttled.")
       return 0
     }
@@ -61,8 +61,8 @@ enum ThrottleCommands {
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let isJSON = try ReportFormat.isJSON(invocation)
-      let json = try await perform(
-        APIRequest("GET", path, invocation.queryOptions), "Error listing the throttles", invocation)
+      let json = try await invocation.perform(
+        APIRequest("GET", path, invocation.queryOptions), "Error listing the throttles")
       let rows = try [Throttle](from: json, DecodingContext(.api)).map {
         [$0.target?.description ?? "", String($0.rate)]
       }
@@ -81,12 +81,5 @@ enum ThrottleCommands {
       throw CommandFailure("Give either the -accessor-id of a token or an IP -address")
     }
     return (throttle, target)
-  }
-
-  private static func perform(_ request: APIRequest, _ failure: String, _ invocation: Invocation) async throws
-    -> Dynamic
-  {
-    let client = try invocation.client()
-    return try await explaining(failure) { try await client.perform(request).json() }
   }
 }

@@ -33,6 +33,9 @@ extension SnapshotAgentSettings.Encryption {
 
   func readIdentities() throws -> [AgeIdentity] { try Self.keys(in: identityFile, AgeIdentity.all) }
 
+  /// Nil without an identity.
+  func decryptor() throws -> AgeDecryptor? { identityFile.isEmpty ? nil : AgeDecryptor(with: try readIdentities()) }
+
   /// - Parameter drills: whether what is encrypted has to be decrypted here, too.
   func check(drills: Bool) throws {
     let recipients = try readRecipients()

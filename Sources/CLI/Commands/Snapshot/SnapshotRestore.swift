@@ -1,6 +1,7 @@
 import ConsulClient
 import Model
 import ProconsulAge
+import ProconsulSnapshotArchive
 
 extension SnapshotCommands {
   private static let newest = Flag.bool(

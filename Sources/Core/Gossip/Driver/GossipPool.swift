@@ -192,6 +192,9 @@ package final class GossipPool: Sendable {
   /// This node's network coordinate; nil if coordinates are disabled.
   package var coordinate: Coordinate? { published.status.withLock { $0.coordinate } }
 
+  /// Who has last tried to join with a key that this node lacks. Nothing about that caller is verified.
+  package var lastCallerWithOtherKey: IPAddress? { published.status.withLock { $0.lastCallerWithOtherKey } }
+
   package var keyring: GossipKeyring { published.status.withLock { $0.keyring } }
 
   /// The known coordinates of all members.
@@ -275,6 +278,11 @@ package final class GossipPool: Sendable {
 
   /// Replaces the keys of this node alone.
   package func setKeyring(_ keyring: GossipKeyring) { enqueue { $0.setKeyring(keyring) } }
+
+  /// Changes `GossipSettings.verifiesIncoming` and `verifiesOutgoing` of this node.
+  package func setVerification(incoming: Bool, outgoing: Bool) {
+    enqueue { $0.setVerification(incoming: incoming, outgoing: outgoing) }
+  }
 
   /// Broadcasts new tags of this node.
   ///

@@ -132,6 +132,9 @@ extension GossipReactor {
 
   /// Reports an invalid message to the peer.
   func refuse(_ stream: StreamID, _ error: GossipError) {
+    if error == .noKeyFits, let caller = NodeAddress(served[stream]?.remoteAddress) {
+      lastCallerWithOtherKey = caller.ip
+    }
     note("gossip stream rejected", ["error": "\(error)"])
     answer([stream], .error("\(error)"))
   }

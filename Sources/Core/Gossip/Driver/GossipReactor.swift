@@ -13,6 +13,7 @@ final class GossipReactor {
     var statistics = GossipStatistics()
     var coordinate: Coordinate?
     var keyring = GossipKeyring()
+    var lastCallerWithOtherKey: IPAddress?
   }
 
   /// - Parameter members: nil if they are unchanged.
@@ -48,6 +49,7 @@ final class GossipReactor {
   /// When the core began the step whose effects are being carried out.
   private(set) var stepStart = GossipInstant(nanoseconds: 0)
   var lastServed: StreamID = 0
+  var lastCallerWithOtherKey: IPAddress?
   private var timer: (at: GossipInstant, task: Scheduled<Void>)?
   private var publishedVersion: UInt64 = 0
   private var isPublishing = false
@@ -160,7 +162,9 @@ final class GossipReactor {
     let hasChanged = core.membersVersion != publishedVersion
     guard hasChanged, !completes, core.members.count > Self.immediateMembersMax else {
       publishedVersion = core.membersVersion
-      let status = Status(statistics: core.statistics, coordinate: core.ownCoordinate, keyring: core.swim.codec.keyring)
+      let status = Status(
+        statistics: core.statistics, coordinate: core.ownCoordinate, keyring: core.swim.codec.keyring,
+        lastCallerWithOtherKey: lastCallerWithOtherKey)
       return publish(status, hasChanged ? core.members : nil)
     }
     guard !isPublishing else { return }
@@ -312,6 +316,13 @@ final class GossipReactor {
   }
 
   func setKeyring(_ keyring: GossipKeyring) { step { core, _ in core.swim.codec.keyring = keyring } }
+
+  func setVerification(incoming: Bool, outgoing: Bool) {
+    step { core, _ in
+      core.swim.codec.verifiesIncoming = incoming
+      core.swim.codec.verifiesOutgoing = outgoing
+    }
+  }
 
   func setTags(_ tags: [String: String]) {
     attempt("tags") { (core, now) throws(GossipError) in try core.setTags(tags, now) }

@@ -17,6 +17,8 @@ package enum ServerProtocol: UInt8, Sendable, CaseIterable {
   case insecureTLS = 7
   case grpc = 8
   case raftForwarding = 9
+  /// TLS without a client certificate, for a machine that enrolls or renews its certificate. Consul has no such byte.
+  case enrollment = 200
 
   /// The first byte of native TLS (RFC 8446, section 5.1: a handshake record).
   package static let tlsHandshakeRecord: UInt8 = 0x16
@@ -31,7 +33,7 @@ package enum ServerProtocol: UInt8, Sendable, CaseIterable {
     case .gossip: "consul/rpc-gossip"
     case .grpc: "consul/rpc-grpc"
     case .raftForwarding: "consul/raft-forwarding"
-    case .oldMultiplex, .tls, .insecureTLS: nil
+    case .oldMultiplex, .tls, .insecureTLS, .enrollment: nil
     }
   }
 

@@ -6,6 +6,7 @@ import ProconsulACL
 import ProconsulBaseSubjects
 import ProconsulCA
 import ProconsulComparison
+import ProconsulEnrollment
 import ProconsulFederation
 import ProconsulKernel
 import ProconsulPeering
@@ -110,6 +111,7 @@ extension ServerNode.Settings {
       components[AuthoritySettings.self] = authority
     }
     components[AutoConfigService.self] = autoConfiguration
+    components[(any EnrollmentHost).self] = enrollment
     components[PeeringSettings.self] = peering
     components[Tenancy.self] = Tenancy(isEnabled: hasTenancy)
     components[[ConfigEntry].self] = initialConfigEntries

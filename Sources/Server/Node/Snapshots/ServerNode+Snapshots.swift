@@ -5,6 +5,8 @@ package import ProconsulKernel
 import ProconsulRaft
 import ProconsulSnapshotArchive
 import ProconsulStore
+import ProconsulSubjectAPI
+import ProconsulSubjects
 import ProconsulSystem
 import Synchronization
 
@@ -55,7 +57,9 @@ extension ServerNode: SnapshotBackend {
     ArchiveWork.run { [self] in
       let content: ArchiveWork.Content
       do {
-        content = try ArchiveWork.unpack(archive, in: folder)
+        content = try ArchiveWork.unpack(archive, in: folder) {
+          Subjects.all.flatMap { $0.recordsOutlastingRestore(in: store.current) }
+        }
         // Outdated peers that cannot restore the snapshot would stay behind.
         for server in members.outdatedPeers {
           _ = try CompatibilityFilter.adapt(content.file, for: server, in: folder)
@@ -68,9 +72,13 @@ extension ServerNode: SnapshotBackend {
         content.file, size: content.size, lastIndex: highestIndexInUse(content),
         ending: RestoredState.ending(restoredAt:),
         prepared: content.streaming
-      ) { [leaderTasks] result in
+      ) { [self] result in
         let answer = result.map { _ in }.mapError { ServerError($0) }
-        if case .success = answer { leaderTasks.stateReplaced() }
+        if case .success = answer {
+          leaderTasks.stateReplaced()
+          // The archive lacks the members that have joined since, and has those that have left.
+          loop.execute { self.memberReconciler.reconcileAll() }
+        }
         loop.execute { completion(answer) }
       }
     }
@@ -108,7 +116,9 @@ package enum ArchiveWork {
   }
 
   /// Verifies a whole archive and extracts its state to a file.
-  static func unpack(_ archive: SpoolFile, in folder: String) throws -> Content {
+  ///
+  /// - Parameter addition: returns records to append to the state, once the archive is verified.
+  static func unpack(_ archive: SpoolFile, in folder: String, addition: () -> [UInt8] = { [] }) throws -> Content {
     let file = try SpoolFile(in: folder)
     let streaming = StreamingRestore(file)
     var beginning: [UInt8] = []
@@ -125,11 +135,16 @@ package enum ArchiveWork {
       }
     }
     let metadata = try reader.finish()
+    let added = addition()
+    if !added.isEmpty {
+      try added.withUnsafeBytes { try file.write($0) }
+      streaming.grew(by: added.count)
+    }
     try file.rewind()
     streaming.end()
     // The tables may contain a higher index than the archive's metadata, if indexes had decreased in that cluster.
     let lastIndex = max(metadata.index, SnapshotDecoder.lastIndex(in: beginning) ?? 0)
-    return Content(file: file, size: metadata.size, lastIndex: lastIndex, streaming: streaming)
+    return Content(file: file, size: metadata.size + Int64(added.count), lastIndex: lastIndex, streaming: streaming)
   }
 }
 

@@ -21,6 +21,8 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     case native
     /// A client without a certificate; there is only one protocol for it.
     case withoutCertificate
+    /// The same for a machine that enrolls.
+    case enrollment
     case over
   }
 
@@ -81,7 +83,7 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
       switch state {
       case .clear: try readPlaintext(context, &bytes)
       case .announced: try readInsideTLS(context, &bytes)
-      case .native, .withoutCertificate, .over: break
+      case .native, .withoutCertificate, .enrollment, .over: break
       }
     } catch {
       context.close(promise: nil)
@@ -95,6 +97,7 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     switch bytes.readInteger(as: UInt8.self).flatMap(ServerProtocol.init(rawValue:)) {
     case .tls: try secure(context, .announced, bytes)
     case .insecureTLS where protocols.uncertified != nil: try secure(context, .withoutCertificate, bytes)
+    case .enrollment where protocols.enrollment != nil: try secure(context, .enrollment, bytes)
     case let named?:
       if settings.security?.requiresTLS == true {
         return reject(context, "plaintext connection, but verify_incoming is set")
@@ -106,7 +109,7 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
 
   private func readInsideTLS(_ context: ChannelHandlerContext, _ bytes: inout ByteBuffer) throws {
     let named = bytes.readInteger(as: UInt8.self).flatMap(ServerProtocol.init(rawValue:))
-    guard let named, named != .tls, named != .insecureTLS else {
+    guard let named, named != .tls, named != .insecureTLS, named != .enrollment else {
       return reject(context, "unknown protocol byte inside TLS")
     }
     try begin(named, context, bytes)
@@ -119,12 +122,14 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     _ context: ChannelHandlerContext, _ opening: TransportSecurity.RPCOpening, _ rest: ByteBuffer
   ) throws {
     guard let secured = settings.security?.tls(opening) else {
-      return reject(context, "tls: this server has no certificate")
+      let isEnrollment = opening == .enrollment
+      return reject(context, isEnrollment ? "this server is not enrolled" : "tls: this server has no certificate")
     }
     switch opening {
     case .announced: state = .announced
     case .native: state = .native
     case .withoutCertificate: state = .withoutCertificate
+    case .enrollment: state = .enrollment
     }
     tls = secured.session
     // A client that requests a snapshot half-closes at once. The end of its input may arrive with the first byte and is part of
@@ -145,13 +150,9 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
           let named = name.flatMap { ServerProtocol(applicationProtocolName: $0) }
           guard let named else { return reject(context, "tls: no application protocol") }
           try begin(named, context, ByteBuffer())
-        case .withoutCertificate:
-          guard let uncertified = protocols.uncertified else { return context.close(promise: nil) }
-          let channel = context.channel
-          try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: false)
-          let end = context.eventLoop.scheduleTask(in: Self.uncertifiedTimeout) { channel.close(promise: nil) }
-          channel.closeFuture.whenComplete { _ in end.cancel() }
-          try install([RPCSessionHandler(uncertified)], context, ByteBuffer())
+        case .withoutCertificate: try beginWithoutCertificate(protocols.uncertified, context)
+        case .enrollment:
+          try beginWithoutCertificate(protocols.enrollment?(context.remoteAddress?.ipAddress ?? ""), context)
         case .clear, .announced, .over: break
         }
       } catch {
@@ -166,6 +167,9 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
   // MARK: Protocols
 
   private func begin(_ named: ServerProtocol, _ context: ChannelHandlerContext, _ rest: ByteBuffer) throws {
+    if settings.security?.isRevoked(tls) == true {
+      return reject(context, "tls: the certificate of an expelled machine")
+    }
     if let security = settings.security, !security.allows(named, tls) {
       return reject(context, "tls: not a server certificate")
     }
@@ -176,6 +180,15 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
       try context.channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: false)
     }
     try install(handlers, context, rest)
+  }
+
+  private func beginWithoutCertificate(_ methods: RPCMethods?, _ context: ChannelHandlerContext) throws {
+    guard let methods else { return context.close(promise: nil) }
+    let channel = context.channel
+    try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: false)
+    let end = context.eventLoop.scheduleTask(in: Self.uncertifiedTimeout) { channel.close(promise: nil) }
+    channel.closeFuture.whenComplete { _ in end.cancel() }
+    try install([RPCSessionHandler(methods)], context, ByteBuffer())
   }
 
   private func begin(_ gossip: WANGossipProtocol, _ context: ChannelHandlerContext) throws {

@@ -47,7 +47,12 @@ package struct OutgoingSecurity: Sendable {
     guard let context = security.rpcClientContext else {
       return channel.eventLoop.makeFailedFuture(DialFailure(description: "tls: no CA is configured"))
     }
-    return Self.handshake(on: channel, context, expecting: name, timeout: timeout)
+    return Self.handshake(on: channel, context, expecting: name, timeout: timeout).flatMapThrowing { [security] in
+      let tls = try? channel.pipeline.syncOperations.handler(type: NIOSSLClientHandler.self)
+      guard security.isRevoked(tls?.peerCertificate) else { return }
+      channel.close(promise: nil)
+      throw DialFailure(description: "tls: this server was expelled")
+    }
   }
 
   /// Adds TLS in front of all handlers, on the channel's loop. A failure is described for users.

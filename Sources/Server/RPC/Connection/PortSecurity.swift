@@ -27,6 +27,8 @@ package struct PortSecurity: Sendable {
     security.serverContext(opening).map { ServerTLS($0) }
   }
 
+  func isRevoked(_ tls: NIOSSLServerHandler?) -> Bool { security.isRevoked(tls?.peerCertificate) }
+
   /// Whether the peer may use this protocol: Raft requires a server certificate if certificates are verified.
   func allows(_ named: ServerProtocol, _ tls: NIOSSLServerHandler?) -> Bool {
     named != .raft || security.mayBeServer(tls?.peerCertificate, datacenter: datacenter)

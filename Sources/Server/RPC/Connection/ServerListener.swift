@@ -2,6 +2,7 @@ import ProconsulKernel
 package import Logging
 package import NIOCore
 import NIOPosix
+import NIOSSL
 import ProconsulFileDescriptors
 package import ProconsulGRPC
 import ProconsulRPCFraming
@@ -18,6 +19,8 @@ package struct ServerProtocols: Sendable {
   package var raft: RaftConnections?
   /// The methods for agents without a certificate; nil if they get none.
   package var uncertified: RPCMethods?
+  /// The methods for a machine that enrolls from an IP address; nil if none can.
+  package var enrollment: (@Sendable (_ address: String) -> RPCMethods)?
   /// The gRPC services; nil without any.
   package var grpc: GRPCServer?
   /// The handlers for WAN gossip; nil unless datacenters are federated through mesh gateways.
@@ -46,7 +49,7 @@ package struct ServerProtocols: Sendable {
       return raft.map { [$0.acceptor(on: channel)] }
     case .snapshot: return [SnapshotHandler(methods.backend, on: channel)]
     case .grpc: return grpc?.handlers(on: channel.eventLoop)
-    case .oldMultiplex, .tls, .gossip, .insecureTLS, .raftForwarding: return nil
+    case .oldMultiplex, .tls, .gossip, .insecureTLS, .raftForwarding, .enrollment: return nil
     }
   }
 }
@@ -143,6 +146,17 @@ package final class ServerListener: Sendable {
     if isStopping { return false }
     channel.closeFuture.whenComplete { [weak self] _ in self?.open.withLock { $0.channels[id] = nil } }
     return true
+  }
+
+  /// Closes the connections whose certificates were revoked after their handshake.
+  package func closeRevokedConnections() {
+    guard let security = settings.security else { return }
+    for channel in open.withLock({ Array($0.channels.values) }) {
+      channel.eventLoop.execute {
+        let tls = try? channel.pipeline.syncOperations.handler(type: NIOSSLServerHandler.self)
+        if security.isRevoked(tls) { channel.close(promise: nil) }
+      }
+    }
   }
 
   /// Closes the port, sends callers to other servers, and waits for the writes that this server has taken. A write whose connection

@@ -1,6 +1,7 @@
 import Model
 package import NIOCore
 import ProconsulAuthorization
+package import ProconsulEnrollment
 import ProconsulKernel
 package import ProconsulOperator
 import ProconsulRPCFraming
@@ -60,14 +61,41 @@ package final class RPCMethods: Sendable {
   /// The methods for agents without a certificate.
   ///
   /// - Parameter settings: nil if the server issues no certificates; calls are then rejected.
-  package init(uncertified backend: ClusterBackend, server: ServerNode, _ settings: AutoEncryptSettings?) {
+  package convenience init(uncertified backend: ClusterBackend, server: ServerNode, _ settings: AutoEncryptSettings?) {
+    self.init(forStrangers: backend, server: server) { $0.registerUncertified(settings) }
+  }
+
+  /// The methods for one connection of a machine that enrolls.
+  ///
+  /// - Parameter address: the IP address of the machine.
+  package convenience init(
+    enrollment service: EnrollmentService, from address: String, _ backend: ClusterBackend, server: ServerNode
+  ) {
+    self.init(forStrangers: backend, server: server) { table in
+      table.thisServer(EnrollmentCall.authoritiesMethod) { (_, _: RPCEmpty) throws(ServerError) in
+        try service.authorities()
+      }
+      table.answer(EnrollmentCall.method) {
+        (call: EnrollmentCall, _, completion: @escaping RPCAnswer<EnrollmentAnswer>) in
+        Task {
+          do throws(ServerError) {
+            completion(.success(try await service.answer(call, from: address)))
+          } catch {
+            completion(.failure(error))
+          }
+        }
+      }
+    }
+  }
+
+  private init(forStrangers backend: ClusterBackend, server: ServerNode, register: (inout RPCMethodTable) -> Void) {
     var limits = Settings()
     // A certificate request is small, and the caller is not authenticated.
     limits.requestBytesMax = 64 << 10
     self.settings = limits
     self.backend = backend
     var table = RPCMethodTable(backend: backend, server: server)
-    table.registerUncertified(settings)
+    register(&table)
     methods = table.methods
     services = []
     reads = []

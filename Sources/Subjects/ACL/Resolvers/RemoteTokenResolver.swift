@@ -27,6 +27,8 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     package var policyTTL = GoDuration.seconds(30)
     package var roleTTL = GoDuration.seconds(30)
     package var usage: UsageJournal?
+    /// Runs before the servers are asked about a token, and calls `done` on any thread.
+    package var beforeLookup: (@Sendable (_ token: String, _ done: @escaping @Sendable () -> Void) -> Void)?
 
     package init(nodeName: String) { self.nodeName = nodeName }
   }
@@ -158,7 +160,8 @@ package final class RemoteTokenResolver: AuthorizerResolver {
       return cache.waiting[secret]?.count == 1
     }
     guard isFirst else { return }
-    loop.execute { self.fetch(secret, .stale) }
+    let lookUp: @Sendable () -> Void = { self.loop.execute { self.fetch(secret, .stale) } }
+    if let prepare = settings.beforeLookup { prepare(token, lookUp) } else { lookUp() }
   }
 
   /// Any server may answer, but only the leader can confirm that a token does not exist.

@@ -20,7 +20,7 @@ package enum SystemMetadataSubject: Subject {
       try writer.add(rows: tables.systemMetadata.rows.values)
       for row in tables.tokenUses.rows.values { try writer.add(row.metadataEntry) }
     } restore: { entry, transaction in
-      guard let row = TokenUseRow(entry) else { return transaction.store(entry) }
+      guard let row = TokenUseRow(entry) else { return transaction.restore(entry) }
       transaction.tables.tokenUses.put(row, owner: transaction.owner)
     }
     .withFeatures(ofRecord: \SystemMetadataEntry.features) {

@@ -4,6 +4,7 @@ package import Model
 package import NIOCore
 package import ProconsulCertificates
 package import ProconsulKernel
+import Synchronization
 package import TransportSecurity
 
 /// Requests a client agent's certificate from the servers and renews it (`auto_encrypt.tls`, `auto_config`). The first request
@@ -38,13 +39,16 @@ package final class AutoEncryption: Sendable {
     }
   }
 
+  /// Requests the first certificate from a server (`host:port`) with a CSR and an ACL token.
+  package typealias FirstCertificate =
+    @Sendable (_ request: String, _ server: String, _ token: String) async throws -> AgentCertificate
+
   package struct Settings: Sendable {
     package var names: Names
     /// Finds server addresses (`host:port`), anew for each attempt.
     package var candidates: @Sendable () async -> [String] = { [] }
     package var token: @Sendable () -> String = { "" }
-    /// Requests the first certificate from a server (`host:port`) with a CSR.
-    package var firstCertificate: @Sendable (_ request: String, _ server: String) async throws -> AgentCertificate
+    package var firstCertificate: FirstCertificate
     /// Called with every new certificate, so that it can be stored.
     package var observe: @Sendable (AgentCertificate, PrivateKey) -> Void = { _, _ in }
     /// Asks a server for the CAs in its files, in PEM, after a pause that suits the size of the cluster. Nil if none tells.
@@ -55,10 +59,7 @@ package final class AutoEncryption: Sendable {
     package var retryMin = TimeAmount.seconds(1)
     package var retryMax = TimeAmount.minutes(10)
 
-    package init(
-      _ names: Names,
-      firstCertificate: @escaping @Sendable (_ request: String, _ server: String) async throws -> AgentCertificate
-    ) {
+    package init(_ names: Names, firstCertificate: @escaping FirstCertificate) {
       self.names = names
       self.firstCertificate = firstCertificate
     }
@@ -89,6 +90,10 @@ package final class AutoEncryption: Sendable {
     var observers: [@Sendable () -> Void] = []
   }
 
+  /// Callers choose their tokens, and must not make the agent open any number of connections.
+  private static let borrowedAttemptsMax = 4
+
+  private let borrowedAttempts = Mutex(0)
   private let settings: Settings
   private let backend: any Backend
   private let security: TransportSecurity
@@ -137,6 +142,36 @@ package final class AutoEncryption: Sendable {
 
   // MARK: The first certificate
 
+  /// Requests the first certificate with a caller's token, unless the agent has a certificate. An agent without one cannot ask
+  /// the servers about any token, so it would deny even the request that gives it a token of its own.
+  ///
+  /// - Parameter done: is called on any thread, whatever the outcome.
+  package func certify(with token: String, _ done: @escaping @Sendable () -> Void) {
+    guard !token.isEmpty, security.awaitsAutomaticCertificate else { return done() }
+    let isAdmitted = borrowedAttempts.withLock { count in
+      if count < Self.borrowedAttemptsMax { count += 1 } else { return false }
+      return true
+    }
+    guard isAdmitted else { return done() }
+    Task { [self] in
+      defer { borrowedAttempts.withLock { $0 -= 1 } }
+      guard let key = try? PrivateKey.generate(.p256), let request = try? settings.names.signingRequest(key) else {
+        return done()
+      }
+      for server in await settings.candidates().shuffled() {
+        guard let certificate = try? await settings.firstCertificate(request, server, token) else { continue }
+        return loop.execute { [self] in
+          switch confined.state {
+          case .idle, .asking: take(certificate, key, from: server)
+          case .active, .stopped: break
+          }
+          done()
+        }
+      }
+      done()
+    }
+  }
+
   private func ask() {
     guard case .idle = confined.state else { return }
     confined.state = .asking
@@ -159,7 +194,8 @@ package final class AutoEncryption: Sendable {
     guard case .asking = confined.state else { return }
     guard let server = servers.first else { return failed("no server is known") }
     let settings = settings
-    loop.makeFutureWithTask { try await settings.firstCertificate(request, server) }.whenComplete { [self] result in
+    loop.makeFutureWithTask { try await settings.firstCertificate(request, server, settings.token()) }.whenComplete {
+      [self] result in
       guard case .asking = confined.state else { return }
       switch result {
       case .success(let certificate): take(certificate, key, from: server)

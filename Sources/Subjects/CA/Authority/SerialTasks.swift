@@ -1,10 +1,12 @@
 import Synchronization
 
 /// Runs asynchronous work one piece at a time, in order.
-final class SerialTasks: Sendable {
+package final class SerialTasks: Sendable {
   private let last = Mutex<Task<Void, Never>?>(nil)
 
-  func add(_ work: @escaping @Sendable () async -> Void) {
+  package init() {}
+
+  package func add(_ work: @escaping @Sendable () async -> Void) {
     last.withLock { last in
       last = Task { [earlier = last] in
         await earlier?.value
@@ -13,7 +15,7 @@ final class SerialTasks: Sendable {
     }
   }
 
-  func run(_ work: @escaping @Sendable () async throws -> Void) async throws {
+  package func run(_ work: @escaping @Sendable () async throws -> Void) async throws {
     try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
       add {
         do {

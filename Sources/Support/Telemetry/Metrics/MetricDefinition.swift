@@ -63,6 +63,12 @@ struct MetricDefinition: Sendable {
     .gauge("agent.tls.cert.expiry", "Seconds until the agent's certificate expires.", unit: .seconds),
     .counter("api.http.slow", "Requests that took longer than `telemetry.slow_request_threshold`."),
     .counter("audit.dropped", "Events that could not be written to the audit log."),
+    .counter("enrollment.joined", "Machines that have enrolled through this server."),
+    .counter("enrollment.refused", "Attempts to enroll that this server has refused."),
+    .gauge(
+      "enrollment.certificate.used",
+      "The share of its lifetime that the certificate of an enrolled agent has used. It is renewed at 0.5 to 0.6."),
+    .gauge("local_snapshots.overdue", "Seconds since this server should have saved a local snapshot.", unit: .seconds),
     .counter("log.dropped", "Log lines dropped because standard output, the log file or syslog was too slow."),
     .gauge("version", "Always 1; the labels give the running version.", labels: ["version", "pre_release"]),
     .counter("acl.blocked.check.registration", "Check registrations blocked by ACLs."),

@@ -67,7 +67,8 @@ import Testing
     "DELETE /v1/operator/throttles", "PUT /v1/operator/state/repair", "PUT /v1/connect/intentions/audit",
     "POST /v1/agent/connect/audit", "PUT /v1/operator/accept-cluster",
     "PUT /v1/namespace", "PUT /v1/namespace/", "DELETE /v1/namespace/", "PUT /v1/partition", "PUT /v1/partition/",
-    "DELETE /v1/partition/", "PUT /v1/partition-key/",
+    "DELETE /v1/partition/", "PUT /v1/partition-key/", "PUT /v1/operator/enrollment",
+    "PUT /v1/operator/enrollment/expel", "PUT /v1/operator/join-tokens", "DELETE /v1/operator/join-token/",
   ]
 
   /// Routes that need no permission of their own.
@@ -92,6 +93,7 @@ import Testing
 
   private static let instance: [Permission] = [.nodeRead("secret"), .serviceRead("secret")]
   private static let ends: [Permission] = [.intentionRead("secret"), .intentionRead("any")]
+  private static let enrolling: [Permission] = [.operatorWrite, .aclWrite]
   private static let aclRead = [Case(needs: [.aclRead])]
 
   static let table: [String: [Case]] = [
@@ -410,6 +412,16 @@ import Testing
     "GET /v1/operator/throttles": [Case(needs: [.operatorRead])],
     "PUT /v1/operator/throttles": [Case(body: #"{"Address": "192.0.2.1", "Rate": 1}"#, needs: [.operatorWrite])],
     "DELETE /v1/operator/throttles": [Case(path: "?address=192.0.2.1", needs: [.operatorWrite])],
+    "GET /v1/operator/enrollment": [Case(needs: [.operatorRead])],
+    "GET /v1/operator/enrollment/machines": [Case(needs: [.operatorRead])],
+    "GET /v1/operator/join-tokens": [Case(needs: [.operatorRead])],
+    // This datacenter has no enrollment, which only an authorized caller is told.
+    "PUT /v1/operator/enrollment": ["enable", "rotate-ca"].map {
+      Case(path: "?change=\($0)", needs: enrolling, success: 500)
+    },
+    "PUT /v1/operator/enrollment/expel": [Case(body: #"{"Nodes": ["secret"]}"#, needs: enrolling, success: 500)],
+    "PUT /v1/operator/join-tokens": [Case(body: "{}", needs: enrolling, success: 500)],
+    "DELETE /v1/operator/join-token/": [Case(path: "secret", needs: enrolling, success: 500)],
     "PUT /v1/acl/bootstrap": open,
     "GET /v1/acl/replication": open,
     // Reports the token's permissions, even if it has none.
@@ -508,7 +520,7 @@ import Testing
     if hasNamespaces {
       backend.apply(Command(NamespaceCommand(.set, Namespace(name: "secret"))))
       var partition = Partition(name: "secret")
-      partition.gossipKey = Partition.randomGossipKey()
+      partition.gossipKey = .randomKey()
       backend.apply(Command(PartitionCommand(.set, partition)))
     }
     var request = RegisterRequest()

@@ -9,6 +9,7 @@ import Testing
 @testable import ProconsulBaseSubjects
 @testable import ProconsulCA
 @testable import ProconsulComparison
+@testable import ProconsulEnrollment
 @testable import ProconsulFederation
 @testable import ProconsulKernel
 @testable import ProconsulMeshRules
@@ -61,7 +62,8 @@ import Testing
     "Intention.AuditAllow", "Intention.AuditBlindSpot", "Internal.AssignManualServiceVIPs",
     "FederationState.Apply", "Operator.AcceptCluster",
     "Operator.CompareStates", "Namespace.Write", "Namespace.Delete", "Partition.Write", "Partition.Delete",
-    "Partition.RotateKey",
+    "Partition.RotateKey", "Enrollment.Enable", "Enrollment.ChangeKeys", "Enrollment.Expel",
+    "Enrollment.JoinTokenCreate", "Enrollment.JoinTokenRevoke",
   ]
 
   private static func read<Query: ReadQuery>(
@@ -346,6 +348,20 @@ import Testing
     write([.operatorWrite], failure: "tenancy.enabled") { _ in PartitionWrite(partition: Partition(name: "secret")) },
     write([.operatorWrite]) { _ in PartitionDelete(name: "secret") },
     write([.operatorWrite], failure: "gossip key of its own") { _ in PartitionKeyRotate(name: "secret") },
+    // A machine may have no token yet. `AdmissionTests` has the secrets that the last two ask for instead.
+    open(EnrollmentRevision.method), open(RevisionAcknowledge.method), open(MachineAdmit.method),
+    read([.operatorRead], .denied, secret: "") { _ in EnrollmentStatusGet() },
+    read([.operatorRead], .denied, secret: "") { _ in MachineList() },
+    read([.operatorRead], .denied, secret: "") { _ in JoinTokenList() },
+    write([.operatorWrite, .aclWrite], failure: "does not use enrollment") { _ in EnrollmentEnable() },
+    write([.operatorWrite, .aclWrite], failure: "does not use enrollment") { _ in KeyChangeBegin() },
+    write([.operatorWrite, .aclWrite], failure: "does not use enrollment") { _ in JoinTokenCreate() },
+    write([.operatorWrite, .aclWrite], failure: "does not use enrollment") { _ in JoinTokenRevoke() },
+    write([.operatorWrite, .aclWrite], failure: "does not use enrollment") { _ in
+      var write = MachineExpel()
+      write.order.nodes = ["secret"]
+      return write
+    },
     open(DeletedNamespaces.method), open(NamespaceIdentity.method),
     plain("Operator.ServerHealth", [.operatorRead], DCSpecificRequest()),
     plain("Operator.AutopilotState", [.operatorRead], DCSpecificRequest()),

@@ -79,7 +79,7 @@ struct Backup: Sendable {
   }
 
   private static func newest(in store: any SnapshotStore, now: ArchiveID) async -> ArchiveID? {
-    Retention((try? await store.archives()) ?? [], keeping: 1, now: now, isWhole: store.isWhole).kept.first
+    ArchiveRetention((try? await store.archives()) ?? [], keeping: 1, now: now, isWhole: store.isWhole).kept.first
   }
 
   /// Retries for one store must not fill the others with archives that push out their older ones.
@@ -98,7 +98,8 @@ struct Backup: Sendable {
     guard schedule.retain > 0 else { return [] }
     var failures: [String] = []
     do {
-      let retention = Retention(try await store.archives(), keeping: schedule.retain, now: new, isWhole: store.isWhole)
+      let retention = ArchiveRetention(
+        try await store.archives(), keeping: schedule.retain, now: new, isWhole: store.isWhole)
       for (ids, reason) in [(retention.future, "is dated in the future"), (retention.damaged, "cannot be read")] {
         for id in ids {
           logger.warning("A snapshot \(reason) and does not count", metadata: ["file": "\(store.place(of: id))"])

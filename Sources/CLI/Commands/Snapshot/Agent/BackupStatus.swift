@@ -1,4 +1,5 @@
 import Model
+import ProconsulSnapshotArchive
 
 /// What a snapshot agent says about itself, in its check and its metrics. A pure core: time is passed in.
 struct BackupStatus: Sendable {

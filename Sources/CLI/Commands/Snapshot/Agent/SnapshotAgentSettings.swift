@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulSnapshotArchive
 
 /// The `snapshot_agent` block of configuration files, with the names of Consul's snapshot agent.
 struct SnapshotAgentSettings: Record {
@@ -174,7 +175,7 @@ struct SnapshotAgentSettings: Record {
   }
 
   func stores(variables: [String: String]) throws -> [any SnapshotStore] {
-    var stores: [any SnapshotStore] = try folders.map { try FolderStore($0) }
+    var stores: [any SnapshotStore] = try folders.map { try ArchiveFolder(existing: $0) }
     stores += try buckets.map { try S3Bucket.store($0, variables: variables) }
     stores += try containers.map { try AzureContainer.store($0) }
     return stores + googleBuckets.map(GoogleBucket.store)

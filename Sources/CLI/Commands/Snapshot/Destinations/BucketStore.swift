@@ -3,6 +3,7 @@ import Model
 import ProconsulAgent
 import ProconsulCloudJoin
 import ProconsulOutbound
+import ProconsulSnapshotArchive
 
 /// A bucket at a provider, with credentials that last for one operation.
 protocol Bucket {

@@ -1,35 +1,5 @@
-import Model
-
-/// Names an archive by the time at which it was taken.
-struct ArchiveID: Sendable, Hashable, Comparable {
-  /// Since 1970.
-  var nanoseconds: Int64
-  var isEncrypted = false
-
-  var fileName: String { "consul-\(nanoseconds).snap" + (isEncrypted ? ".age" : "") }
-  var time: Timestamp { Timestamp(unixNanoseconds: nanoseconds) }
-
-  static func < (a: Self, b: Self) -> Bool { a.nanoseconds < b.nanoseconds }
-}
-
-extension ArchiveID {
-  /// Nil for any other file, which is never touched. The number has 19 digits from 2001 on; the dates, seconds and counters by
-  /// which people and scripts name their backups have fewer.
-  init?(fileName: some StringProtocol) {
-    guard let number = Int64(fileName.dropFirst("consul-".count).prefix { $0 != "." }),
-      number >= 1_000_000_000_000_000_000
-    else { return nil }
-    self.init(nanoseconds: number, isEncrypted: fileName.hasSuffix(".age"))
-    guard self.fileName == fileName else { return nil }
-  }
-}
-
-/// What has the name of an archive in a store.
-struct StoredArchive: Sendable, Hashable {
-  var id: ArchiveID
-  /// In bytes.
-  var size: Int64
-}
+import ConsulClient
+import ProconsulSnapshotArchive
 
 /// Where archives are kept.
 protocol SnapshotStore: Sendable {
@@ -50,26 +20,14 @@ protocol SnapshotStore: Sendable {
   func remove(_ id: ArchiveID) async throws
 }
 
-/// Sorts the archives of a store, from the newest on, until enough good ones are found.
-struct Retention: Equatable {
-  private(set) var kept: [ArchiveID] = []
-  /// Older than all that are kept.
-  private(set) var surplus: [ArchiveID] = []
-  /// These two kinds take no place among those that are kept, and are not deleted.
-  private(set) var future: [ArchiveID] = []
-  private(set) var damaged: [ArchiveID] = []
-
-  init(_ stored: [StoredArchive], keeping count: Int, now: ArchiveID, isWhole: (StoredArchive) -> Bool) {
-    for archive in stored.sorted(by: { $0.id > $1.id }) {
-      if archive.id > now {
-        future.append(archive.id)
-      } else if kept.count == count {
-        surplus.append(archive.id)
-      } else if isWhole(archive) {
-        kept.append(archive.id)
-      } else {
-        damaged.append(archive.id)
-      }
-    }
+extension ArchiveFolder: SnapshotStore {
+  /// - Throws: if the folder does not exist. It is not created, since that would hide a volume that is not mounted.
+  convenience init(existing folder: String) throws(FileError) {
+    _ = try FileReader.list(folder)
+    self.init(folder)
   }
+
+  var name: String { folder }
+
+  func restorable() throws -> [StoredArchive] { try archives() }
 }

@@ -23,6 +23,10 @@ struct OptionChange {
     "bootstrap": ["server": true], "bootstrap_expect": ["server": true],
     "connect.enable_mesh_gateway_wan_federation": ["server": true, "connect.enabled": true],
     "partition": ["tenancy.enabled": true], "tenancy.claim_enterprise": ["tenancy.enabled": true],
+    "enrollment.init": ["server": true], "enrollment.restore_from": ["server": true, "enrollment.init": true],
+    "enrollment.restore_identity_file": [
+      "server": true, "enrollment.init": true, "enrollment.restore_from": "backup.snap",
+    ],
     "primary_gateways": ["server": true, "primary_datacenter": "primary"],
     "addresses.https": ["ports.https": 8501], "addresses.grpc": ["ports.grpc": 8502, "ports.grpc_tls": 8503],
     "addresses.grpc_tls": ["ports.grpc_tls": 8503], "ports.grpc": ["ports.grpc_tls": 8503],

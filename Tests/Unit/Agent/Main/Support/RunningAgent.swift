@@ -19,7 +19,8 @@ struct RunningAgent {
     let loader = ConfigurationLoader(flags: flags)
     let configuration = try loader.load().configuration
     let sink = LevelSink(LogLevel(configuration.logging.level) ?? .info)
-    let agent = try Agent(configuration, loader: loader, automatic: nil, sinks: [sink])
+    let agent = try Agent(
+      configuration, loader: loader, automatic: nil, enrollment: CredentialsFile(at: nil), sinks: [sink])
     let metrics = MetricsDriver(
       MetricsRegistry.shared, settings: MetricsSettings(configuration.telemetry), targets: [], logger: agent.logger)
     agent.state.withLock { $0.metrics = metrics }

@@ -286,7 +286,7 @@ import TransportSecurity
     var names = AutoEncryption.Names(datacenter: "dc1", node: "agent")
     names.dnsNames = ["agent.example"]
     var wanted = AutoEncryption.Settings(names) {
-      AgentCertificate(try await call.autoEncrypt(signingRequest: $0, datacenter: "dc1", token: "", at: $1))
+      AgentCertificate(try await call.autoEncrypt(signingRequest: $0, datacenter: "dc1", token: $2, at: $1))
     }
     wanted.candidates = { [address = server.address] in ["127.85.40.8:1", address] }
     wanted.retryMin = .milliseconds(20)

@@ -1,27 +1,24 @@
 import Crypto
-import ConsulClient
 import ProconsulFiles
 import ProconsulSystem
 import Synchronization
 import SystemPackage
 
 /// Archives in a folder of this machine.
-final class FolderStore: SnapshotStore {
-  private let folder: String
+package final class ArchiveFolder: Sendable {
+  private struct DifferentCopy: Error, CustomStringConvertible {
+    var description: String { "the copy differs" }
+  }
+
+  package let folder: String
   /// Each is read once.
   private let verified = Mutex<Set<StoredArchive>>([])
 
-  /// - Throws: if the folder does not exist. It is not created, since that would hide a volume that is not mounted.
-  init(_ folder: String) throws(FileError) {
-    _ = try FileReader.list(folder)
-    self.folder = folder
-  }
+  package init(_ folder: String) { self.folder = folder }
 
-  var name: String { folder }
+  package func place(of id: ArchiveID) -> String { "\(folder)/\(id.fileName)" }
 
-  func place(of id: ArchiveID) -> String { "\(folder)/\(id.fileName)" }
-
-  func add(_ source: String, as id: ArchiveID) throws {
+  package func add(_ source: String, as id: ArchiveID) throws {
     do { try FileSystem.makeHardLink(to: source, at: place(of: id)) } catch { try copy(source, to: place(of: id)) }
     // The new name has to be on disk before older archives are deleted.
     do {
@@ -38,7 +35,7 @@ final class FolderStore: SnapshotStore {
     let output = try OpenFile(partial, .overwrite)
     try Files.forEachPiece(of: source) { try output.write($0) }
     try output.synchronize()
-    guard try Self.digest(of: partial) == Self.digest(of: source) else { throw CommandFailure("the copy differs") }
+    guard try Self.digest(of: partial) == Self.digest(of: source) else { throw DifferentCopy() }
     try FileSystem.move(partial, to: target)
   }
 
@@ -48,14 +45,12 @@ final class FolderStore: SnapshotStore {
     return hash.finalize()
   }
 
-  func restorable() throws -> [StoredArchive] { try archives() }
-
-  func fetch(_ archive: StoredArchive, _ take: ([UInt8]) throws -> Void) throws {
+  package func fetch(_ archive: StoredArchive, _ take: ([UInt8]) throws -> Void) throws {
     try Files.forEachPiece(of: place(of: archive.id)) { try take(Array($0)) }
   }
 
-  func archives() throws -> [StoredArchive] {
-    let found = try FileReader.list(folder).compactMap { name -> StoredArchive? in
+  package func archives() throws -> [StoredArchive] {
+    let found = try FileSystem.names(in: folder).compactMap { name -> StoredArchive? in
       guard let id = ArchiveID(fileName: name),
         let status = try? FileSystem.status(of: place(of: id), followsLinks: false),
         status.kind == .regular
@@ -66,16 +61,23 @@ final class FolderStore: SnapshotStore {
     return found
   }
 
-  func isWhole(_ archive: StoredArchive) -> Bool {
+  package func isWhole(_ archive: StoredArchive) -> Bool {
     // Without the key there is no way to tell. It was verified before it got its name.
     if archive.id.isEncrypted { return archive.size > 0 }
     if verified.withLock({ $0.contains(archive) }) { return true }
-    guard (try? SnapshotFile(place(of: archive.id)).read { _ in }) != nil else { return false }
+    guard (try? Self.verify(place(of: archive.id))) != nil else { return false }
     verified.withLock { _ = $0.insert(archive) }
     return true
   }
 
-  func remove(_ id: ArchiveID) throws {
+  /// Reads an unencrypted archive to its end.
+  package static func verify(_ path: String) throws {
+    let reader = try SnapshotArchiveReader { _ in }
+    try Files.forEachPiece(of: path) { try reader.consume($0) }
+    _ = try reader.finish()
+  }
+
+  package func remove(_ id: ArchiveID) throws {
     try FileSystem.removeFile(place(of: id))
   }
 }

@@ -1,11 +1,13 @@
-import Model
-import ProconsulAge
-import ProconsulSnapshotArchive
+package import ProconsulAge
 
 /// Verifies an archive that arrives in pieces, and decrypts it first if it is encrypted.
-struct ArchiveReading {
+package struct ArchiveReading {
+  private struct MissingKey: Error, CustomStringConvertible {
+    var description: String { "the snapshot is encrypted; add -age-identity-file" }
+  }
+
   private let reader: SnapshotArchiveReader
-  private let archive: ([UInt8]) -> Void
+  private let archive: ([UInt8]) throws -> Void
   private var decryptor: AgeDecryptor?
   private var hasBegun = false
 
@@ -13,8 +15,8 @@ struct ArchiveReading {
   ///   - decryptor: nil without a key.
   ///   - archive: gets the archive as servers take it.
   ///   - state: gets the state in the archive.
-  init(
-    _ decryptor: AgeDecryptor?, archive: @escaping ([UInt8]) -> Void = { _ in },
+  package init(
+    _ decryptor: AgeDecryptor?, archive: @escaping ([UInt8]) throws -> Void = { _ in },
     state: @escaping (UnsafeRawBufferPointer) throws -> Void
   ) throws {
     self.decryptor = decryptor
@@ -22,27 +24,22 @@ struct ArchiveReading {
     reader = try SnapshotArchiveReader(state: state)
   }
 
-  mutating func consume(_ piece: [UInt8]) throws {
+  package mutating func consume(_ piece: [UInt8]) throws {
     if !exchange(&hasBegun, with: true) {
       let isEncrypted = AgeDecryptor.isEncrypted(beginning: piece)
-      if isEncrypted, decryptor == nil { throw CommandFailure("the snapshot is encrypted; add -age-identity-file") }
+      if isEncrypted, decryptor == nil { throw MissingKey() }
       if !isEncrypted { decryptor = nil }
     }
     try pass(try decryptor?.consume(piece) ?? piece)
   }
 
-  mutating func finish() throws -> SnapshotArchiveMetadata {
+  package mutating func finish() throws -> SnapshotArchiveMetadata {
     if hasBegun, let rest = try decryptor?.finish() { try pass(rest) }
     return try reader.finish()
   }
 
   private func pass(_ bytes: [UInt8]) throws {
-    archive(bytes)
+    try archive(bytes)
     try bytes.withUnsafeBytes { try reader.consume($0) }
   }
-}
-
-extension SnapshotAgentSettings.Encryption {
-  /// Nil without an identity.
-  func decryptor() throws -> AgeDecryptor? { identityFile.isEmpty ? nil : AgeDecryptor(with: try readIdentities()) }
 }

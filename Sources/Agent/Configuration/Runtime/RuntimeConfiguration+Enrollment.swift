@@ -1,0 +1,52 @@
+package import Model
+
+extension RuntimeConfiguration {
+  /// How the agent gets its certificate, gossip keys and tokens from the servers.
+  package struct Enrollment: Sendable, Equatable {
+    package var createsDatacenter: Bool
+    package var joinToken: Secret
+    package var joinTokenFile: String
+    /// A snapshot, or a directory of snapshots.
+    package var backup: String
+    package var backupIdentityFile: String
+    package var certificateLifetime: GoDuration
+    /// Where the machine keeps what it has got; nil in development mode.
+    package var path: String?
+    /// Whether that file existed when the configuration was loaded.
+    private let hasFile: Bool
+
+    /// Whether the agent is enrolled, or is about to be.
+    var isInUse: Bool { createsDatacenter || hasJoinToken || hasFile }
+    package var hasJoinToken: Bool { !joinToken.isEmpty || !joinTokenFile.isEmpty }
+
+    init(_ reader: inout SettingReader, _ host: HostEnvironment) {
+      createsDatacenter = reader.bool("enrollment.init")
+      joinToken = Secret(reader.string("enrollment.join_token"))
+      joinTokenFile = reader.string("enrollment.join_token_file")
+      backup = reader.string("enrollment.restore_from")
+      backupIdentityFile = reader.string("enrollment.restore_identity_file")
+      certificateLifetime = reader.duration("enrollment.certificate_ttl")
+      path = reader.values.nonEmptyString("data_dir").map { "\($0)/enrollment.json" }
+      hasFile = path.map(host.kind) == .file
+      if !hasJoinToken {
+        joinToken = Secret(host.variable("CONSUL_JOIN_TOKEN") ?? "")
+        joinTokenFile = host.variable("CONSUL_JOIN_TOKEN_FILE") ?? ""
+      }
+    }
+  }
+
+  /// The snapshots that a server saves on its own disk.
+  package struct LocalSnapshots: Sendable, Equatable {
+    /// Zero for none.
+    package var interval: GoDuration
+    package var retain: Int
+    /// "" for the default.
+    package var path: String
+
+    init(_ reader: inout SettingReader) {
+      interval = reader.timeout("local_snapshots.interval")
+      retain = reader.int("local_snapshots.retain")
+      path = reader.string("local_snapshots.path")
+    }
+  }
+}

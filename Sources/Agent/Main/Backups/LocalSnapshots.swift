@@ -1,0 +1,122 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulAgentConfiguration
+import ProconsulKernel
+import ProconsulOperator
+import ProconsulRaft
+import ProconsulServer
+import ProconsulSnapshotArchive
+import ProconsulSystem
+import ProconsulTelemetry
+import Synchronization
+
+/// Saves snapshots on a server's own disk, with the names and the retention of the snapshot agent. Every server saves its own, so
+/// any one disk is enough to recover the datacenter.
+final class LocalSnapshots: Sendable {
+  private static let retryPause = GoDuration.seconds(30)
+
+  private let server: ServerNode
+  private let options: RuntimeConfiguration.LocalSnapshots
+  private let folder: ArchiveFolder
+  private let findings: FindingBoard
+  private let loop: any EventLoop
+  private let isRequested = Atomic(false)
+  private let logger = LogOutput.logger("agent.local_snapshots")
+
+  /// Nil on a client agent, and if no snapshots are wanted.
+  init?(_ configuration: RuntimeConfiguration, _ server: ServerNode?, findings: FindingBoard, on loop: any EventLoop) {
+    guard let server, configuration.localSnapshots.interval > .zero else { return nil }
+    self.server = server
+    options = configuration.localSnapshots
+    folder = ArchiveFolder(options.path.isEmpty ? configuration.dataDirectory + "/backups" : options.path)
+    self.findings = findings
+    self.loop = loop
+  }
+
+  /// Asks for a snapshot ahead of the schedule, because the earlier ones have keys that the agents no longer accept.
+  func request() { isRequested.store(true, ordering: .relaxed) }
+
+  /// Runs until the task is cancelled.
+  func run() async {
+    let newest = try? await NIOThreadPool.singleton.runIfActive { [self] in try retention(keeping: 1).kept.first }
+    var due = max(newest?.time.adding(options.interval) ?? WallClock.now(), WallClock.now())
+    var earliest = WallClock.now()
+    if let newest { reportSuccess(newest) }
+    repeat {
+      let now = WallClock.now()
+      if isRequested.exchange(false, ordering: .relaxed) { due = min(due, now) }
+      // The clock may have been set back.
+      due = min(due, now.adding(options.interval))
+      earliest = min(earliest, now.adding(Self.retryPause))
+      MetricsRegistry.shared.gauge("local_snapshots.overdue").set(max(now.since(due).inSeconds, 0))
+      // An old or empty state must not push out good snapshots.
+      guard now >= due, now >= earliest, server.raft.leader != nil, await server.catchUpWithLeader() else { continue }
+      do {
+        reportSuccess(try await save())
+        due = now.adding(options.interval)
+      } catch {
+        if Task.isCancelled { return }
+        earliest = now.adding(min(Self.retryPause, options.interval))
+        reportFailure(error)
+      }
+    } while (try? await Task.sleep(for: .seconds(1))) != nil
+  }
+
+  private func retention(keeping count: Int) throws -> ArchiveRetention {
+    ArchiveRetention(
+      try folder.archives(), keeping: count, now: ArchiveID(nanoseconds: WallClock.nanoseconds), isWhole: folder.isWhole
+    )
+  }
+
+  private func save() async throws -> ArchiveID {
+    let pool = NIOThreadPool.singleton
+    let id = ArchiveID(nanoseconds: WallClock.nanoseconds)
+    // Servers may share a network volume. A crash leaves one such file, which the next attempt replaces.
+    let partial = "\(folder.folder)/\(server.raftID).partial"
+    let output = try await pool.runIfActive { [self] in
+      // A configured directory is not created, since that would hide a volume that is not mounted.
+      if options.path.isEmpty { try DataDirectory.make(folder.folder) }
+      try? FileSystem.removeFile(partial)
+      return try OpenFile(partial, .writeNew)
+    }
+    defer { Agent.onOwnThread { try? FileSystem.removeFile(partial) } }
+    var query = QueryOptions(in: .default)
+    query.consistency = .stale
+    let archive = try await CancellableCall<Answer<any SnapshotArchiveStream>>().result { [query] completion in
+      server.saveSnapshot(query, on: loop, completion)
+      return nil
+    }.value
+    while let piece = try await next(of: archive) { try await pool.runIfActive { try output.write(piece) } }
+    try await pool.runIfActive { [self] in
+      try output.synchronize()
+      try ArchiveFolder.verify(partial)
+      try folder.add(partial, as: id)
+      for surplus in try retention(keeping: options.retain).surplus { try folder.remove(surplus) }
+    }
+    return id
+  }
+
+  private func next(of archive: any SnapshotArchiveStream) async throws -> [UInt8]? {
+    try await CancellableCall<[UInt8]?>().result { completion in
+      archive.next(on: loop, completion)
+      return nil
+    }
+  }
+
+  private func reportSuccess(_ id: ArchiveID) {
+    logger.debug("the newest local snapshot", metadata: ["file": "\(folder.place(of: id))"])
+    let text = "\(server.settings.member.name) saved its last snapshot at \(Timestamp(seconds: id.time.seconds))."
+    findings.set([Diagnosis.Finding("backups", .passing, text)], for: "backups")
+  }
+
+  private func reportFailure(_ error: any Error) {
+    logger.error("cannot save a local snapshot, will retry", metadata: ["error": "\(error)"])
+    let finding = Diagnosis.Finding(
+      "backups", .warning, "\(server.settings.member.name) cannot save its snapshots: \(error).",
+      remedy: "Check that \(folder.folder) exists there, that the agent may write to it, and that its disk has room.")
+    findings.set([finding], for: "backups")
+  }
+}

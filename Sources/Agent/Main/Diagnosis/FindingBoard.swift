@@ -1,0 +1,23 @@
+import ProconsulOperator
+import Synchronization
+
+/// Where an agent's background work leaves its latest findings for `diagnose`.
+final class FindingBoard: Sendable {
+  private let findings = Mutex<[String: [Diagnosis.Finding]]>([:])
+
+  /// Replaces the findings of a check.
+  func set(_ new: [Diagnosis.Finding], for check: String) { findings.withLock { $0[check] = new } }
+
+  var all: [Diagnosis.Finding] { findings.withLock { $0 }.sorted { $0.key < $1.key }.flatMap(\.value) }
+}
+
+extension Examination {
+  /// For each check that the agents make themselves: all problems, or else one passing finding.
+  var reportedFindings: [Finding] {
+    Dictionary(grouping: measured.flatMap(\.vitals.findings), by: \.check).sorted { $0.key < $1.key }.flatMap {
+      _, all in
+      let problems = all.filter { $0.status != Diagnosis.Status.passing.rawValue }
+      return problems.isEmpty ? Array(all.prefix(1)) : problems
+    }
+  }
+}

@@ -1,0 +1,48 @@
+import ProconsulAgentConfiguration
+import ProconsulCertificates
+import ProconsulLocalAgent
+import ProconsulServer
+import Synchronization
+
+extension Agent {
+  /// Finishes `-init`, and starts to keep the credentials up to date. Raft and gossip must be running.
+  func startEnrollment() async throws {
+    guard isServer || enrollment.current?.grant != nil else { return }
+    let wasFounding = enrollment.current?.founding != nil
+    try await FirstServer.finish(self)
+    let keeper = EnrollmentKeeper(self)
+    // A first server gets its own tokens before it registers anything.
+    if wasFounding { await keeper.round() }
+    var tasks = [Task { await keeper.run() }]
+    if let localSnapshots { tasks.append(Task { await localSnapshots.run() }) }
+    state.withLock { [tasks] in $0.enrollmentTasks = tasks }
+    // A client agent that finds its servers at once can answer its first requests. One that does not must start anyway.
+    let deadline = ContinuousClock.now + .seconds(1)
+    while !isServer, members.servers.isEmpty, ContinuousClock.now < deadline {
+      try await Task.sleep(for: .milliseconds(5))
+    }
+  }
+
+  /// An agent that is leaving must not join the servers again.
+  func stopEnrollment() async {
+    let tasks = state.withLock { exchange(&$0.enrollmentTasks, with: []) }
+    for task in tasks { task.cancel() }
+    for task in tasks { await task.value }
+  }
+
+  /// Puts new credentials to use in the running agent. It must not run on an event loop.
+  func use(_ credentials: MachineCredentials) throws {
+    let former = installer.certificate?.pem
+    try installer.install(credentials)
+    pools.useStoredKeys()
+    let configuration = configuration
+    if installer.certificate?.pem != former, configuration.checkSettings.enableAgentTLS {
+      local.replaceCheckTLS(configuration.checkTLS(security))
+    }
+    let tokens = state.withLock { state in
+      tokenStore.complete(&state.configuration.acl.tokens)
+      return state.configuration.acl.tokens
+    }
+    if tokens != configuration.acl.tokens { useTokens(tokens) }
+  }
+}

@@ -1,0 +1,121 @@
+import Logging
+import Model
+import ProconsulAgentConfiguration
+import ProconsulEnrollment
+import ProconsulTelemetry
+
+extension CredentialsFile {
+  /// The credentials of this machine. If it has none yet, `-init` creates a datacenter, and a join token waits for the servers.
+  ///
+  /// - Parameter loader: gets the settings that follow from the credentials.
+  static func obtain(for configuration: RuntimeConfiguration, _ loader: inout ConfigurationLoader) async throws
+    -> CredentialsFile
+  {
+    let options = configuration.enrollment
+    let logger = LogOutput.logger("agent.enrollment")
+    let file = try CredentialsFile(at: options.path)
+    try file.requireCredentialsIfLost(configuration)
+    if let held = file.current, held.grant != nil {
+      if held.isExpelled {
+        try await file.joinAgain(held, configuration, loader)
+      } else {
+        explainUnusedOptions(options, held, logger)
+        if held.isServer, held.founding == nil, !DataDirectory.hasServerState(configuration) {
+          logger.warning(
+            """
+            this server has no Raft state, and waits for the other servers to send it. If there are none, recover the datacenter \
+            from a snapshot with -init -restore, in another data directory
+            """)
+        }
+      }
+    } else if options.createsDatacenter {
+      try await file.write(await FirstServer.credentials(configuration, loader, logger))
+    } else if options.hasJoinToken {
+      try await FirstJoin(JoinToken(options), loader).run(storingIn: file)
+    }
+    guard let held = file.current, held.grant != nil else { return file }
+    guard !configuration.autoEncrypt.tls, !configuration.autoConfig.enabled else {
+      throw AgentError.configuration(
+        "this agent is enrolled, which provides its certificate: remove auto_encrypt.tls and auto_config.enabled")
+    }
+    try file.mark()
+    loader.automatic = held.values
+    if let difference = held.difference(from: try loader.load().configuration) {
+      throw AgentError.configuration(
+        "this machine is enrolled as \(difference), but its configuration says otherwise. Correct the configuration, or expel "
+          + "the machine with `consul operator enrollment expel \(held.node)` and let it join with an empty data directory"
+      )
+    }
+    return file
+  }
+
+  /// A machine that has lost its credentials may enroll anew, unless it still has the state of a server.
+  private func requireCredentialsIfLost(_ configuration: RuntimeConfiguration) throws(AgentError) {
+    guard isLost, let path else { return }
+    let options = configuration.enrollment
+    let problem = "this machine was enrolled, but \(path) is missing, and the agent would run without TLS and ACLs. "
+    if DataDirectory.hasServerState(configuration) {
+      throw .configuration(
+        problem
+          + "If this is the only server, keep the data directory, and follow \"Lost files\" on the page Enrollment of the "
+          + "manual. Otherwise, start with a new join token and an empty data directory")
+    }
+    guard options.hasJoinToken || options.createsDatacenter else {
+      throw .configuration(problem + "Expel the machine, and start it with a new join token")
+    }
+  }
+
+  /// The token with which it joined before does not bring it back, so that a restart cannot undo an expulsion.
+  private func joinAgain(
+    _ held: MachineCredentials, _ configuration: RuntimeConfiguration, _ loader: ConfigurationLoader
+  )
+    async throws
+  {
+    let options = configuration.enrollment
+    guard !held.isServer, options.hasJoinToken, case let token = try JoinToken(options), token.id != held.joinTokenID
+    else {
+      throw AgentError.configuration(held.expulsionNotice)
+    }
+    try await FirstJoin(token, loader).run(storingIn: self)
+  }
+
+  private static func explainUnusedOptions(
+    _ options: RuntimeConfiguration.Enrollment, _ held: MachineCredentials, _ logger: Logger
+  ) {
+    if !options.backup.isEmpty, held.founding?.backup.isEmpty != false {
+      logger.warning(
+        "not restoring a snapshot, because the data directory is in use already: -restore needs an empty one")
+    }
+    guard let token = try? JoinToken(options), token.id != held.joinTokenID else { return }
+    guard token.pinned(among: held.grant?.authorities ?? []).isEmpty else {
+      return logger.info("not using the join token, because this machine is enrolled already")
+    }
+    logger.warning(
+      """
+      not using the join token, which names another CA, because this machine is enrolled already. To move it to another \
+      datacenter, start it with an empty data directory
+      """)
+  }
+}
+
+extension MachineCredentials {
+  var expulsionNotice: String {
+    "this machine was expelled from the datacenter, or another has taken its place. To bring it back, start it with a new join "
+      + (isServer ? "token and an empty data directory" : "token")
+  }
+}
+
+extension JoinToken {
+  /// The token of the options, or of the file that they name.
+  init(_ options: RuntimeConfiguration.Enrollment) throws(AgentError) {
+    let path = options.joinTokenFile
+    guard let text = path.isEmpty ? options.joinToken.revealed : try SmallFile.read(path) else {
+      throw .unusableFile(path: path, reason: "the file with the join token does not exist")
+    }
+    do throws(Problem) {
+      try self.init(text)
+    } catch {
+      throw .configuration(path.isEmpty ? "\(error)" : "\(path): \(error)")
+    }
+  }
+}

@@ -1,0 +1,54 @@
+import Model
+import NIOPosix
+import ProconsulSystem
+import Synchronization
+
+/// `enrollment.json` in the data directory. The agent's security settings come from it, so a second file beside it keeps the agent
+/// from starting without them if it is lost.
+final class CredentialsFile: Sendable {
+  /// In bytes. The file has a dozen certificates at most, besides the CAs of a datacenter that adopts enrollment.
+  private static let sizeMax = 1 << 20
+
+  /// Nil in development mode, which persists nothing.
+  let path: String?
+  private let content: Mutex<MachineCredentials?>
+
+  /// - Throws: `AgentError` if the file exists but cannot be used.
+  init(at path: String?) throws(AgentError) {
+    self.path = path
+    content = Mutex(try path.flatMap { (path) throws(AgentError) in try Self.read(path) })
+  }
+
+  private static func read(_ path: String) throws(AgentError) -> MachineCredentials? {
+    guard let text = try SmallFile.read(path, limit: sizeMax) else { return nil }
+    // The reason could quote a secret.
+    guard let found = try? MachineCredentials(from: Dynamic(json: Array(text.utf8)), DecodingContext(.api)),
+      !found.secret.isEmpty
+    else { throw .damagedFile(path: path, reason: "it does not contain the credentials of a machine") }
+    return found
+  }
+
+  /// Nil if the machine has never tried to enroll.
+  var current: MachineCredentials? { content.withLock { $0 } }
+
+  /// The path of the second file.
+  var markPath: String? { path.map { FileSystem.parent(of: $0) + "/uses-enrollment" } }
+
+  /// Whether the machine was enrolled, and has lost its credentials.
+  var isLost: Bool { current?.grant == nil && markPath.map(FileSystem.exists) == true }
+
+  /// Writes the second file, unless it exists. It must not run on an event loop.
+  func mark() throws(AgentError) {
+    guard let markPath, !FileSystem.exists(markPath) else { return }
+    try SmallFile.replace(markPath, with: "This agent needs enrollment.json.\n")
+  }
+
+  /// Returns once the credentials are on disk. If that fails, `current` stays as it was. Only one task writes at a time.
+  func write(_ credentials: MachineCredentials) async throws {
+    if credentials == current { return }
+    if let path {
+      try await NIOThreadPool.singleton.runIfActive { try SmallFile.replace(path, with: credentials.json) }
+    }
+    content.withLock { $0 = credentials }
+  }
+}

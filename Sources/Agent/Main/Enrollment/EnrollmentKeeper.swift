@@ -1,0 +1,276 @@
+import Basics
+import Logging
+import Model
+import NIOPosix
+import ProconsulAgentConfiguration
+import ProconsulCA
+import ProconsulCertificates
+import ProconsulEnrollment
+import ProconsulGossip
+import ProconsulKernel
+import ProconsulLocalAgent
+import ProconsulOperator
+import ProconsulRPC
+import ProconsulRaft
+import ProconsulServer
+import ProconsulStore
+import ProconsulTelemetry
+
+/// Keeps the credentials of a machine up to date: it renews the certificate, follows rotations, and finds the servers again after
+/// an absence. A server reads its own state. A client agent, and a server without a leader, asks the servers.
+actor EnrollmentKeeper {
+  private static let roundInterval = Duration.seconds(1)
+  /// Even without a sign of change, the servers are asked this often. That brings back a token that was deleted.
+  private static let refreshInterval = Duration.seconds(3600)
+
+  let agent: Agent
+  let logger = LogOutput.logger("agent.enrollment")
+  private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+  private let discovery: ServerDiscovery
+  /// The first request is due at once, since the keys may have changed while the agent was off.
+  private var nextRefresh = ContinuousClock.now
+  /// No request is sent earlier, whatever the reason.
+  private var earliestRefresh = ContinuousClock.now
+  private var failures = 0
+  private var problem: String?
+  private var acknowledged: (revision: String, at: ContinuousClock.Instant)?
+  /// The servers' settings with which a client agent has started.
+  private let initialSettings: AutoConfigSettings?
+  private var serversBeingJoined: Set<String> = []
+  /// Used only on servers.
+  var ownState = OwnStateProgress()
+
+  init(_ agent: Agent) {
+    self.agent = agent
+    initialSettings = agent.isServer ? nil : agent.enrollment.current?.grant?.settings
+    discovery = ServerDiscovery("retry_join", agent.configuration.join.lan)
+  }
+
+  var credentials: MachineCredentials? { agent.enrollment.current }
+
+  /// Runs until the task is cancelled or the machine is expelled.
+  func run() async {
+    await withDiscardingTaskGroup { group in
+      if agent.server == nil { group.addTask { await self.watchRevision() } }
+      var timer: Task<Void, any Error>?
+      wake()
+      for await _ in wakeUps.stream {
+        timer?.cancel()
+        await round()
+        if credentials?.isExpelled == true { break }
+        // A server of a datacenter without enrollment only waits for a change of its state.
+        guard credentials?.grant != nil || ownState.isAdopting else { continue }
+        timer = Task {
+          try await Task.sleep(for: Self.roundInterval)
+          wake()
+        }
+      }
+      timer?.cancel()
+      group.cancelAll()
+    }
+    stopWatchingState()
+  }
+
+  nonisolated func wake() { wakeUps.continuation.yield() }
+
+  func round() async {
+    do {
+      if let server = agent.server { try await followState(of: server) }
+      guard let held = credentials, held.grant != nil, !held.isExpelled else { return }
+      if held.isServer, agent.installer.isCertificateDue { try await take(held) }
+      if needsRefresh, ContinuousClock.now >= earliestRefresh { await refresh() }
+      try await rememberServers()
+      await acknowledge()
+      if agent.server?.raft.leader != nil { note(nil) }
+    } catch {
+      if !Task.isCancelled { note("\(error)") }
+    }
+    report()
+  }
+
+  /// Stores the credentials, and then puts them to use. A restart therefore never falls behind what the leader was told.
+  func take(_ new: MachineCredentials) async throws {
+    let former = credentials?.grant
+    try await agent.enrollment.write(new)
+    try await NIOThreadPool.singleton.runIfActive { [agent] in
+      try agent.enrollment.mark()
+      try agent.use(new)
+    }
+    guard let grant = new.grant else { return }
+    if grant.revision != former?.revision, !grant.awaitsAcknowledgement { agent.localSnapshots?.request() }
+    if !new.isServer, let former, grant.settings != former.settings {
+      logger.warning("the servers have other ACL, TLS or tenancy settings now: restart this agent to follow them")
+    }
+  }
+
+  func leaveAsExpelled() async {
+    guard var held = credentials else { return }
+    logger.critical("\(held.expulsionNotice)")
+    held.isExpelled = true
+    // Without the mark, the servers tell it again after the next start.
+    try? await agent.enrollment.write(held)
+    agent.exitContinuation.yield(.expelled)
+  }
+
+  // MARK: Asking the servers
+
+  private var needsRefresh: Bool {
+    if let server = agent.server { return server.raft.leader == nil && !otherServers.isEmpty }
+    return ContinuousClock.now >= nextRefresh || agent.installer.isCertificateDue || liveServers.isEmpty
+      || agent.isCutOff
+  }
+
+  private var liveServers: Set<String> {
+    Set(agent.members.servers.filter { $0.status == .alive && $0.id != agent.nodeID }.map(\.rpcAddress))
+  }
+
+  /// Those that gossip or the grant knows.
+  private var otherServers: [ServerAddresses] {
+    var seen = Set([agent.members.server(id: agent.nodeID)?.rpcAddress])
+    return (agent.members.serverAddresses + (credentials?.grant?.servers ?? [])).filter { seen.insert($0.rpc).inserted }
+  }
+
+  /// Makes the next round ask the servers. All agents learn of a rotation at once, so they spread out.
+  private func refreshSoon() {
+    let spread = Duration.milliseconds(Int.random(in: 0...4 * agent.members.datacenterSize))
+    nextRefresh = min(nextRefresh, .now + (spread < Self.roundInterval / 10 ? .zero : spread))
+    wake()
+  }
+
+  private func refresh() async {
+    guard let held = credentials else { return }
+    let live = liveServers
+    let known = otherServers.map(\.rpc).shuffled()
+    var servers = known.filter(live.contains) + known.filter { !live.contains($0) }
+    if failures > 0 {
+      // A server that was recovered from a snapshot may have an older gossip key. Asking a stranger is safe, since TLS verifies it.
+      let caller = agent.pools.lan?.lastCallerWithOtherKey.map { [$0.description] } ?? []
+      let configured = live.isEmpty ? await discovery.addresses() : []
+      servers += ClusterConnections.serverAddresses(caller + configured, agent.configuration)
+        .filter { !known.contains($0) }
+    }
+    // Whatever is announced from now on may be missing from the answer.
+    nextRefresh = .now + Self.refreshInterval * Double.random(in: 0.75...1)
+    do {
+      try await take(GrantRequest(held, nodeID: agent.nodeID, agent.configuration).send(to: servers))
+      if agent.installer.isCertificateDue {
+        throw AgentError.configuration(
+          "a new certificate is due at once, so this machine's clock differs from the servers'")
+      }
+      failures = 0
+      note(nil)
+    } catch let refusal as EnrollmentRefusal where refusal.kind == .expelled {
+      return await leaveAsExpelled()
+    } catch {
+      if Task.isCancelled { return }
+      failures += 1
+      nextRefresh = .now
+      note("\(error)")
+    }
+    earliestRefresh = .now + (failures == 0 && !needsRefresh ? .zero : pauseAfterFailure)
+    joinServers()
+  }
+
+  /// A short-lived certificate has less time to spare, and a large datacenter must not overrun servers that have just returned.
+  private var pauseAfterFailure: Duration {
+    let longest = min(Duration.seconds(5 + agent.members.datacenterSize / 100), .seconds(60))
+    let lifetime = agent.installer.certificate?.agentLifetime ?? longest
+    return Backoff(from: .seconds(1), upTo: max(min(longest, lifetime / 10), .seconds(1)))
+      .delay(after: max(failures, 1), jitter: 0.75...1)
+  }
+
+  /// Learns of each new revision. A failure may mean that the servers no longer accept this machine's certificate.
+  private func watchRevision() async {
+    var position = ReadPosition.start
+    var pause = Duration.zero
+    while (try? await Task.sleep(for: pause)) != nil {
+      var options = QueryOptions(in: .default)
+      options.consistency = .stale
+      options.follow(after: position)
+      let answer = try? await CancellableCall<Answer<String>>().result { [agent, options] completion in
+        agent.cluster.backend.query(EnrollmentRevision(), options, on: agent.group.next(), completion)
+      }
+      if answer?.value != credentials?.grant?.revision { refreshSoon() }
+      guard let answer, !answer.value.isEmpty else {
+        position = .start
+        pause = min(max(pause * 2, .seconds(1)), .seconds(8))
+        continue
+      }
+      position = answer.index < position.index ? .start : answer.position
+      pause = .zero
+    }
+  }
+
+  /// A new leader has not heard the earlier acknowledgements, so they are repeated until the next step.
+  private func acknowledge() async {
+    guard let held = credentials, let grant = held.grant, grant.awaitsAcknowledgement, !held.isExpelled else { return }
+    let interval = Self.roundInterval * (1 + agent.members.datacenterSize / 200)
+    if let acknowledged, acknowledged.revision == grant.revision, ContinuousClock.now < acknowledged.at + interval {
+      return
+    }
+    acknowledged = (grant.revision, .now)
+    let request = RevisionAcknowledge(grant.revision, by: held.machine(nodeID: agent.nodeID))
+    // Without a leader the request is held, and the rounds must go on meanwhile.
+    agent.cluster.backend.write(request, in: .default, datacenter: "", token: "", on: agent.group.next()) { _ in }
+  }
+
+  // MARK: Gossip
+
+  private func joinServers() {
+    guard let pool = agent.pools.lan, agent.server != nil || liveServers.isEmpty || agent.isCutOff else { return }
+    let (live, all) = (liveServers, otherServers)
+    for server in all where !live.contains(server.rpc) && serversBeingJoined.insert(server.gossip).inserted {
+      Task {
+        await agent.pools.rejoin(pool, at: server, among: all)
+        serversBeingJoined.remove(server.gossip)
+      }
+    }
+  }
+
+  /// After a restart, these may be the only addresses that still work.
+  private func rememberServers() async throws {
+    guard var held = credentials, let grant = held.grant, !held.isExpelled, !liveServers.isEmpty else { return }
+    let present = agent.members.serverAddresses
+    guard !Set(present).isSubset(of: grant.servers) else { return }
+    held.grant?.servers = present
+    try await agent.enrollment.write(held)
+  }
+
+  // MARK: Reporting
+
+  private func note(_ new: String?) {
+    guard exchange(&problem, with: new) != new, let new else { return }
+    logger.warning("cannot update the credentials of this machine, will retry", metadata: ["error": "\(new)"])
+  }
+
+  private var outdatedSettings: Diagnosis.Finding? {
+    guard let initial = initialSettings, let present = credentials?.grant?.settings,
+      initial.acl?.enabled != present.acl?.enabled || initial.acl?.defaultPolicy != present.acl?.defaultPolicy
+        || initial.hasTenancy != present.hasTenancy
+    else { return nil }
+    return Diagnosis.Finding(
+      "enrollment", .warning,
+      "The servers have changed their ACL or tenancy settings since \(agent.nodeName) has started.",
+      remedy: "Restart all client agents. Until then, they guard their own endpoints by the former settings.")
+  }
+
+  private func report() {
+    guard let certificate = agent.installer.certificate else { return }
+    let lifetime = Double(max(certificate.agentLifetime.components.seconds, 1))
+    let used = 1 - Double(certificate.notAfter - WallClock.seconds) / lifetime
+    MetricsRegistry.shared.gauge("enrollment.certificate.used").set(max(used, 0))
+    var findings = [stalledChange, outdatedSettings].compactMap(\.self)
+    if let problem {
+      let expiry = Timestamp(unixSeconds: certificate.notAfter)
+      findings.append(
+        Diagnosis.Finding(
+          "enrollment", used > 0.9 ? .critical : .warning,
+          "\(agent.nodeName) cannot update its credentials: \(problem). Its certificate \(used < 1 ? "expires" : "expired") at \(expiry).",
+          remedy:
+            "It keeps trying, and needs the port ports.server of one server. If the servers do not know the machine, "
+            + "delete enrollment.json in its data directory, and start it with a new join token."))
+    }
+    if findings.isEmpty { findings = [Diagnosis.Finding("enrollment", .passing, "Certificates renew themselves.")] }
+    agent.findings.set(findings, for: "enrollment")
+  }
+}

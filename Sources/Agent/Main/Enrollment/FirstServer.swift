@@ -1,0 +1,141 @@
+import Basics
+import Logging
+import Model
+import NIOCore
+import NIOPosix
+import ProconsulAgentConfiguration
+import ProconsulBaseSubjects
+import ProconsulCA
+import ProconsulEnrollment
+import ProconsulGossip
+import ProconsulKernel
+import ProconsulServer
+import ProconsulStore
+import ProconsulTelemetry
+
+/// `-init`. All keys are made and written to one file first. The steps after that can be repeated, so a start that is cut off at any
+/// point is finished by the next.
+///
+///     enrollment.json ─▶ Raft ─▶ restore, if any ─▶ enrollment and tokens in the state ─▶ management-token ─▶ enrollment.json
+enum FirstServer {
+  /// How many agents of a backup are told of the new server at a time.
+  private static let invitationsMax = 32
+
+  /// The credentials of the first server of a new datacenter, or of the one in a backup.
+  static func credentials(_ given: RuntimeConfiguration, _ loader: ConfigurationLoader, _ logger: Logger) async throws
+    -> MachineCredentials
+  {
+    guard !DataDirectory.hasServerState(given) else {
+      throw AgentError.configuration(
+        "-init never replaces data, and \(given.dataDirectory) has the state of a server. Start without -init, and adopt "
+          + "enrollment with `consul operator enrollment enable`; or use an empty data directory")
+    }
+    if let problem = Machine.problem(withName: given.nodeName) { throw AgentError.configuration(problem) }
+    _ = try DataDirectory.prepare(given)
+    var founding = MachineCredentials.Founding()
+    founding.managementToken = Secret(Identifier.random())
+    if !given.enrollment.backup.isEmpty { founding.backup = try RecoveryBackup.path(given.enrollment) }
+    let backup = founding.backup.isEmpty ? nil : try RecoveryBackup(at: founding.backup, given)
+    try await backup?.requireStoppedServers(given)
+    var defaults = backup?.enrolled?.settings ?? secureSettings
+    if backup?.hasNamespaces == true { defaults.hasTenancy = true }
+    defaults.primaryDatacenter = ""
+    var loader = loader
+    loader.automatic = defaults.values
+    let setup = HostSetup(try loader.load().configuration)
+    founding.datacenter =
+      try backup?.enrolled ?? EnrolledDatacenter(named: given.datacenter, .enforced, setup, now: WallClock.seconds)
+    var credentials = MachineCredentials(given)
+    credentials.serverDefaults = defaults
+    credentials.founding = founding
+    credentials.grant = Grant(
+      for: credentials.machine(nodeID: ""), founding.datacenter, StateStore().current, setup, servers: [])
+    // Before anything is written, so that the same command can run again once it is corrected.
+    loader.automatic = credentials.values
+    if let difference = credentials.difference(from: try loader.load().configuration) {
+      throw AgentError.configuration(
+        "the snapshot makes this server \(difference), but its configuration says otherwise")
+    }
+    if backup == nil {
+      logger.info(
+        """
+        creating a new datacenter, because the data directory is empty. To replace a server of an existing datacenter, use a \
+        join token instead of -init
+        """, metadata: ["datacenter": "\(given.datacenter)"])
+    }
+    return credentials
+  }
+
+  private static var secureSettings: AutoConfigSettings {
+    var acl = AutoConfigSettings.ACL()
+    acl.enabled = true
+    acl.defaultPolicy = "deny"
+    acl.enableTokenPersistence = true
+    var settings = AutoConfigSettings()
+    settings.acl = acl
+    return settings
+  }
+
+  /// Takes the remaining steps, if there are any. Raft and gossip must be running.
+  static func finish(_ agent: Agent) async throws {
+    guard var credentials = agent.enrollment.current, let founding = credentials.founding, let server = agent.server,
+      let leader = server.enrollmentLeader
+    else { return }
+    let logger = LogOutput.logger("agent.enrollment")
+    let configuration = agent.configuration
+    var machine = credentials.machine(nodeID: agent.nodeID)
+    machine.enrolledAt = WallClock.now()
+    while !server.isLeader { try await Task.sleep(for: .milliseconds(10)) }
+    if !founding.backup.isEmpty, server.store.current.enrolledDatacenter?.founder != machine.id {
+      try await restore(founding.backup, agent, server)
+      logger.info("restored the snapshot", metadata: ["file": "\(founding.backup)"])
+    }
+    try await leader.found(founding.datacenter, by: machine, managementToken: founding.managementToken)
+    if !founding.backup.isEmpty { inviteAgents(of: server.store.current, agent) }
+    if configuration.acl.enabled {
+      let path = "\(configuration.dataDirectory)/management-token"
+      try await NIOThreadPool.singleton.runIfActive {
+        try SmallFile.replace(path, with: founding.managementToken.revealed + "\n")
+      }
+      logger.info("wrote the management token: keep a copy in a safe place", metadata: ["file": "\(path)"])
+    }
+    credentials.founding = nil
+    try await agent.enrollment.write(credentials)
+  }
+
+  private static func restore(_ path: String, _ agent: Agent, _ server: ServerNode) async throws {
+    let configuration = agent.configuration
+    let backup = try await NIOThreadPool.singleton.runIfActive { try RecoveryBackup(at: path, configuration) }
+    try await CancellableCall<Void>().result { completion in
+      server.restoreSnapshot(backup.archive, datacenter: "", token: "", on: agent.group.next(), completion)
+      return nil
+    }
+    while !server.isLeader { try await Task.sleep(for: .milliseconds(10)) }
+  }
+
+  /// The agents know only the addresses of the lost servers. Their gossip port is assumed to be the same as this server's.
+  private static func inviteAgents(of state: StateSnapshot, _ agent: Agent) {
+    let (pools, port) = (agent.pools, agent.configuration.ports.serfLAN)
+    for scope in state.tables.partitions {
+      var nodes = state.in(scope).nodes().value.map(\.value).filter {
+        state.machine($0.node, in: scope)?.isServer == false
+      }
+      Task {
+        // The pool of a partition opens a moment after the restore.
+        for _ in 0..<60 where !scope.isDefault && !nodes.isEmpty && pools.partitions[scope] == nil {
+          try await Task.sleep(for: .seconds(1))
+        }
+        while !nodes.isEmpty, let pool = scope.isDefault ? pools.lan : pools.partitions[scope] {
+          await withDiscardingTaskGroup { joins in
+            for node in nodes.suffix(invitationsMax) {
+              joins.addTask { _ = await pool.join([HostAndPort.join(node.address, port)]) }
+            }
+          }
+          // One agent tells of all that have the same key. An agent with a newer key refuses, but then asks this server for keys.
+          let known = Set(pool.members.map(\.name))
+          nodes = nodes.dropLast(invitationsMax).filter { !known.contains($0.node) }
+        }
+      }
+    }
+  }
+}

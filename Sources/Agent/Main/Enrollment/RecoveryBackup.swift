@@ -1,0 +1,86 @@
+import Basics
+import Model
+import NIOPosix
+import ProconsulAge
+import ProconsulAgentConfiguration
+import ProconsulEnrollment
+import ProconsulFiles
+import ProconsulKernel
+import ProconsulRPC
+import ProconsulSnapshotArchive
+import ProconsulStore
+import ProconsulSubjects
+import ProconsulSystem
+
+/// The snapshot of `-restore`, verified and decrypted, with what a first server has to know before it restores it.
+struct RecoveryBackup: Sendable {
+  /// As servers take it.
+  let archive: SpoolFile
+  /// Nil if the datacenter did not use enrollment.
+  let enrolled: EnrolledDatacenter?
+  let hasNamespaces: Bool
+  /// The RPC addresses of its servers.
+  let servers: [String]
+
+  /// The file that `-restore` means.
+  static func path(_ options: RuntimeConfiguration.Enrollment) throws(AgentError) -> String {
+    guard FileSystem.kind(of: options.backup) == .directory else { return options.backup }
+    let folder = ArchiveFolder(options.backup)
+    guard let newest = (try? folder.archives())?.map(\.id).max() else {
+      throw .configuration("-restore: there is no snapshot named consul-….snap in \(options.backup)")
+    }
+    return folder.place(of: newest)
+  }
+
+  /// Reads the whole file, and so must not run on an event loop.
+  init(at path: String, _ configuration: RuntimeConfiguration) throws(AgentError) {
+    let state: StateSnapshot
+    do {
+      let archive = try SpoolFile(in: configuration.dataDirectory)
+      state = try Self.read(path, into: archive, identityFile: configuration.enrollment.backupIdentityFile)
+      self.archive = archive
+    } catch {
+      throw .configuration("cannot restore \(path): \(error)")
+    }
+    enrolled = state.enrolledDatacenter
+    hasNamespaces = state.tables.hasNamespaces
+    servers = state.catalogServers.map { HostAndPort.join($0.node.address, $0.port) }
+  }
+
+  /// A second server for a running datacenter would get its client agents, as in a drill on the same network.
+  func requireStoppedServers(_ configuration: RuntimeConfiguration) async throws(AgentError) {
+    guard let authority = enrolled?.authority.certificate else { return }
+    let dialer = EnrollmentDialer(
+      group: MultiThreadedEventLoopGroup.singleton, localAddress: ClusterConnections.localAddress(configuration))
+    let running = await withTaskGroup(of: String?.self) { group in
+      for server in servers {
+        group.addTask { (try? await dialer.authorities(at: server))?.contains(authority) == true ? server : nil }
+      }
+      return await group.reduce(into: [String]()) { if let server = $1 { $0.append(server) } }
+    }
+    guard running.isEmpty else {
+      throw .configuration(
+        "the datacenter of this snapshot still has running servers, at \(running.sorted().joined(separator: ", ")). Stop them "
+          + "for good before you recover it, or restore the snapshot there with `consul snapshot restore`")
+    }
+  }
+
+  private static func read(_ path: String, into archive: SpoolFile, identityFile: String) throws -> StateSnapshot {
+    var decryptor: AgeDecryptor?
+    if !identityFile.isEmpty {
+      guard let keys = try SmallFile.read(identityFile) else {
+        throw AgentError.unusableFile(path: identityFile, reason: "it does not exist")
+      }
+      decryptor = AgeDecryptor(with: try AgeIdentity.all(in: keys))
+    }
+    var decoder: SnapshotDecoder? = SnapshotDecoder(Subjects.snapshotFormat)
+    var reading = try ArchiveReading(
+      decryptor, archive: { try $0.withUnsafeBytes { try archive.write($0) } }, state: { try decoder?.consume($0) })
+    try Files.forEachPiece(of: path) { try reading.consume(Array($0)) }
+    _ = try reading.finish()
+    try archive.rewind()
+    guard let restored = try decoder.take()?.finish() else { preconditionFailure("only this line takes the decoder") }
+    if let field = restored.unknownField { throw SnapshotError.unknownField(field) }
+    return restored.snapshot
+  }
+}

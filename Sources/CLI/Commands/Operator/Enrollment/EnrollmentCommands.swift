@@ -1,0 +1,217 @@
+import ConsulClient
+import Model
+import ProconsulEnrollment
+
+/// `consul operator enrollment …`: the machines that get their certificates and keys from the servers.
+enum EnrollmentCommands {
+  static let group = CommandGroup(
+    usage: "Usage: consul operator enrollment <subcommand> [options]",
+    about: """
+      Manages the machines that get their certificates, gossip keys and ACL tokens from the servers.
+
+      A datacenter that was created with `consul agent -server -init` uses enrollment from the start. Any other datacenter adopts
+      it with `enable`, a join token for each client agent, and `enforce`.
+      """,
+    entries: [
+      .command("ca", "Prints the certificate of the agent CA") { authority },
+      .command("enable", "Lets a running datacenter begin to adopt enrollment") { enable },
+      .command("enforce", "Makes all agents use only their enrolled certificates and keys") { enforce },
+      .command("expel", "Removes machines, and replaces the keys that they know") { expel },
+      .command("list", "Lists the machines, and whether they are enrolled") { list },
+      .command("rotate-ca", "Replaces the agent CA and all certificates") { rotateAuthority },
+      .command("rotate-gossip-key", "Replaces the gossip key") { rotateGossipKey },
+      .command("status", "Shows the stage of enrollment, and how far a rotation is") { status },
+    ])
+
+  static let path = "/v1/operator/enrollment"
+  private static let partition = Flag.optional("partition", placeholder: "name", "The admin partition of the machines.")
+  private static let keepsKeys = Flag.bool(
+    "keep-keys", "Do not replace the gossip key and the CA, because the disks of the machines were erased.")
+
+  // MARK: Reading
+
+  static func currentStatus(_ invocation: Invocation) async throws -> (EnrollmentStatus, json: Dynamic) {
+    let json = try await invocation.perform(
+      APIRequest("GET", path, invocation.queryOptions), "Error reading the enrollment")
+    return (try EnrollmentStatus(from: json, DecodingContext(.api)), json)
+  }
+
+  private static let notEnabled =
+    "This datacenter does not use enrollment. `consul operator enrollment enable` turns it on."
+
+  private static var status: Command {
+    Command(
+      usage: "Usage: consul operator enrollment status [options]",
+      about: "Shows whether the datacenter enforces enrollment, and how far a rotation is.",
+      clientFlags: ClientFlags.query,
+      flags: [ReportFormat.flag.any]
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let isJSON = try ReportFormat.isJSON(invocation)
+      let (status, json) = try await currentStatus(invocation)
+      invocation.console.out(isJSON ? json.prettyText : status.isEnabled ? status.report : notEnabled)
+      return 0
+    }
+  }
+
+  private static var authority: Command {
+    Command(
+      usage: "Usage: consul operator enrollment ca [options]",
+      about: """
+        Prints the certificate of the agent CA in PEM, for programs that verify an agent's HTTPS port. During a rotation it
+        prints both CAs.
+        """,
+      clientFlags: ClientFlags.query, flags: []
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let (status, _) = try await currentStatus(invocation)
+      guard status.isEnabled else { throw CommandFailure(notEnabled) }
+      invocation.console.out(status.authorities.flatMap { $0.split(separator: "\n") }.joined(separator: "\n"))
+      return 0
+    }
+  }
+
+  private static var list: Command {
+    Command(
+      usage: "Usage: consul operator enrollment list [options]",
+      about: """
+        Lists the enrolled machines, and the members that are not enrolled. A machine is absent if it has left the cluster; it
+        can come back until it is expelled.
+        """,
+      clientFlags: ClientFlags.query, flags: [ReportFormat.flag.any]
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let isJSON = try ReportFormat.isJSON(invocation)
+      let json = try await invocation.perform(
+        APIRequest("GET", path + "/machines", invocation.queryOptions), "Error listing the machines")
+      let rows = try [ListedMachine](from: json, DecodingContext(.api)).map { machine in
+        [
+          machine.node, machine.partition, machine.isServer ? "server" : "client", machine.status,
+          machine.enrolledAt.map { "\($0)" } ?? "no", machine.joinTokenID.isEmpty ? "none" : machine.joinTokenID,
+        ]
+      }
+      let header = ["Node", "Partition", "Type", "Status", "Enrolled", "Join token"]
+      invocation.console.out(isJSON ? json.prettyText : Columns.render([header] + rows))
+      return 0
+    }
+  }
+
+  // MARK: Changing
+
+  private static var enable: Command {
+    Command(
+      usage: "Usage: consul operator enrollment enable [options]",
+      about: """
+        Creates the agent CA of a running datacenter. The servers enroll themselves, and join tokens can be created. Agents go on
+        using their own TLS files and gossip key until `consul operator enrollment enforce`.
+        """,
+      clientFlags: ClientFlags.query, flags: []
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let request = APIRequest("PUT", path, invocation.queryOptions, ["change": "enable"])
+      guard try await invocation.perform(request, "Error enabling enrollment").bool == true else {
+        invocation.console.out("This datacenter uses enrollment already.")
+        return 0
+      }
+      invocation.console.out(
+        """
+        Enabled enrollment. Next, restart each client agent with a token from `consul operator join-token create`.
+        Once `consul operator enrollment list` shows all agents as enrolled, run `consul operator enrollment enforce`.
+        """)
+      return 0
+    }
+  }
+
+  private static var enforce: Command {
+    change(
+      .enforcement,
+      about: """
+        Makes all agents use mutual TLS with their enrolled certificates, and encrypted gossip with a key from the servers. All
+        live agents have to be enrolled. It does not change ACLs.
+        """,
+      afterwards: """
+        Next, run `consul operator enrollment rotate-gossip-key`, and remove `encrypt` and the TLS files for internal RPC from the agents.
+        Then restart the servers one at a time, because connections from before stay open until one of their ends restarts.
+        """)
+  }
+
+  private static var rotateAuthority: Command {
+    change(
+      .authority,
+      about: """
+        Replaces the agent CA and the certificates of all agents. Machines that are off catch up when they return. The CA of the
+        service mesh is separate, and stays as it is.
+        """)
+  }
+
+  private static var rotateGossipKey: Command {
+    change(.gossipKey, about: "Replaces the gossip key of all agents. Machines that are off catch up when they return.")
+  }
+
+  private static func change(_ change: KeyChange, about: String, afterwards: String? = nil) -> Command {
+    Command(
+      usage: "Usage: consul operator enrollment \(change.rawValue) [options]",
+      about: about
+        + "\n\nThe agents keep running. The leader carries out the steps, so they go on if this command is interrupted.",
+      clientFlags: ClientFlags.query, flags: []
+    ) { invocation in
+      try invocation.requireArguments(atMost: 0)
+      let request = APIRequest("PUT", path, invocation.queryOptions, ["change": change.rawValue])
+      _ = try await invocation.perform(request, "Error starting the change")
+      try await ChangeProgress(invocation).follow([change])
+      if let afterwards { invocation.console.out(afterwards) }
+      return 0
+    }
+  }
+
+  private static var expel: Command {
+    Command(
+      usage: "Usage: consul operator enrollment expel [options] NODE...",
+      about: """
+        Removes machines from the datacenter: the servers refuse their certificates, delete their ACL tokens, and replace the
+        gossip key. For a server, they also replace the agent CA. The names are free for other machines afterwards.
+        """,
+      clientFlags: ClientFlags.query, flags: [partition.any, keepsKeys.any]
+    ) { invocation in
+      guard !invocation.arguments.isEmpty else { throw CommandFailure("Give the names of the nodes to expel") }
+      if let flag = invocation.arguments.first(where: { $0.hasPrefix("-") }) {
+        throw CommandFailure("Put \(flag) before the names of the nodes")
+      }
+      var order = ExpulsionOrder()
+      order.nodes = invocation.arguments
+      order.partition = invocation.namedScope.partition ?? ""
+      order.keepsKeys = invocation[keepsKeys]
+      let request = APIRequest("PUT", path + "/expel", invocation.queryOptions, body: Array(order.json.utf8))
+      let expulsion = try Expulsion(from: await invocation.perform(request, "Error expelling"), DecodingContext(.api))
+      invocation.console.out("Expelled \(order.nodes.joined(separator: ", "))")
+      try await ChangeProgress(invocation).follow(expulsion.changes)
+      for advice in expulsion.advice(order) { invocation.console.out(advice) }
+      return 0
+    }
+    // The machines of a deleted partition are still enrolled.
+    .checkingScope(.none)
+  }
+}
+
+extension Expulsion {
+  /// What the machines may still know.
+  fileprivate func advice(_ order: ExpulsionOrder) -> [String] {
+    if order.keepsKeys { return [] }
+    var lines = validJoinTokens.map {
+      "The join token \($0) is still valid, so its holder can join again with an empty data directory. Revoke it with `consul operator join-token revoke \($0)`."
+    }
+    if hasServers {
+      lines.append(
+        "A server has a copy of all ACL tokens and of the mesh's CA. If it was stolen or broken into, replace those, too."
+      )
+      lines.append(
+        "Programs that verify HTTPS still trust the old agent CA. Give them the output of `consul operator enrollment ca`."
+      )
+    } else if !Scope(partition: order.partition).isDefault {
+      lines.append("Replace the gossip key of the partition with `consul partition rotate-key \(order.partition)`.")
+    } else if changes.isEmpty {
+      lines.append("Enrollment is not enforced yet, so replace the gossip key with `consul keyring`.")
+    }
+    return lines
+  }
+}

@@ -1,0 +1,71 @@
+package import Model
+package import ProconsulCA
+package import ProconsulKernel
+
+/// What enrollment needs from the agent of a server.
+package protocol EnrollmentHost: Sendable {
+  /// The `EnrolledDatacenter.id` in this server's own data directory; nil if it is not enrolled.
+  var datacenterID: String? { get }
+  var nodeID: String { get }
+  /// The node IDs of the servers that vote.
+  var voterIDs: [String] { get }
+  /// The agents of all partitions, except those that have left.
+  var members: [GossipMember] { get }
+  /// The other datacenters in the WAN pool.
+  var federatedDatacenters: [String] { get }
+  var servers: [ServerAddresses] { get }
+  var setup: HostSetup { get }
+  /// Removes a server from the Raft configuration, if it is there.
+  func removeServer(nodeID: String) async throws(ServerError)
+  /// Removes a failed member from gossip.
+  func forceLeave(_ member: GossipMember)
+}
+
+package struct GossipMember: Sendable, Equatable {
+  package let name: String
+  package let scope: Scope
+  package let nodeID: String
+  package let isServer: Bool
+  package let isAlive: Bool
+
+  package init(name: String, scope: Scope, nodeID: String, isServer: Bool, isAlive: Bool) {
+    self.name = name
+    self.scope = scope
+    self.nodeID = nodeID
+    self.isServer = isServer
+    self.isAlive = isAlive
+  }
+}
+
+/// What a server's own configuration says.
+package struct HostSetup: Sendable {
+  /// The settings that all agents have to share, without gossip keys and addresses.
+  package var settings = AutoConfigSettings()
+  /// The DNS domain, without a dot at its end.
+  package var domain = "consul"
+  package var gossip = GossipKeys()
+  package var usesTLS = false
+  /// The CAs that it trusts for internal RPC, in PEM.
+  package var authorities: [String] = []
+  package var certificateLifetime = Duration.seconds(7 * 86400)
+
+  package init() {}
+}
+
+/// Where a server is reached, as `host:port`.
+package struct ServerAddresses: Record, Hashable {
+  package var rpc = ""
+  package var gossip = ""
+
+  package init() {}
+
+  package init(rpc: String, gossip: String) {
+    self.rpc = rpc
+    self.gossip = gossip
+  }
+
+  package static let schema = Schema<ServerAddresses>("ServerAddresses") {
+    $0.field("RPC", \.rpc)
+    $0.field("Gossip", \.gossip)
+  }
+}

@@ -1,0 +1,145 @@
+import Model
+import ProconsulBaseSubjects
+import ProconsulKernel
+import ProconsulStore
+
+/// A machine that asks for a grant, with what the receiving server has found out about it.
+struct Applicant: Record {
+  /// Without the fields that only admission fills in.
+  var machine = Machine()
+  /// The IP address from which it has connected.
+  var address = ""
+  var joinSecretHash = ""
+  /// Whether it has shown a certificate for this very machine. It was enrolled after the backup that the servers are from, then.
+  var isCertified = false
+  /// Whether it is the server that sends the request. Such a server has the whole state already.
+  var isSender = false
+
+  static let schema = Schema<Applicant>("Applicant") {
+    $0.field("Machine", \.machine)
+    $0.field("Address", \.address)
+    $0.field("JoinSecretHash", \.joinSecretHash)
+    $0.field("Certified", \.isCertified)
+    $0.field("Sender", \.isSender)
+  }
+}
+
+/// Whether a machine may have a grant. Pure.
+enum Admission: Equatable {
+  /// It is enrolled already.
+  case known(Machine)
+  /// It is enrolled now, which counts as a use of the token, and expels the former holder of its name.
+  case admitted(token: JoinTokenRecord?, replacing: Machine?)
+  case refused(EnrollmentRefusal)
+
+  /// - Parameter isAlive: whether gossip has this machine as alive.
+  init(_ applicant: Applicant, _ state: StateSnapshot, now: Timestamp, isAlive: (Machine) -> Bool) {
+    let machine = applicant.machine
+    if state.isExpelled(machine) {
+      self = .refused(.init(.expelled, "this machine was expelled from the datacenter, or another has replaced it"))
+      return
+    }
+    let holder = state.machine(machine.node, in: machine.scope)
+    if let holder, holder.secretHash == machine.secretHash, holder.isServer == machine.isServer {
+      let orphaned = EnrollmentRefusal(
+        .denied, "the partition \(holder.partition) was deleted after this machine had joined it")
+      self = holder.partitionID == state.partitionID(of: holder.scope) ? .known(holder) : .refused(orphaned)
+      return
+    }
+    do throws(EnrollmentRefusal) {
+      let needsToken = !applicant.isSender && !applicant.isCertified
+      let token = needsToken ? try Self.token(of: applicant, state, now: now) : nil
+      try Self.checkPlace(of: machine, state)
+      if let holder, holder.partitionID == state.partitionID(of: holder.scope) {
+        try Self.checkReplacing(holder, by: machine, isAlive: isAlive)
+      } else if !machine.isServer {
+        try Self.checkCatalog(applicant, token, state)
+      }
+      self = .admitted(token: token, replacing: holder)
+    } catch {
+      self = .refused(error)
+    }
+  }
+
+  /// Nothing about the datacenter is revealed before the secret is known to be right.
+  private static func token(of applicant: Applicant, _ state: StateSnapshot, now: Timestamp) throws(EnrollmentRefusal)
+    -> JoinTokenRecord
+  {
+    let machine = applicant.machine
+    if machine.joinTokenID.isEmpty {
+      throw .init(.denied, "the servers do not know this machine, and it has no join token")
+    }
+    guard let token = state.joinToken(id: machine.joinTokenID), token.secretHash == applicant.joinSecretHash else {
+      throw .init(.unknownToken, "the servers do not know this join token")
+    }
+    let advice = "create another with `consul operator join-token create\(machine.isServer ? " -server" : "")`"
+    switch token.status(at: now) {
+    case .valid: break
+    case .revoked: throw .init(.denied, "the join token \(token.id) was revoked: \(advice)")
+    case .expired: throw .init(.denied, "the join token \(token.id) expired at \(token.expiresAt): \(advice)")
+    case .usedUp:
+      throw .init(.denied, "the join token \(token.id) has no uses left (it had \(token.usesMax)): \(advice)")
+    }
+    if machine.isServer, !token.isServer {
+      throw .init(
+        .denied, "the join token \(token.id) is for client agents, and cannot make a server: \(advice)")
+    }
+    if !machine.isServer, token.isServer {
+      throw .init(.denied, "the join token \(token.id) is for servers: add -server, or \(advice)")
+    }
+    if !token.node.isEmpty, !token.node.isSameName(as: machine.node) {
+      throw .init(.denied, "the join token \(token.id) is only for the node \(token.node), not for \(machine.node)")
+    }
+    let scope = Scope(partition: token.partition)
+    guard scope == machine.scope else {
+      throw .init(
+        .denied,
+        "the join token \(token.id) is only for the partition \(scope.partition), not for \(machine.scope.partition)")
+    }
+    return token
+  }
+
+  private static func checkPlace(of machine: Machine, _ state: StateSnapshot) throws(EnrollmentRefusal) {
+    if let problem = Machine.problem(withName: machine.node) { throw .init(.denied, problem) }
+    guard Identifier.isValid(machine.nodeID) else { throw .init(.denied, "the node ID is not a UUID") }
+    guard machine.scope.isDefault || (!machine.isServer && state.tables.isWritable(machine.scope)) else {
+      throw .init(.denied, "there is no partition \(machine.scope.partition.goQuoted) that this agent could join")
+    }
+  }
+
+  /// A server has full control anyway, so it may take the place of a server that has lost its disk.
+  private static func checkReplacing(_ holder: Machine, by machine: Machine, isAlive: (Machine) -> Bool)
+    throws(EnrollmentRefusal)
+  {
+    if machine.isServer, holder.nodeID == machine.nodeID { return }
+    if holder.isServer, !machine.isServer {
+      throw .init(.denied, "a server is enrolled as \(holder.node): choose another node name")
+    }
+    guard machine.isServer, holder.isServer else {
+      let partition = holder.scope.isDefault ? "" : "-partition=\(holder.scope.partition) "
+      throw .init(
+        .denied,
+        "another machine is enrolled as \(holder.node): choose another node name, or free this one with "
+          + "`consul operator enrollment expel \(partition)\(holder.node)`; add -keep-keys if that machine has lost its disk"
+      )
+    }
+    if isAlive(holder) {
+      throw .init(.later, "the server \(holder.node) is still alive; this one takes its place once it has failed")
+    }
+  }
+
+  /// A node without enrollment keeps its name, too. Node IDs are public, so its own agent is also known by its address.
+  private static func checkCatalog(_ applicant: Applicant, _ token: JoinTokenRecord?, _ state: StateSnapshot)
+    throws(EnrollmentRefusal)
+  {
+    let machine = applicant.machine
+    let catalog = state.in(machine.scope)
+    guard let node = catalog.node(named: machine.node)?.value else { return }
+    let isKnown = node.address == applicant.address || applicant.isCertified || token?.node.isEmpty == false
+    if isKnown, node.id.isSameName(as: machine.nodeID), catalog.service("consul", node: node.node) == nil { return }
+    throw .init(
+      .denied,
+      "the catalog has another node called \(node.node): choose another node name. The agent of that node needs its own node "
+        + "ID to enroll, and has to connect from the node's address or have a join token with -node")
+  }
+}

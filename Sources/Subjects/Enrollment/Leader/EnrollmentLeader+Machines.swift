@@ -1,0 +1,152 @@
+import Basics
+import Logging
+package import Model
+import ProconsulACL
+import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulCA
+package import ProconsulKernel
+import ProconsulStore
+
+// How machines come and go.
+
+extension EnrollmentLeader {
+  /// Stores the enrollment of a first server. Repeating it changes nothing.
+  ///
+  /// - Parameters:
+  ///   - new: is stored unless the state is from a backup with an enrollment. The servers of that backup are expelled.
+  ///   - managementToken: is created if ACLs are enabled.
+  package func found(_ new: EnrolledDatacenter, by server: Machine, managementToken: Secret) async throws(ServerError) {
+    try await inTurn { [self] state in
+      let stored = state.enrolledDatacenter.flatMap { $0.id == new.id ? $0 : nil }
+      if stored?.founder != server.id {
+        var edit = EnrollmentEdit(state)
+        if stored == nil { edit.removeAll() }
+        let former = stored == nil ? [] : state.machines.filter { $0.isServer || $0.label.isSameName(as: server.label) }
+        for machine in former { edit.expel(machine) }
+        var enrolled = stored ?? new
+        enrolled.founder = server.id
+        enrolled.serverSecret = .randomKey()
+        enrolled.restoredAt = state.restoredAt
+        enrolled.settings = host.setup.settings
+        edit.publish(enrolled)
+        edit.put(server)
+        try await commit(edit)
+        try await deleteTokens(of: former)
+      }
+      // DNS must not lead to the lost servers, and one of them may have this server's name.
+      for (node, _) in state.catalogServers where node.id != server.nodeID {
+        var request = DeregisterRequest()
+        request.node = node.node
+        try await commit(Command(request))
+      }
+      guard host.setup.settings.acl?.enabled == true else { return }
+      if state.aclTokenRow(secret: managementToken) == nil {
+        try await commit(Self.creation(ofManagementToken: managementToken, isFirst: state.aclBootstrapIndex == 0))
+      }
+      try await createTokens(for: server)
+    }
+  }
+
+  private static func creation(ofManagementToken secret: Secret, isFirst: Bool) -> Command {
+    var token = ACLToken()
+    token.accessorID = Identifier.random()
+    token.secretID = secret
+    token.description = "Management token of the first server"
+    token.policies = [ACLLink(id: ACLPolicy.managementID, name: BuiltinPolicies.management.name)]
+    token.createTime = WallClock.now()
+    return ACLLeaderTasks.command(token, isBootstrap: isFirst)
+  }
+
+  /// - Returns: nil if the machine is enrolled now.
+  func admit(_ applicant: Applicant, serverSecret: Secret) async throws(ServerError) -> EnrollmentRefusal? {
+    try await inTurn { [self] state -> EnrollmentRefusal? in
+      var enrolled = try state.enrollment(of: host)
+      guard serverSecret == enrolled.serverSecret else { throw ServerError.onlyServersAdmit }
+      var edit = EnrollmentEdit(state)
+      var machine = applicant.machine
+      switch Admission(applicant, state, now: WallClock.now(), isAlive: host.isAlive) {
+      case .refused(let refusal): return refusal
+      case .known(let stored):
+        machine = stored
+        if Identifier.isValid(applicant.machine.nodeID) { machine.nodeID = applicant.machine.nodeID }
+        if machine != stored { edit.put(machine) }
+      case .admitted(let token, let former):
+        machine.joinTokenID = token?.id ?? ""
+        machine.enrolledAt = WallClock.now()
+        machine.partitionID = state.partitionID(of: machine.scope) ?? ""
+        if var token {
+          token.uses += 1
+          edit.put(token)
+        }
+        if let former, former.id != machine.id {
+          edit.expel(former)
+          enrolled.serverSecret = .randomKey()
+          edit.publish(enrolled)
+        }
+        edit.put(machine)
+        try await commit(edit)
+        if let former, former.id != machine.id { try await deleteTokens(of: [former]) }
+        edit = EnrollmentEdit(state)
+      }
+      if !edit.change.entries.isEmpty { try await commit(edit) }
+      try await createTokens(for: machine)
+      return nil
+    }
+  }
+
+  func expel(_ nodes: [String], in scope: Scope, keepsKeys: Bool) async throws(ServerError)
+    -> Expulsion
+  {
+    try await inTurn { [self] state in
+      var enrolled = try state.enrollment(of: host)
+      let machines = try Set(nodes.map(\.folded)).sorted().map { node in
+        guard let machine = state.machine(node, in: scope) else {
+          throw ServerError.invalid(
+            "no machine is enrolled as \(node.goQuoted) in the partition \(scope.partition): "
+              + "`consul operator enrollment list` shows all")
+        }
+        return machine
+      }
+      let servers = machines.filter(\.isServer)
+      try requireQuorum(without: servers)
+      // First, so that they get no entry with a new secret, and the quorum does not depend on them once they are cut off.
+      for server in servers { try await host.removeServer(nodeID: server.nodeID) }
+      var edit = EnrollmentEdit(state)
+      for machine in machines { edit.expel(machine) }
+      var expulsion = Expulsion()
+      expulsion.hasServers = !servers.isEmpty
+      if !keepsKeys, scope.isDefault, enrolled.stage > .adopting { expulsion.changes.append(.gossipKey) }
+      if !keepsKeys, !servers.isEmpty { expulsion.changes.append(.authority) }
+      for change in expulsion.changes { enrolled.plan(change, needsNewKeys: true) }
+      if !servers.isEmpty { enrolled.serverSecret = .randomKey() }
+      edit.publish(enrolled)
+      try await commit(edit)
+      logger.info("expelled machines", metadata: ["nodes": "\(machines.map(\.label).joined(separator: ","))"])
+      try await deleteTokens(of: machines)
+      expulsion.validJoinTokens = Set(machines.map(\.joinTokenID)).sorted().filter {
+        state.joinToken(id: $0)?.status(at: WallClock.now()) == .valid
+      }
+      return expulsion
+    }
+  }
+
+  private func requireQuorum(without servers: [Machine]) throws(ServerError) {
+    if let leader = servers.first(where: { $0.nodeID == host.nodeID }) {
+      throw .invalid("\(leader.node) is the leader: first run `consul operator raft transfer-leader`")
+    }
+    if servers.isEmpty { return }
+    let voters = Set(host.voterIDs).subtracting(servers.map(\.nodeID))
+    let alive = host.members.count { $0.isAlive && voters.contains($0.nodeID) }
+    guard alive > voters.count / 2 else {
+      throw .invalid(
+        "only \(alive) of the \(voters.count) remaining voters are alive, which is no quorum: expel the failed servers first"
+      )
+    }
+  }
+}
+
+extension ServerError {
+  static let onlyServersAdmit = ServerError.permissionDenied(
+    "only a server with the present state can enroll a machine")
+}

@@ -1,0 +1,184 @@
+import Basics
+import Logging
+import Model
+import ProconsulACL
+import ProconsulCA
+import ProconsulCertificates
+package import ProconsulKernel
+import ProconsulStore
+import Synchronization
+
+/// Makes all changes of the enrollment, one at a time, and leads the agents through the steps of a `KeyChange`.
+package final class EnrollmentLeader: LeaderTask {
+  private struct State {
+    var rounds: Task<Void, Never>?
+    /// By machine id. A new leader starts without them, so agents repeat theirs until the change is over.
+    var acknowledgedRevisions: [String: String] = [:]
+    var waitingFor: [String] = []
+    /// Until when expelled machines may still have to be removed from gossip.
+    var removalsEnd = ContinuousClock.now
+    var hasDeletedTokens = false
+  }
+
+  /// An expelled machine that keeps running fails only after the gossip key was replaced.
+  private static let removalTime = Duration.seconds(600)
+
+  let host: any EnrollmentHost
+  let datacenter: String
+  let logger: Logger
+  private let store: StateStore
+  private let proposals: LeaderProposals
+  private let hasLocalTokens: @Sendable () -> Bool
+  private let turns = SerialTasks()
+  private let state = Mutex(State())
+
+  init(_ host: any EnrollmentHost, _ leader: LeaderContext) {
+    self.host = host
+    datacenter = leader.datacenter
+    logger = leader.logger
+    store = leader.store
+    proposals = leader.proposals
+    let hasACLs = leader.components[AccessControlSettings.self] != nil
+    hasLocalTokens = { [secondary = leader.secondary] in hasACLs && secondary?.allowsLocalTokens ?? true }
+  }
+
+  package func startLeading() {
+    stopLeading()
+    guard store.current.enrollmentIndex > 0 else { return }
+    state.withLock { state in
+      state.removalsEnd = .now + Self.removalTime
+      state.rounds = Task { await self.tendUntilCancelled() }
+    }
+  }
+
+  package func stopLeading() {
+    state.withLock { state in
+      state.rounds?.cancel()
+      state = State()
+    }
+  }
+
+  package func applied(_ batch: AppliedBatch) {
+    if !batch.commands(EnrollmentChange.self).isEmpty, state.withLock({ $0.rounds == nil }) { startLeading() }
+  }
+
+  // MARK: Changes
+
+  /// Runs `work` on the latest state, after all earlier work.
+  func inTurn<Value: Sendable>(_ work: @escaping @Sendable (StateSnapshot) async throws -> Value)
+    async throws(ServerError) -> Value
+  {
+    try await CancellableCall<Value>().result { completion in
+      turns.add { [store] in
+        do {
+          completion(.success(try await work(store.current)))
+        } catch {
+          completion(.failure(error as? ServerError ?? .rejected("\(error)")))
+        }
+      }
+      return nil
+    }
+  }
+
+  func commit(_ edit: EnrollmentEdit) async throws(ServerError) {
+    guard try await proposals.commit(Command(edit.change)) else {
+      throw .rejected("the enrollment was changed at the same time: try again")
+    }
+  }
+
+  func commit(_ command: Command) async throws(ServerError) { _ = try await proposals.commit(command) }
+
+  func createTokens(for machine: Machine) async throws(ServerError) {
+    guard hasLocalTokens(),
+      let command = MachineToken.creation(for: machine, in: datacenter, store.current, now: WallClock.now())
+    else { return }
+    try await commit(command)
+  }
+
+  /// Finishes expulsions. If it fails, the next round does.
+  func deleteTokens(of machines: [Machine]) async throws(ServerError) {
+    let hadDeletedTokens = state.withLock { state in
+      state.removalsEnd = .now + Self.removalTime
+      return exchange(&state.hasDeletedTokens, with: false)
+    }
+    for machine in machines {
+      if let command = MachineToken.deletion(for: machine, store.current) { try await commit(command) }
+    }
+    state.withLock { $0.hasDeletedTokens = hadDeletedTokens }
+  }
+
+  func acknowledge(_ revision: String, by machine: Machine) {
+    state.withLock { $0.acknowledgedRevisions[machine.id] = revision }
+  }
+
+  /// The live agents that have not taken the present step of a change yet.
+  package var waitingFor: [String] { state.withLock { $0.waitingFor } }
+
+  // MARK: Regular work
+
+  private func tendUntilCancelled() async {
+    var lastFailure = ""
+    var pause = Duration.zero
+    while (try? await Task.sleep(for: pause)) != nil {
+      pause = .seconds(1)
+      do {
+        // Packets and handshakes with the keys of the last step have to arrive before the next. In a large datacenter, comparing
+        // the members with the records also takes time.
+        if try await inTurn(tend) { pause += .milliseconds(host.members.count / 2) }
+        lastFailure = ""
+      } catch {
+        if Task.isCancelled || exchange(&lastFailure, with: error.description) == error.description { continue }
+        logger.warning("enrollment: the leader's work has failed, and is retried", metadata: ["error": "\(error)"])
+      }
+    }
+  }
+
+  /// - Returns: whether a change is in progress.
+  @Sendable private func tend(_ current: StateSnapshot) async throws -> Bool {
+    guard let stored = try? current.enrollment(of: host) else { return false }
+    // A former leader may not have got to it, or a restore may have brought the tokens back.
+    if !state.withLock({ $0.hasDeletedTokens }) {
+      try await deleteTokens(of: current.expelledMachines)
+      state.withLock { $0.hasDeletedTokens = true }
+    }
+    if state.withLock({ $0.removalsEnd > .now }) { removeExpelledMembers(current) }
+    var enrolled = stored
+    let setup = host.setup
+    enrolled.settings = setup.settings
+    // After a restore, machines may have other ACL tokens or none. A new revision makes them ask.
+    enrolled.restoredAt = current.restoredAt
+    if enrolled == stored, let change = stored.changes.first, haveAllAcknowledged(stored.revision, current) {
+      try enrolled.advance(ownGossip: setup.gossip, now: WallClock.seconds)
+      let progress = enrolled.stepsTaken == 0 ? "finished" : "step \(enrolled.stepsTaken) of \(KeyChange.stepCount)"
+      logger.info("enrollment: changing keys", metadata: ["change": "\(change.rawValue)", "progress": "\(progress)"])
+    }
+    if enrolled != stored {
+      var edit = EnrollmentEdit(current)
+      edit.publish(enrolled)
+      try await commit(edit)
+      state.withLock { $0.waitingFor = [] }
+    }
+    return !enrolled.changes.isEmpty
+  }
+
+  /// Machines that are away are not waited for. They get the keys when they return.
+  private func haveAllAcknowledged(_ revision: String, _ current: StateSnapshot) -> Bool {
+    let acknowledged = state.withLock { $0.acknowledgedRevisions }
+    let waitingFor = host.members.filter { member in
+      guard member.isAlive, let machine = current.machine(member.name, in: member.scope), member.isAgent(of: machine)
+      else { return false }
+      return acknowledged[machine.id] != revision
+    }
+    state.withLock { $0.waitingFor = waitingFor.map(\.label) }
+    return waitingFor.isEmpty
+  }
+
+  private func removeExpelledMembers(_ current: StateSnapshot) {
+    let failed = host.members.filter { !$0.isAlive }
+    if failed.isEmpty { return }
+    let expelled = Dictionary(grouping: current.expelledMachines, by: \.nodeID)
+    for member in failed where expelled[member.nodeID, default: []].contains(where: member.isAgent(of:)) {
+      if current.machine(member.name, in: member.scope).map(member.isAgent(of:)) != true { host.forceLeave(member) }
+    }
+  }
+}

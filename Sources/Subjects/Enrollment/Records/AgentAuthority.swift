@@ -1,0 +1,51 @@
+import Basics
+package import Model
+package import ProconsulCertificates
+
+/// The CA that signs the certificates of agents, with its key. All parts are PEM.
+package struct AgentAuthority: Record {
+  /// A machine that has missed more rotations can no longer verify the servers.
+  static let rotationsRemembered = 10
+  /// In seconds: a hundred years. A CA is replaced when an operator asks for it, and never because it expires.
+  private static let lifetime: Int64 = 100 * 365 * 86400
+
+  package var certificate = ""
+  var key = Secret()
+  /// This CA as signed by its predecessor, that one as signed by its own predecessor, and so on.
+  var crossCertificates: [String] = []
+
+  package init() {}
+
+  /// A new CA. It is valid since 1970, so that a leader whose clock is ahead cannot make one that nobody accepts.
+  init(for datacenter: String, succeeding former: AgentAuthority? = nil, now: Int64) throws(CertificatesError) {
+    let key = try PrivateKey.generate(.p256)
+    // Verifiers look for an issuer by its name, so each CA has its own.
+    let name = "Agent CA \(Hexadecimal.text(key.publicKey.identifier.prefix(4))) of \(datacenter)"
+    let validity = try Validity(notBefore: 0, notAfter: now + Self.lifetime)
+    let root = try CertificateAuthority.root(.agentAuthority(named: name, validity: validity), key: key)
+    certificate = root.certificate.pem
+    self.key = Secret(key.pem)
+    guard let former else { return }
+    let cross = try former.signer().crossSign(root.certificate, .agentAuthority(named: name, validity: validity))
+    crossCertificates = [cross.pem] + former.crossCertificates.prefix(Self.rotationsRemembered - 1)
+  }
+
+  private func signer() throws(CertificatesError) -> CertificateAuthority {
+    try CertificateAuthority(SignedCertificate(pem: certificate), key: PrivateKey(pem: key.revealed))
+  }
+
+  /// A certificate, followed by the cross certificates with which the holders of former CAs verify it.
+  package func chain(
+    for publicKey: PublicKey, named name: String, _ names: AlternativeNames, lifetime: Duration, now: Int64
+  ) throws(CertificatesError) -> String {
+    let template = CertificateTemplate.agent(
+      named: name, names, validity: try Validity(issuedAt: now, lifetime: lifetime))
+    return try signer().sign(template, for: publicKey).pem + crossCertificates.joined()
+  }
+
+  package static let schema = Schema<AgentAuthority>("AgentAuthority") {
+    $0.field("Certificate", \.certificate)
+    $0.field("Key", \.key)
+    $0.field("CrossCertificates", \.crossCertificates)
+  }
+}

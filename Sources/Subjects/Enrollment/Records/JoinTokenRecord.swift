@@ -1,0 +1,64 @@
+package import Model
+
+/// What the servers know of a join token.
+package struct JoinTokenRecord: Record {
+  package enum Status: String, FieldChoice {
+    case valid, expired, revoked
+    case usedUp = "used-up"
+  }
+
+  static let countMax = 10_000
+  static let lifetimeMax = GoDuration.hours(8760)
+  /// How long an expired token is remembered, so that its holder is told why it no longer works.
+  static let memory = GoDuration.hours(7 * 24)
+
+  package var id = ""
+  package var description = ""
+  package var isServer = false
+  /// The only name under which a machine may join; "" for any.
+  package var node = ""
+  /// "" for the default.
+  package var partition = ""
+  /// Tells the partition from a later one with the same name.
+  var partitionID = ""
+  /// 0 for any number.
+  package var usesMax = 0
+  package var uses = 0
+  package var createdAt = Timestamp()
+  package var expiresAt = Timestamp()
+  /// As stored, only `valid` or `revoked`; see `status(at:)`.
+  package var status = Status.valid
+  /// Never leaves the servers.
+  var secretHash = ""
+
+  package init() {}
+
+  func status(at now: Timestamp) -> Status {
+    if status == .revoked { return .revoked }
+    if now >= expiresAt { return .expired }
+    return usesMax > 0 && uses >= usesMax ? .usedUp : .valid
+  }
+
+  /// The record for operators.
+  func shown(at now: Timestamp) -> JoinTokenRecord {
+    var shown = self
+    shown.status = status(at: now)
+    shown.secretHash = ""
+    return shown
+  }
+
+  package static let schema = Schema<JoinTokenRecord>("JoinTokenRecord") {
+    $0.field("ID", \.id)
+    $0.field("Description", \.description)
+    $0.field("Server", \.isServer)
+    $0.field("Node", \.node)
+    $0.field("Partition", \.partition)
+    $0.field("PartitionID", \.partitionID, .omitEmpty)
+    $0.field("MaxUses", \.usesMax)
+    $0.field("Uses", \.uses)
+    $0.field("CreateTime", \.createdAt)
+    $0.field("ExpirationTime", \.expiresAt)
+    $0.field("Status", \.status)
+    $0.field("SecretHash", \.secretHash, .omitEmpty)
+  }
+}

@@ -1,0 +1,83 @@
+import Basics
+import Crypto
+package import Model
+import ProconsulCA
+package import ProconsulCertificates
+
+/// An enrolled agent, or one that was expelled.
+package struct Machine: Record {
+  package var node = ""
+  /// "" for the default.
+  package var partition = ""
+  /// Tells the partition from a later one with the same name.
+  var partitionID = ""
+  package var nodeID = ""
+  package var isServer = false
+  /// Of the secret that the machine has made for itself, and with which it renews its certificate.
+  package var secretHash = ""
+  /// "" for a machine that needed no join token.
+  package var joinTokenID = ""
+  package var enrolledAt = Timestamp()
+
+  package init() {}
+
+  /// It is not secret: certificates contain it.
+  package var id: String { String(secretHash.prefix(32)) }
+  package var scope: Scope { Scope(partition: partition) }
+  /// For messages.
+  package var label: String { scope.isDefault ? node : "\(scope.partition)/\(node)" }
+
+  /// Node names end up in ACL rules, certificates and join tokens, so they are limited to what host names consist of.
+  package static func problem(withName name: String) -> String? {
+    let isPlain = name.utf8.allSatisfy { byte in
+      Character(Unicode.Scalar(byte)).isASCIIAlphanumeric || "-_.".utf8.contains(byte)
+    }
+    if isPlain, (1...253).contains(name.utf8.count) { return nil }
+    return
+      "the node name \(name.goQuoted) cannot be enrolled: use up to 253 letters, digits, dots, hyphens and underscores"
+  }
+
+  // MARK: Certificates
+
+  /// Servers refuse the certificates with this URI once the machine is expelled.
+  package var uri: String { "urn:proconsul:machine:\(id)" }
+  private var clientURI: String { "urn:proconsul:client:\(scope.partition):\(node)" }
+
+  /// - Parameter address: at which others reach the machine; "" if it is not known.
+  package func certificateNames(datacenter: String, domain: String, address: String) -> AlternativeNames {
+    var names = isServer ? AlternativeNames.server(node, datacenter: datacenter, domain: domain) : .loopback
+    let own = "\(node).node.\(datacenter).\(domain)"
+    if scope.isDefault, isServer || !ServerNames(domain: domain).areCovered(by: own) { names.dnsNames.append(own) }
+    if !address.isEmpty, !names.addresses.contains(address) { names.addresses.append(address) }
+    names.uris = isServer ? [uri] : [uri, clientURI]
+    return names
+  }
+
+  /// Whether one of these CAs has certified this very client agent. The certificate may have expired.
+  func isCertified(by authorities: [String], in pem: String) -> Bool {
+    guard !isServer, let leaf = try? SignedCertificate(pem: pem), leaf.names.uris == [uri, clientURI] else {
+      return false
+    }
+    return authorities.contains { (try? SignedCertificate(pem: $0)).map(leaf.isSigned(by:)) == true }
+  }
+
+  package static let schema = Schema<Machine>("Machine") {
+    $0.field("Node", \.node)
+    $0.field("Partition", \.partition)
+    $0.field("PartitionID", \.partitionID, .omitEmpty)
+    $0.field("NodeID", \.nodeID)
+    $0.field("Server", \.isServer)
+    $0.field("SecretHash", \.secretHash)
+    $0.field("JoinTokenID", \.joinTokenID)
+    $0.field("EnrolledAt", \.enrolledAt)
+  }
+}
+
+extension Secret {
+  /// What servers store in place of a random secret: its SHA-256 in hexadecimal.
+  package var digest: String { Hexadecimal.text(SHA256.hash(data: Array(revealed.utf8))) }
+}
+
+extension Character {
+  fileprivate var isASCIIAlphanumeric: Bool { isASCII && (isLetter || isNumber) }
+}

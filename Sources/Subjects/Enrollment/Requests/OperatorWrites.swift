@@ -1,0 +1,131 @@
+import Basics
+package import Model
+import ProconsulCertificates
+import ProconsulKernel
+import ProconsulStore
+
+/// Lets a running datacenter begin to adopt enrollment. Returns false if it has enrollment already.
+struct EnrollmentEnable: DescribedWrite {
+  static let method = "Enrollment.Enable"
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
+    try context.requireEnrollmentPermissions()
+    return try context.byEnrollmentLeader { leader in
+      try await leader.inTurn { state in
+        if (try? state.enrollment(of: leader.host)) != nil { return false }
+        var enrolled = try EnrolledDatacenter(
+          named: leader.datacenter, .adopting, leader.host.setup, now: WallClock.seconds)
+        enrolled.restoredAt = state.restoredAt
+        var edit = EnrollmentEdit(state)
+        // The archive of another datacenter may have left its enrollment here.
+        edit.removeAll()
+        edit.publish(enrolled)
+        try await leader.commit(edit)
+        return true
+      }
+    }
+  }
+
+  typealias Response = Bool
+  static let arguments = describe("EnrollmentEnableRequest") { _ in }
+}
+
+/// Plans a change, which the leader then carries out by itself.
+struct KeyChangeBegin: DescribedWrite {
+  static let method = "Enrollment.ChangeKeys"
+
+  var change = KeyChange.authority
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Void> {
+    try context.requireEnrollmentPermissions()
+    return try context.byEnrollmentLeader { leader in
+      try await leader.inTurn { state in
+        var enrolled = try state.enrollment(of: leader.host)
+        switch change {
+        case .gossipKey where enrolled.stage == .adopting:
+          throw ServerError.invalid(
+            "the servers manage the gossip key only after `consul operator enrollment enforce`: until then, use `consul keyring`"
+          )
+        case .enforcement where enrolled.stage > .adopting: return
+        case .enforcement: try Self.requireAllEnrolled(state, leader.host)
+        case .authority, .gossipKey: break
+        }
+        enrolled.plan(change)
+        var edit = EnrollmentEdit(state)
+        edit.publish(enrolled)
+        try await leader.commit(edit)
+      }
+    }
+  }
+
+  private static func requireAllEnrolled(_ state: StateSnapshot, _ host: any EnrollmentHost) throws(ServerError) {
+    let others = host.federatedDatacenters
+    guard others.isEmpty else {
+      throw .invalid(
+        "enforcing enrollment would cut off the federated datacenters \(others.joined(separator: ", ")): keep the servers' "
+          + "TLS files and gossip key, or replace the federation with cluster peering")
+    }
+    // A failed server may still count for the quorum.
+    let missing = host.members.filter {
+      ($0.isAlive || $0.isServer) && state.machine($0.name, in: $0.scope).map($0.isAgent(of:)) != true
+    }
+    guard missing.isEmpty else {
+      throw .invalid(
+        "these agents are not enrolled, and would be cut off: \(AgentReleases.abridged(missing.map(\.label)).joined(separator: ", ")). "
+          + "Restart each client agent with a join token; servers enroll themselves")
+    }
+  }
+
+  typealias Response = RPCEmpty
+  static let arguments = describe("KeyChangeRequest") { $0.field("Change", \.write.change) }
+}
+
+package struct ExpulsionOrder: Record {
+  package var nodes: [String] = []
+  package var partition = ""
+  /// Whether the keys that the machines know stay in use, because their disks were erased.
+  package var keepsKeys = false
+
+  package init() {}
+
+  package static let schema = Schema<ExpulsionOrder>("ExpulsionOrder") {
+    $0.field("Nodes", \.nodes)
+    $0.field("Partition", \.partition, .omitEmpty)
+    $0.field("KeepKeys", \.keepsKeys)
+  }
+}
+
+/// What follows from expelling machines.
+package struct Expulsion: Record {
+  /// The changes that the leader now carries out.
+  package var changes: [KeyChange] = []
+  package var hasServers = false
+  /// The ids of the tokens with which the machines joined, if those could enroll them again.
+  package var validJoinTokens: [String] = []
+
+  package init() {}
+
+  package static let schema = Schema<Expulsion>("Expulsion") {
+    $0.field("Changes", \.changes, .neverNil)
+    $0.field("HasServers", \.hasServers)
+    $0.field("ValidJoinTokens", \.validJoinTokens, .neverNil)
+  }
+}
+
+struct MachineExpel: DescribedWrite {
+  static let method = "Enrollment.Expel"
+  static let nodesMax = 1000
+
+  var order = ExpulsionOrder()
+
+  func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Expulsion> {
+    try context.requireEnrollmentPermissions()
+    guard (1...Self.nodesMax).contains(order.nodes.count) else { throw .invalid("name 1 to \(Self.nodesMax) nodes") }
+    return try context.byEnrollmentLeader {
+      try await $0.expel(order.nodes, in: Scope(partition: order.partition), keepsKeys: order.keepsKeys)
+    }
+  }
+
+  typealias Response = Expulsion
+  static let arguments = describe("MachineExpelRequest") { $0.field("Order", \.write.order) }
+}

@@ -1,0 +1,83 @@
+import Model
+import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulKernel
+import ProconsulStore
+
+/// Writes and deletes enrollment records together, or changes nothing if any of them was changed since it was read.
+struct EnrollmentChange: Record, RecordCommand {
+  struct Entry: Record {
+    var key = ""
+    /// Empty to delete the record.
+    var value = Secret()
+    /// The `ModifyIndex` that the record must have; 0 if it must not exist.
+    var expectedIndex: UInt64 = 0
+
+    static let schema = Schema<Entry>("EnrollmentEntry") {
+      $0.field("Key", \.key)
+      $0.field("Value", \.value)
+      $0.field("ExpectedIndex", \.expectedIndex)
+    }
+  }
+
+  static let commandType = CommandType(
+    56, feature: LogFeature(name: "enrollment", consul: nil, own: ReleaseNumber(0, 4, 2)))
+
+  var entries: [Entry] = []
+
+  func apply(to transaction: inout StateTransaction) throws -> CommandResult {
+    let before = transaction.snapshot()
+    guard entries.allSatisfy({ before.systemMetadata($0.key)?.value.modifyIndex ?? 0 == $0.expectedIndex }) else {
+      return .bool(false)
+    }
+    guard entries.allSatisfy({ $0.key.hasPrefix(EnrollmentKey.prefix) }) else {
+      return .failed("the command names a key that does not belong to enrollment")
+    }
+    for entry in entries {
+      var stored = SystemMetadataEntry()
+      stored.key = entry.key
+      stored.value = entry.value
+      _ = try SystemMetadataRequest(entry.value.isEmpty ? .delete : .upsert, stored).apply(to: &transaction)
+      if entry.key == EnrollmentKey.datacenter { transaction.notifyWatchers(of: .enrolledDatacenter) }
+    }
+    return .bool(true)
+  }
+
+  func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] { [RequiredPermission(.aclWrite)] }
+
+  static let schema = Schema<EnrollmentChange>("EnrollmentChange") { $0.field("Entries", \.entries) }
+}
+
+/// Collects an `EnrollmentChange` to one version of the state.
+struct EnrollmentEdit {
+  let state: StateSnapshot
+  private(set) var change = EnrollmentChange()
+
+  init(_ state: StateSnapshot) { self.state = state }
+
+  /// Gives the record a new revision.
+  mutating func publish(_ enrolled: EnrolledDatacenter) {
+    var enrolled = enrolled
+    enrolled.revision = Identifier.random()
+    set(EnrollmentKey.datacenter, enrolled.json)
+    set(EnrollmentKey.revision, enrolled.revision)
+  }
+
+  mutating func put(_ machine: Machine) { set(EnrollmentKey.machine(machine.node, in: machine.scope), machine.json) }
+  mutating func put(_ token: JoinTokenRecord) { set(EnrollmentKey.joinTokens + token.id, token.json) }
+  mutating func remove(_ token: JoinTokenRecord) { set(EnrollmentKey.joinTokens + token.id, "") }
+
+  mutating func expel(_ machine: Machine) {
+    set(EnrollmentKey.machine(machine.node, in: machine.scope), "")
+    set(EnrollmentKey.expelled + machine.id, machine.json)
+  }
+
+  mutating func removeAll() {
+    for row in state.systemMetadata(prefix: EnrollmentKey.prefix).value { set(row.value.key, "") }
+  }
+
+  private mutating func set(_ key: String, _ value: String) {
+    let index = state.systemMetadata(key)?.value.modifyIndex ?? 0
+    change.entries.append(.init(key: key, value: Secret(value), expectedIndex: index))
+  }
+}

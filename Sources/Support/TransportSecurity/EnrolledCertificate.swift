@@ -1,0 +1,45 @@
+/// The certificate of an enrolled agent, in PEM, and what its datacenter requires of internal RPC. The requirements only add to
+/// those of the configuration.
+package struct EnrolledCertificate: Sendable, Equatable {
+  package var chain: String
+  package var key: String
+  package var authorities: [String]
+  /// The DNS domain in the names of the servers.
+  package var domain: String
+  /// Whether connections to servers use TLS, although the configuration may not ask for it.
+  package var usesTLS = false
+  /// Whether internal RPC presents this certificate even if the configuration names another.
+  package var replacesFiles = false
+  /// Whether servers must present a certificate with a server's name.
+  package var verifiesOutgoing = false
+  /// Whether callers must present a certificate. The CAs in files then count no longer.
+  package var verifiesIncoming = false
+
+  package init(chain: String, key: String, authorities: [String], domain: String) {
+    self.chain = chain
+    self.key = key
+    self.authorities = authorities
+    self.domain = domain
+  }
+
+  var material: AutomaticCertificate { AutomaticCertificate(chain: chain, key: key, authorities: authorities) }
+
+  func applied(to configured: AgentTLSSettings) -> AgentTLSSettings {
+    var settings = configured
+    if replacesFiles {
+      settings.domain = domain
+      settings.internalRPC.certificateFile = ""
+      settings.internalRPC.keyFile = ""
+    }
+    if verifiesOutgoing {
+      settings.internalRPC.verifiesOutgoing = true
+      settings.internalRPC.verifiesServerHostname = true
+    }
+    if verifiesIncoming {
+      settings.internalRPC.verifiesIncoming = true
+      settings.internalRPC.authorityFile = ""
+      settings.internalRPC.authorityDirectory = ""
+    }
+    return settings
+  }
+}
