@@ -78,6 +78,14 @@ groups:
     expr: consul_agent_tls_cert_expiry != 0 < 30 * 86400
     labels: {severity: warning}
     annotations: {summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"}
+  - alert: ConsulCertificateNotRenewed
+    expr: consul_enrollment_certificate_used > 0.75
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} cannot renew its certificate: run `consul operator diagnose` there"}
+  - alert: ConsulLocalSnapshotOverdue
+    expr: consul_local_snapshots_overdue > 3600
+    labels: {severity: warning}
+    annotations: {summary: "The local snapshot of {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue"}
   - alert: ConsulMeshAuthorityExpires
     expr: min by (job) (consul_mesh_active_signing_ca_expiry != 0) < 30 * 86400
     labels: {severity: critical}
