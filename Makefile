@@ -15,7 +15,7 @@ PYTHON = .build/venv/bin/python -B
 # Integration tests mostly wait, so several run on each core.
 JOBS ?= $(shell expr 3 \* $$(nproc))
 PYTEST = $(PYTHON) -m pytest -q -n $(JOBS) --durations=10 $(PYTEST_ARGUMENTS)
-SUITES = cluster conformance mesh operations peers tenancy ui
+SUITES = cluster conformance enrollment mesh operations peers tenancy ui
 
 # Seconds of fuzzing for each of FUZZ_TARGETS, by default all.
 FUZZ_SECONDS ?= 600
@@ -192,7 +192,9 @@ library-tests: python
 # The package under systemd, and the image under runc, on a Debian that debootstrap has installed.
 DEBIAN ?= bookworm
 DEBIAN_PACKAGES = ca-certificates,curl,iproute2,iputils-ping,jq,nftables,procps,systemd,tini
-DEBIAN_ROOT = .build/debian-$(DEBIAN)-$(shell echo $(DEBIAN_PACKAGES) | cksum | cut -d' ' -f1)
+# Only downloaded, into the root's /root, for the tests that install them.
+DEBIAN_DOWNLOADS = systemd-resolved
+DEBIAN_ROOT = .build/debian-$(DEBIAN)-$(shell echo $(DEBIAN_PACKAGES) $(DEBIAN_DOWNLOADS) | cksum | cut -d' ' -f1)
 dist-test: build
 	$(MAKE) test-dist package-tests
 
@@ -220,6 +222,7 @@ package-programs: programs
 	rm -rf $@.new
 	unshare --mount debootstrap --variant=minbase --include=$(DEBIAN_PACKAGES) $(DEBIAN) $@.new \
 	  $$(apt-get indextargets --format '$$(REPO_URI)' 'Label: Debian' | head -1) > /dev/null
+	cd $@.new/root && apt-get -qq -o APT::Sandbox::User=root download $(DEBIAN_DOWNLOADS:%=%/$(DEBIAN))
 	rm -f $@.new/var/cache/apt/archives/*.deb $@.new/var/lib/apt/lists/*_*
 	: > $@.new/etc/apt/sources.list
 	mv $@.new $@

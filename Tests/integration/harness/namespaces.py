@@ -6,12 +6,14 @@ import os
 import signal
 import socket
 import struct
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 from .programs import Missing
 
 CLONE_NEWNET = 0x40000000
+CLONE_NEWNS = 0x20000
 SIOCSIFFLAGS = 0x8914
 IFF_UP = 1
 # Ports on which tests listen, and which the kernel could otherwise give to an outgoing connection and block for a minute.
@@ -32,6 +34,13 @@ def enter_own_network() -> None:
     # A container may have these settings read-only.
     with contextlib.suppress(OSError):
         Path("/proc/sys/net/ipv4/ip_local_reserved_ports").write_text(RESERVED_PORTS)
+
+
+def enter_own_mounts() -> None:
+    """Hides this thread's mounts from other processes. One that makes a namespace would keep them mounted in its copy."""
+    if _libc.unshare(CLONE_NEWNS) != 0:
+        raise Missing(f"there can be no mount namespace ({os.strerror(ctypes.get_errno())}): that takes root")
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
 
 
 @contextlib.contextmanager

@@ -59,7 +59,7 @@ class Sandbox:
         """The words that run a shell script inside, as root."""
         group = self._group / "commands"
         group.mkdir(exist_ok=True)
-        enter = ["nsenter", f"--target={self._init}", "--mount", "--pid", "--uts", "--ipc", "--cgroup", "--root", "--wd"]
+        enter = ["nsenter", f"--target={self._init}", "--net", "--mount", "--pid", "--uts", "--ipc", "--cgroup", "--root", "--wd"]
         variables = [f"{name}={value}" for name, value in ENVIRONMENT.items()]
         return ["sh", "-c", JOIN_GROUP, str(group), *enter, "env", "-i", *variables, "sh", "-ec", script]
 

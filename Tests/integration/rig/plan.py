@@ -12,6 +12,8 @@ class Members(enum.StrEnum):
     UPGRADE = "upgrade"
     # A minority of the servers, and one client agent, run Consul.
     CONSUL = "consul"
+    # They start with `-init` and join tokens, and have certificates that last for seconds.
+    ENROLLED = "enrolled"
 
 
 @dataclasses.dataclass(frozen=True)

@@ -73,6 +73,12 @@ CORRECTED = [change(1, 1), change(1.2, 2), view(1.4, PERMANENT | {INSTANCE: Fals
              view(3.5, PERMANENT)]
 # For each record, the guarantee that it breaks.
 RECORDS = {
+    "a machine that never joins": (
+        [op("enrollment", "create", 1, node="a"), op("enrollment", "joined", 60, False, node="a", runs=True)], "a join survives a loss of power"),
+    "an expelled machine that is enrolled": (
+        [op("enrollment", "expel", 1, node="a"), op("enrollment", "final-machines", 9, [{"Node": "a", "EnrolledAt": "2026"}])], "an expulsion lasts"),
+    "a rotation that hangs": (
+        [op("enrollment", "final-status", 9, {"Changes": ["rotate-ca"], "CACertificates": ["a", "b"], "WaitingFor": ["c"]})], "a rotation ends"),
     "another team's value": ([op("namespaces", "read", 1, ["blue c.1"], namespace="red", mode="stale")], "namespaces stay apart"),
     "a write after a deletion": (
         [op("namespaces", "delete", 1, namespace="n"), op("namespaces", "write", 2, namespace="n")], "a deleted namespace stays empty"),

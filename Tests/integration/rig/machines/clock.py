@@ -5,7 +5,14 @@ program has to come first, as `nsenter` does.
 """
 from pathlib import Path
 
-from .system import library
+from .system import library, run
+
+# libfaketime shifts the absolute deadline of every timer, even on the monotonic clock. `Task.sleep` would then spin or never end.
+UNSHIFTED_TIMERS = """
+    #include <sys/syscall.h>
+    #include <unistd.h>
+    int timerfd_settime(int timer, int flags, const void *next, void *last) { return syscall(SYS_timerfd_settime, timer, flags, next, last); }
+"""
 
 
 class Clock:
@@ -15,7 +22,11 @@ class Clock:
 
     @property
     def library(self) -> str:
-        return library("faketime/libfaketimeMT.so.1", "libfaketime")
+        """The value for LD_PRELOAD."""
+        timers = self._file.with_suffix(".so")
+        if not timers.exists():
+            run("clang", "-shared", "-fPIC", "-x", "c", "-o", timers, "-", stdin=UNSHIFTED_TIMERS)
+        return f"{timers}:{library('faketime/libfaketimeMT.so.1', 'libfaketime')}"
 
     @property
     def environment(self) -> dict[str, str]:

@@ -17,6 +17,8 @@ DNS_TOKEN = "b0b0b0b0-0000-4000-8000-000000000002"
 # Seconds. Both are far below their defaults, so that a short run sees them pass.
 TOKEN_TTL = 1
 ANTI_ENTROPY_INTERVAL = 3
+# Seconds, in an enrolled datacenter.
+CERTIFICATE_TTL = 20
 
 
 class Configuration:
@@ -44,6 +46,7 @@ class Configuration:
         self._server_options = {
             "autopilot": {"cleanup_dead_servers": plan.random("autopilot").random() < 0.5, "server_stabilization_time": "1s"},
         }
+        self._is_enrolled = plan.members == Members.ENROLLED
         addresses = [f"-additional-ipaddress={host.access_address}" for host in clients]
         subprocess.run([binary, "tls", "cert", "create", "-client", *addresses], cwd=folder, check=True, capture_output=True)
         self._tls = ssl.create_default_context(cafile=self._files.ca)
@@ -57,8 +60,25 @@ class Configuration:
         agent = Agent(binary, host.access_address, {**self._options, **own, "bind_addr": host.cluster_address},
                       mode="server" if is_server else "client", name=name, token=ROOT_TOKEN, tls=self._tls,
                       join=[server.cluster_address for server in self._servers])
+        if self._is_enrolled:
+            _leave_security_to_enrollment(agent)
         agent.cli_variables = {
             "CONSUL_CACERT": self._files.ca, "CONSUL_CLIENT_CERT": self._files.certificate, "CONSUL_CLIENT_KEY": self._files.key,
             "CONSUL_GRPC_ADDR": f"https://{agent.ip}:8503", "CONSUL_GRPC_CACERT": self._files.ca,
         }
         return agent
+
+
+def _leave_security_to_enrollment(agent: Agent) -> None:
+    """The files remain for HTTPS and gRPC, where the rig's clients need a CA that is never rotated."""
+    options = agent.config
+    files = {name: options.pop(name) for name in ("ca_file", "cert_file", "key_file", "verify_incoming")}
+    for name in "verify_outgoing", "verify_server_hostname", "encrypt":
+        del options[name]
+    options |= {
+        "tls": {"https": files, "grpc": {**files, "verify_incoming": False}},
+        "acl": {"token_ttl": f"{TOKEN_TTL}s", "policy_ttl": f"{TOKEN_TTL}s", "tokens": {"master": ROOT_TOKEN, "default": DNS_TOKEN}},
+        "enrollment": {"certificate_ttl": f"{CERTIFICATE_TTL}s"},
+        "bootstrap_expect": 0,
+    }
+    agent.join = []

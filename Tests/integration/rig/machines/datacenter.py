@@ -62,6 +62,8 @@ class Datacenter:
                 machine.agent.environment |= {"LD_PRELOAD": machine.clock.library, **machine.clock.environment}
             if self.plan.planted:
                 machine.agent.environment["PROCONSUL_PLANTED_BUG"] = self.plan.planted
+            if self.plan.members == Members.ENROLLED:
+                self._enroll(machine)
             machine.start()
         self.settle()
         self.insist("PUT", "/v1/catalog/register", EXTERNAL_NODE)
@@ -72,12 +74,30 @@ class Datacenter:
         for machine in self.machines:
             machine.disk.flush()
 
-    def join(self, partition: str) -> Machine:
-        """Starts a client agent in an admin partition. Faults hit its servers, and its workload may kill it."""
+    def _enroll(self, machine: Machine) -> None:
+        """Each machine gets a token that lasts, since faults may wipe it. The first server gets one once it has the datacenter."""
+        first = self.servers[0]
+        if machine is first:
+            first.agent.arguments = ["-init"]
+            first.start()
+        order = {**self.join_token_order, "Server": machine in self.servers, "Node": machine.name}
+        machine.agent.arguments = [f"-join-token={self.insist('PUT', '/v1/operator/join-tokens', order, at=first)['Token']}"]
+
+    @property
+    def join_token_order(self) -> dict[str, object]:
+        """It outlasts any jump of a clock."""
+        return {"TTL": "720h", "Addresses": [server.host.cluster_address for server in self.servers]}
+
+    def guest(self, name: str) -> Machine:
+        """A client agent that the rig neither starts nor waits for. Faults hit its servers, and its workload may kill it."""
         host = Host(len(self.machines) + len(self._guests) + 1)
-        agent = self._configuration.agent(self.binaries.current, f"client-{partition}", host)
-        agent.config |= {"partition": partition, "retry_interval": "1s"}
-        self._guests.append(machine := Machine(agent, host, self._folder, self.record))
+        self._guests.append(machine := Machine(self._configuration.agent(self.binaries.current, name, host), host, self._folder, self.record))
+        return machine
+
+    def join(self, partition: str) -> Machine:
+        """Starts a guest in an admin partition."""
+        machine = self.guest(f"client-{partition}")
+        machine.agent.config |= {"partition": partition, "retry_interval": "1s"}
         machine.start()
         return machine
 
@@ -135,14 +155,14 @@ class Datacenter:
         names = {machine.name for machine in self.machines}
         for machine in self.machines:
             alive = {member["Name"] for member in machine.ask("GET", "/v1/agent/members") if member["Status"] == 1}
-            assert alive == names, f"{machine} does not see {names - alive}"
+            assert alive >= names, f"{machine} does not see {names - alive}"
         wanted = {(server.agent.data_dir / "node-id").read_text().strip() for server in self.servers}
         for machine in self.machines:
             listed = machine.ask("GET", "/v1/operator/raft/configuration")["Servers"]
             assert {server["ID"] for server in listed if server["Voter"]} == wanted, f"{machine} has other voters: {listed}"
         checks = self.clients[0].ask("GET", "/v1/health/state/passing?consistent")
         passing = {check["Node"] for check in checks if check["CheckID"] == "serfHealth"}
-        assert passing == names, f"the catalog has {names - passing} as failed"
+        assert passing >= names, f"the catalog has {names - passing} as failed"
 
     def _write_barrier(self) -> int:
         write = {"KV": {"Verb": "set", "Key": "rig/barrier", "Flags": next(self._barriers)}}

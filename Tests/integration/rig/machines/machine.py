@@ -63,4 +63,5 @@ class Machine:
         """Kills the agent and empties its data directory."""
         self.kill()
         shutil.rmtree(self.agent.data_dir)
+        self.disk.flush()
         self.is_damaged = False

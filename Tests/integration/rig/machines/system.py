@@ -4,7 +4,7 @@ from pathlib import Path
 
 from harness import Missing, program
 
-PACKAGES = {"ip": "iproute2", "tc": "iproute2", "nft": "nftables", "mkfs.ext4": "e2fsprogs", "strace": "strace"}
+PACKAGES = {"ip": "iproute2", "tc": "iproute2", "nft": "nftables", "mkfs.ext4": "e2fsprogs", "strace": "strace", "clang": "clang"}
 
 
 def path_of(name: str) -> str:

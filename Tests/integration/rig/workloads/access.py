@@ -51,7 +51,7 @@ def is_granted(response: Response) -> bool:
 
 
 class Access(Workload):
-    members = frozenset({Members.CURRENT, Members.UPGRADE})
+    members = frozenset({Members.CURRENT, Members.UPGRADE, Members.ENROLLED})
 
     def start(self) -> None:
         self.tokens: list[Token] = []

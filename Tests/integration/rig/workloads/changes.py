@@ -65,7 +65,7 @@ class Reader:
 
 
 class Changes(Workload):
-    members = frozenset({Members.CURRENT, Members.UPGRADE})
+    members = frozenset({Members.CURRENT, Members.UPGRADE, Members.ENROLLED})
 
     def start(self) -> None:
         machines = self.datacenter.machines

@@ -13,7 +13,7 @@ CLOCK_INTERVAL = 10
 
 
 class Expiry(Workload):
-    members = frozenset({Members.CURRENT, Members.UPGRADE})
+    members = frozenset({Members.CURRENT, Members.UPGRADE, Members.ENROLLED})
 
     def start(self) -> None:
         self.repeat("expiry-writer", self.write, pause=0.5)

@@ -80,7 +80,7 @@ def instance(number: int, port: int) -> dict[str, Any]:
 
 
 class Mirrors(Workload):
-    members = frozenset({Members.CURRENT, Members.UPGRADE})
+    members = frozenset({Members.CURRENT, Members.UPGRADE, Members.ENROLLED})
 
     def start(self) -> None:
         servers, clients = self.datacenter.servers, self.datacenter.clients

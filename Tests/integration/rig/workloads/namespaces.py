@@ -30,7 +30,7 @@ def scope_of(name: str) -> str:
 
 
 class Namespaces(Workload):
-    members = frozenset({Members.CURRENT, Members.UPGRADE})
+    members = frozenset({Members.CURRENT, Members.UPGRADE, Members.ENROLLED})
 
     def start(self) -> None:
         actor = self._actor("namespaces-setup")

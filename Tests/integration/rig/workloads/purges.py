@@ -12,7 +12,7 @@ FOLDER = "purges/"
 
 
 class Purges(Workload):
-    members = frozenset({Members.CURRENT, Members.UPGRADE})
+    members = frozenset({Members.CURRENT, Members.UPGRADE, Members.ENROLLED})
 
     def start(self) -> None:
         self.repeat("purges-writer", self.leak_and_purge, pause=0.8)

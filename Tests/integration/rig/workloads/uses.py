@@ -17,7 +17,7 @@ READS = {"use": "list", "recorded use": "derive"}
 
 
 class Uses(Workload):
-    members = frozenset({Members.CURRENT, Members.UPGRADE})
+    members = frozenset({Members.CURRENT, Members.UPGRADE, Members.ENROLLED})
 
     def start(self) -> None:
         self.names: dict[str, str] = {}
