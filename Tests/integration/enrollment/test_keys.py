@@ -1,8 +1,10 @@
 """Certificates renew themselves, keys are rotated, machines return after an absence, and expelled machines do not."""
+import os
 import ssl
+import time
 
 import pytest
-from harness import wait_until
+from harness import server_certificate, wait_until
 from harness.enrolled import credentials
 from rig.machines.clock import Clock
 
@@ -76,6 +78,24 @@ def test_a_server_and_a_client_that_have_missed_rotations_return(datacenter):
 
 
 @pytest.mark.duration(20)
+def test_a_rotation_waits_for_an_agent_that_cannot_use_the_new_keys(datacenter, tmp_path):
+    files = server_certificate(datacenter.binary, tmp_path)
+    server, client = datacenter.first, datacenter.add("client-1", config={"tls": {"https": files}})
+    os.rename(files["key_file"], tmp_path / "away")
+    # The keyring file is only a copy, so this is no obstacle.
+    (client.data_dir / "serf/local.keyring.tmp/full").mkdir(parents=True)
+    server.put("/v1/operator/enrollment?change=rotate-gossip-key")
+    wait_until("the failure", lambda: "cannot update the credentials" in client.process.output())
+    time.sleep(3)
+    status = server.get("/v1/operator/enrollment")
+    assert (status["StepsTaken"], status["WaitingFor"]) == (0, ["client-1"])
+    os.rename(tmp_path / "away", files["key_file"])
+    wait_until_changes_end(server)
+    assert list(gossip_keys(client).values()) == [2]
+    assert "EventMemberFailed" not in server.process.output()
+
+
+@pytest.mark.duration(20)
 def test_a_whole_datacenter_returns_after_two_months(datacenter, tmp_path):
     agents = datacenter.grow()
     agents[-1].put("/v1/kv/color", "blue")
@@ -118,6 +138,9 @@ def test_an_expelled_client_loses_its_certificate_its_token_and_the_gossip_key(d
 @pytest.mark.duration(20)
 def test_an_expelled_server_leaves_raft_and_its_copy_of_the_ca_becomes_worthless(datacenter):
     first, _, third, client = datacenter.grow()
+    # Each client asks a random server for the new keys. The expelled server, which never learns them, must not hold one up.
+    for number in 2, 3, 4:
+        datacenter.add(f"client-{number}")
     old_ca = authority(client)
     assert "is the leader" in first.cli("operator", "enrollment", "expel", "server-1", check=False).stderr
     output = first.cli("operator", "enrollment", "expel", "server-3").stdout

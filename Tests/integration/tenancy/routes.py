@@ -12,7 +12,7 @@ PLACEHOLDERS = {
     ":service": "web", ":node": "shared", ":gateway": "gate", ":key": "app/config", ":prefix": "app/", ":state": "any", ":name": "same",
     ":kind/:name": "service-defaults/web", ":kind": "agent", ":address": "127.0.0.1", ":datacenter": "dc1", ":path": "x", ":syntax": "hcl",
 }
-LOCAL_IDS = {"agent/check": "beat", "agent/connect/proxy": "local-sidecar-proxy", "agent": "local"}
+LOCAL_IDS = {"agent/check": "beat", "agent/connect/proxy": "local-sidecar-proxy", "agent": "local", "operator/join-token": "0"}
 PAIR = "source=gate&destination=web"
 QUERIES = {
     "/v1/kv/:key": "recurse", "/v1/kv-rollback/:key": "to={first}",

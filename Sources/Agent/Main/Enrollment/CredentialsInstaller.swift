@@ -54,7 +54,7 @@ final class CredentialsInstaller: Sendable {
     guard let next else { preconditionFailure("both branches provide the first certificate") }
     try security.setEnrolledCertificate(EnrolledCertificate(chain: next.chain, key: next.key, grant))
     installed.withLock { $0 = next }
-    try keyrings.take(grant.gossip, areManaged: grant.stage > .adopting)
+    keyrings.take(grant.gossip, areManaged: grant.stage > .adopting)
     tokens.setEnrolled(agent: grant.agentToken.revealed, dns: grant.dnsToken.revealed)
   }
 

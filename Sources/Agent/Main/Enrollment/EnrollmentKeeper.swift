@@ -33,6 +33,8 @@ actor EnrollmentKeeper {
   private var earliestRefresh = ContinuousClock.now
   private var failures = 0
   private var problem: String?
+  /// False while stored credentials could not be put to use, as when a configured TLS file has disappeared.
+  private var usesStoredCredentials = true
   private var acknowledged: (revision: String, at: ContinuousClock.Instant)?
   /// The servers' settings with which a client agent has started.
   private let initialSettings: AutoConfigSettings?
@@ -77,7 +79,7 @@ actor EnrollmentKeeper {
     do {
       if let server = agent.server { try await followState(of: server) }
       guard let held = credentials, held.grant != nil, !held.isExpelled else { return }
-      if held.isServer, agent.installer.isCertificateDue { try await take(held) }
+      if !usesStoredCredentials || (held.isServer && agent.installer.isCertificateDue) { try await take(held) }
       if needsRefresh, ContinuousClock.now >= earliestRefresh { await refresh() }
       try await rememberServers()
       await acknowledge()
@@ -92,10 +94,12 @@ actor EnrollmentKeeper {
   func take(_ new: MachineCredentials) async throws {
     let former = credentials?.grant
     try await agent.enrollment.write(new)
+    usesStoredCredentials = false
     try await NIOThreadPool.singleton.runIfActive { [agent] in
       try agent.enrollment.mark()
       try agent.use(new)
     }
+    usesStoredCredentials = true
     guard let grant = new.grant else { return }
     if grant.revision != former?.revision, !grant.awaitsAcknowledgement { agent.localSnapshots?.request() }
     if !new.isServer, let former, grant.settings != former.settings {
@@ -182,6 +186,7 @@ actor EnrollmentKeeper {
   /// Learns of each new revision. A failure may mean that the servers no longer accept this machine's certificate.
   private func watchRevision() async {
     var position = ReadPosition.start
+    var announced: String?
     var pause = Duration.zero
     while (try? await Task.sleep(for: pause)) != nil {
       var options = QueryOptions(in: .default)
@@ -190,20 +195,24 @@ actor EnrollmentKeeper {
       let answer = try? await CancellableCall<Answer<String>>().result { [agent, options] completion in
         agent.cluster.backend.query(EnrollmentRevision(), options, on: agent.group.next(), completion)
       }
-      if answer?.value != credentials?.grant?.revision { refreshSoon() }
-      guard let answer, !answer.value.isEmpty else {
-        position = .start
-        pause = min(max(pause * 2, .seconds(1)), .seconds(8))
+      let isRepeated = exchange(&announced, with: answer?.value) == answer?.value
+      if let answer, answer.value == credentials?.grant?.revision {
+        position = answer.index < position.index ? .start : answer.position
+        pause = .zero
         continue
       }
-      position = answer.index < position.index ? .start : answer.position
-      pause = .zero
+      // The server that is asked for the grant may be behind, so this compares again instead of waiting for the next revision.
+      refreshSoon()
+      position = .start
+      pause = isRepeated ? min(max(pause * 2, .seconds(1)), .seconds(8)) : .milliseconds(250)
     }
   }
 
   /// A new leader has not heard the earlier acknowledgements, so they are repeated until the next step.
   private func acknowledge() async {
-    guard let held = credentials, let grant = held.grant, grant.awaitsAcknowledgement, !held.isExpelled else { return }
+    guard let held = credentials, let grant = held.grant, grant.awaitsAcknowledgement, !held.isExpelled,
+      usesStoredCredentials
+    else { return }
     let interval = Self.roundInterval * (1 + agent.members.datacenterSize / 200)
     if let acknowledged, acknowledged.revision == grant.revision, ContinuousClock.now < acknowledged.at + interval {
       return

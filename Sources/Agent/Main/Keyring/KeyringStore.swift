@@ -109,7 +109,7 @@ final class KeyringStore: Sendable {
   /// Takes the keys of a grant for all pools.
   ///
   /// - Parameter areManaged: false while the operator still manages the keys. Only an agent without a key takes them then.
-  func take(_ gossip: GossipKeys, areManaged: Bool) throws(AgentError) {
+  func take(_ gossip: GossipKeys, areManaged: Bool) {
     let keys = gossip.keys.map(\.revealed)
     let isNew = state.withLock { state in
       guard !keys.isEmpty, areManaged || state.local.isEmpty else { return false }
@@ -119,7 +119,8 @@ final class KeyringStore: Sendable {
         verifiesOutgoing: gossip.verifiesOutgoing, areManaged: areManaged)
       return before != (state.local, state.remote)
     }
-    if isNew { try save() }
+    // `enrollment.json` has these keys, too, so a failure does not matter for the next start.
+    if isNew { _ = saveAndLog() }
   }
 
   /// Persists the changed keys of a pool.
@@ -129,6 +130,10 @@ final class KeyringStore: Sendable {
     state.withLock { state in
       if wan { state.remote = keys } else { state.local = keys }
     }
+    return saveAndLog()
+  }
+
+  private func saveAndLog() -> String? {
     do throws(AgentError) {
       try save()
       return nil
