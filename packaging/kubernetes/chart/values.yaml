@@ -124,10 +124,12 @@ terminatingGateways:
   # Each may replace the defaults.
   gateways: [{name: terminating-gateway}]
 
-# Gateway, HTTPRoute and TCPRoute. The controller may then create Deployments in every namespace.
+# Gateway, HTTPRoute and TCPRoute. The controller may then create Deployments and read Secrets in every namespace.
 gatewayAPI:
   enabled: false
   className: consul
+  # Lets routes lead to Services whose pods have no sidecar. Gateways reach those pods without mutual TLS or intentions.
+  backendsWithoutSidecar: false
   serviceType: LoadBalancer
   replicas: 1
   resources:

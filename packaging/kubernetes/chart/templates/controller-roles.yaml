@@ -22,13 +22,7 @@ rules:
     resources: [mutatingwebhookconfigurations]
     resourceNames: [{{ $v.prefix }}-controller]
     verbs: [get, patch]
-  {{- if $v.gatewayAPI.enabled }}
-  - {apiGroups: [gateway.networking.k8s.io], resources: [gatewayclasses, gateways, httproutes, tcproutes, referencegrants], verbs: [list, watch]}
-  - {apiGroups: [gateway.networking.k8s.io], resources: ["*/status"], verbs: [patch]}
-  - {apiGroups: [""], resources: [namespaces], verbs: [list, watch]}
-  - {apiGroups: [""], resources: [services, serviceaccounts], verbs: {{ $manage }}}
-  - {apiGroups: [apps], resources: [deployments], verbs: {{ $manage }}}
-  {{- end }}
+  {{- if $v.gatewayAPI.enabled }}{{ include "proconsul.gatewayRules" $manage | nindent 2 }}{{ end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -93,12 +93,7 @@ spec:
             {{- range ternary $v.terminatingGateways.gateways list $v.terminatingGateways.enabled }}
             - -terminating-gateway={{ .name }}
             {{- end }}
-            {{- if $v.gatewayAPI.enabled }}
-            - -gateway-api
-            - -gateway-service-type={{ $v.gatewayAPI.serviceType }}
-            - -gateway-replicas={{ $v.gatewayAPI.replicas }}
-            - {{ printf "-gateway-resources=%s" (toJson $v.gatewayAPI.resources) | squote }}
-            {{- end }}
+            {{- if $v.gatewayAPI.enabled }}{{ include "proconsul.gatewayFlags" $v | nindent 12 }}{{ end }}
             {{- include "proconsul.commonFlags" $v | nindent 12 }}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

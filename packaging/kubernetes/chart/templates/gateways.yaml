@@ -55,10 +55,3 @@ spec:
   ports: [{name: gateway, port: {{ .service.port }}, targetPort: 8443{{ with .service.nodePort }}, nodePort: {{ . }}{{ end }}}]
 {{- end }}
 {{- end }}
-{{- if $v.gatewayAPI.enabled }}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: GatewayClass
-metadata: {name: {{ $v.gatewayAPI.className }}, labels: {app: consul}}
-spec: {controllerName: consul.hashicorp.com/gateway-controller}
-{{- end }}
