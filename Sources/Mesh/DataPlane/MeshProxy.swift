@@ -67,6 +67,9 @@ package final class MeshProxy: Sendable {
   /// The parts of the last snapshot that are not in effect.
   package var report: ProxyReport { state.withLock { $0.report } }
 
+  /// Whether the snapshot should soon be applied again, because certificate files are about to appear.
+  package var awaitsFiles: Bool { state.withLock { $0.configuration?.awaitsFiles == true } }
+
   /// Puts a snapshot into effect without dropping connections. Applying the same one again rereads its files and retries
   /// ports that were taken. What cannot be enforced is closed and listed in `report`. Calls must not overlap.
   ///

@@ -12,6 +12,8 @@ package struct ProxyCluster: Record {
   /// For `.dns`: whether each resolved address is a separate endpoint (Envoy's `STRICT_DNS`), rather than one at a
   /// time.
   package var usesEveryAddress = false
+  /// For `.fixed` without endpoints: whether the built-in proxy answers its requests with 500 instead of 503.
+  package var isInvalidBackend = false
   /// For `.failover`: the names of other clusters, in the order in which they are tried.
   package var clusters: [String] = []
   /// The label of the service of the discovery chain's target (`ServiceName.label`); "" if there is none.
@@ -42,6 +44,7 @@ package struct ProxyCluster: Record {
     $0.field("Source", \.source, .omitEmpty)
     $0.field("Endpoints", \.endpoints, .omitEmpty)
     $0.field("UsesEveryAddress", \.usesEveryAddress, .omitEmpty)
+    $0.field("IsInvalidBackend", \.isInvalidBackend, .omitEmpty)
     $0.field("Clusters", \.clusters, .omitEmpty)
     $0.field("Service", \.service, .omitEmpty)
     $0.field("Protocol", \.protocol, .omitEmpty)

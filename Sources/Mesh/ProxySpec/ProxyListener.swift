@@ -108,6 +108,8 @@ package struct ListenerTLS: Record {
   package var peerRoots: [String: [String]] = [:]
   /// Names of `ProxySnapshot.certificates`.
   package var certificates: [String] = []
+  /// Whether the files of those certificates may appear later. The proxy stays ready meanwhile, and uses the files that exist.
+  package var filesMayBeLate = false
   /// Where Envoy gets the certificate from.
   package var secret: GatewayTLSSDSConfig?
 
@@ -118,6 +120,7 @@ package struct ListenerTLS: Record {
     $0.field("RequiresCaller", \.requiresCaller, .omitEmpty)
     $0.field("PeerRoots", \.peerRoots, .omitEmpty)
     $0.field("Certificates", \.certificates, .omitEmpty)
+    $0.field("FilesMayBeLate", \.filesMayBeLate, .omitEmpty)
     $0.field("Secret", \.secret, .omitEmpty)
   }
 }

@@ -1,4 +1,5 @@
 package import Model
+package import ProconsulMeshRules
 
 /// Routes requests by host, then by their other properties.
 package struct RouteTable: Record {
@@ -6,6 +7,8 @@ package struct RouteTable: Record {
   package var hosts: [VirtualHost] = []
   /// Whether a proxy rejects the table while one of its clusters is missing; nil keeps the proxy's default.
   package var validatesClusters: Bool?
+  /// Whether a host matches with any port in the `Host` header.
+  package var ignoresPorts = false
 
   package init() {}
 
@@ -13,6 +16,7 @@ package struct RouteTable: Record {
     $0.field("Name", \.name)
     $0.field("Hosts", \.hosts)
     $0.field("ValidatesClusters", \.validatesClusters, .omitEmpty)
+    $0.field("IgnoresPorts", \.ignoresPorts, .omitEmpty)
   }
 }
 
@@ -47,6 +51,11 @@ package struct ProxyRoute: Record {
   package var handling = ServiceRouteDestination()
   /// Whether the `Host` header is rewritten to the endpoint's host name, if it has one.
   package var rewritesHost = false
+  /// Replaces the `Host` header; "" keeps it.
+  package var hostRewrite = ""
+  /// Answers requests instead of forwarding them. It always has a scheme. Only the built-in proxy knows it, so the cluster of
+  /// such a route has no endpoints.
+  package var redirect: RouteRedirect?
   /// The parts of a request that select the endpoint.
   package var hashPolicies: [HashPolicy] = []
   /// A request must meet all of these. It gets 401 if it lacks a valid JWT, and 403 if it lacks a claim.
@@ -61,6 +70,8 @@ package struct ProxyRoute: Record {
     $0.field("Clusters", \.clusters)
     $0.field("Handling", \.handling, .omitEmpty)
     $0.field("RewritesHost", \.rewritesHost, .omitEmpty)
+    $0.field("HostRewrite", \.hostRewrite, .omitEmpty)
+    $0.field("Redirect", \.redirect, .omitEmpty)
     $0.field("HashPolicies", \.hashPolicies, .omitEmpty)
     $0.field("Tokens", \.tokens, .omitEmpty)
     $0.field("RateLimit", \.rateLimit, .omitEmpty)

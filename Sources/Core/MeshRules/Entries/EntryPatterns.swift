@@ -87,7 +87,8 @@ extension HTTPMatch {
   }
 }
 
-private func checkPattern(_ text: String, _ place: String) throws(ConfigEntryError) {
+/// - Parameter place: what an error calls the pattern.
+package func checkPattern(_ text: String, _ place: String) throws(ConfigEntryError) {
   if text.isEmpty { return }
   do throws(Pattern.Invalid) {
     _ = try Pattern(text)

@@ -41,7 +41,7 @@ struct RouteBinding<Source: ConfigEntrySource> {
     let listeners = route.parents.flatMap { parent in
       source.entry(APIGateway.self, parent.target(from: route.scope))?.listeners(named: parent.sectionName) ?? []
     }
-    for service in route.serviceNames {
+    for service in route.serviceNames where route.dependsOnProtocols {
       let message: String
       switch meshProtocol(of: service) {
       case .success(route.listenerProtocol): continue
@@ -82,7 +82,7 @@ struct RouteBinding<Source: ConfigEntrySource> {
     }
     // A route without a listener name is attached to all listeners with its protocol.
     let named = gateway.listeners(named: parent.sectionName)
-    let protocols = route.serviceNames.compactMap { try? meshProtocol(of: $0).get() }
+    let protocols = route.dependsOnProtocols ? route.serviceNames.compactMap { try? meshProtocol(of: $0).get() } : []
     let wanted = protocols.contains(where: route.needsHTTP2) ? ServiceProtocol.http2.rawValue : route.listenerProtocol
     let speaking = named.filter { $0.protocol == wanted || ($0.speaksHTTP2 && ServiceProtocol.hasRequests(wanted)) }
     let fitting = speaking.filter { !$0.hosts(among: route.hostnames).isEmpty }
@@ -126,6 +126,8 @@ protocol GatewayRoute: StatusRecord {
   var serviceNames: [ServiceName] { get }
   /// Empty for all.
   var hostnames: [String] { get }
+  /// Whether it is bound only if its services have the protocol of its listener.
+  var dependsOnProtocols: Bool { get }
 }
 
 extension GatewayRoute {
@@ -137,6 +139,7 @@ extension GatewayRoute {
 
 extension HTTPRoute: GatewayRoute {
   var listenerProtocol: String { ServiceProtocol.http.rawValue }
+  var dependsOnProtocols: Bool { !hasGatewayAPIDetails }
   var serviceNames: [ServiceName] {
     rules.flatMap { $0.services.map { $0.target(from: scope) } }.reduce(into: []) {
       if !$0.contains($1) { $0.append($1) }
@@ -147,6 +150,7 @@ extension HTTPRoute: GatewayRoute {
 extension TCPRoute: GatewayRoute {
   var listenerProtocol: String { ServiceProtocol.tcp.rawValue }
   var hostnames: [String] { [] }
+  var dependsOnProtocols: Bool { backend.kind == .mesh }
   var serviceNames: [ServiceName] {
     services.map { $0.target(from: scope) }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
   }

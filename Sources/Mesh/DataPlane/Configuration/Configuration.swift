@@ -34,6 +34,8 @@ struct Configuration: Sendable {
   private(set) var closedAddresses: Set<ListenAddress> = []
   /// Whether it equals the previous configuration as far as workers are concerned.
   private(set) var isUnchanged = false
+  /// Whether certificate files are missing that are expected to appear.
+  private(set) var awaitsFiles = false
   private var tlsContexts: [TLSParameters: NIOSSLContext] = [:]
 
   init() {}
@@ -52,7 +54,14 @@ struct Configuration: Sendable {
     }
     shareResources(with: previous, logger: logger)
     makeTLSContexts(reusing: previous.tlsContexts)
-    isUnchanged = snapshot == previous.snapshot && tlsContexts.keys == previous.tlsContexts.keys
+    isUnchanged =
+      snapshot == previous.snapshot && tlsContexts.keys == previous.tlsContexts.keys
+      && listenerContexts == previous.listenerContexts
+  }
+
+  /// When files change, a chain can get a context that another chain already has.
+  private var listenerContexts: [ListenAddress: [ObjectIdentifier?]] {
+    listenerTLS.mapValues { contexts in contexts.map { $0.map(ObjectIdentifier.init) } }
   }
 
   /// Takes over the endpoints of clusters, except for those that are closed.
@@ -128,8 +137,27 @@ struct Configuration: Sendable {
     }
     for listener in snapshot.listeners {
       listenerTLS[listener.listenAddress] = listener.allChains.map { chain in
-        context(for: listener.name) { try chain.tls.map { try TLSParameters($0, of: chain, in: snapshot) } }
+        guard var tls = chain.tls else { return nil }
+        if tls.filesMayBeLate {
+          tls.certificates = tls.certificates.filter { hasFiles(ofCertificate: $0) }
+          // Without a context, the chain refuses its connections.
+          if tls.certificates.isEmpty { return nil }
+        }
+        return context(for: listener.name) { try TLSParameters(tls, of: chain, in: snapshot) }
       }
+    }
+  }
+
+  /// Reports a problem if a file cannot be read.
+  private mutating func hasFiles(ofCertificate name: String) -> Bool {
+    let files = snapshot.certificates.filter { $0.name == name }.flatMap { [$0.certificateFile, $0.privateKeyFile] }
+    do {
+      for file in files { _ = try contents(of: file) }
+      return true
+    } catch {
+      problems.append("the certificate \(name) has not arrived yet: \(error)")
+      awaitsFiles = true
+      return false
     }
   }
 }

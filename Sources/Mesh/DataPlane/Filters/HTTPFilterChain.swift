@@ -9,8 +9,7 @@ final class HTTPFilterChain {
   /// Nil for a TCP chain.
   init?(_ chain: ListenerChain, isTLS: Bool, authorizers: [ExternalAuthorizer], worker: Worker) {
     guard let http = chain.http else { return nil }
-    let table = http.routes ?? worker.configuration.routeTables[http.routeTable] ?? RouteTable()
-    router = Router(table, suppressesProxyHeaders: http.suppressesProxyHeaders, worker: worker)
+    router = worker.router(for: http)
     func authorization(_ position: ExternalAuthorization.Position) -> [(any HTTPFilter)?] {
       authorizers.filter { $0.settings.position == position }.map(AuthorizationFilter.init)
     }

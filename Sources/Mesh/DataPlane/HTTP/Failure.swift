@@ -11,6 +11,7 @@ enum Failure: String, Error {
   case rateLimited = "local_rate_limited"
   case injectedFault = "fault filter abort"
   case noRoute = "no route"
+  case invalidBackend = "the route has no valid backend"
   case noHealthyUpstream = "no healthy upstream"
   case overflow = "upstream circuit breaker is open"
   case connectFailure = "upstream connect error"
@@ -37,6 +38,7 @@ enum Failure: String, Error {
     case .rateLimited: (429, "RL")
     case .injectedFault: (503, "FI")
     case .noRoute: (404, "NR")
+    case .invalidBackend: (500, "NC")
     case .noHealthyUpstream: (503, "UH")
     case .overflow: (503, "UO")
     case .connectFailure: (503, "UF")

@@ -59,6 +59,14 @@ final class Head {
     }
   }
 
+  /// The authority without its port.
+  var host: String {
+    guard let colon = authority.utf8.lastIndex(of: UInt8(ascii: ":")), !authority.ends(with: "]") else {
+      return authority
+    }
+    return String(decoding: authority.utf8[..<colon], as: UTF8.self)
+  }
+
   static func isKnown(method: String) -> Bool { method == "GET" || method == "POST" || rareMethods.contains(method) }
 
   /// Whether it can be forwarded as a request without changing its meaning.

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulMeshRules
 import ProconsulProxySpec
 
 /// A compiled `ProxyRoute`.
@@ -11,9 +12,11 @@ final class Route {
     let responseMutations: HeaderMutations
     /// Ingress and API gateways tell the client's address, unless the route takes care of that header itself.
     let appendsForwardedFor: Bool
+    let isInvalid: Bool
 
     init(_ cluster: Cluster, request: [HTTPHeaderModifiers?], response: [HTTPHeaderModifiers?]) {
       self.cluster = cluster
+      isInvalid = cluster.settings.isInvalidBackend
       requestMutations = HeaderMutations(request, onProblem: cluster.worker.reportProblem)
       responseMutations = HeaderMutations(response, onProblem: cluster.worker.reportProblem)
       let isEdge = [ServiceKind.ingressGateway, ServiceKind.apiGateway].contains(
@@ -31,6 +34,8 @@ final class Route {
   let retryPolicy: RetryPolicy
   let hashPolicies: [HashPolicy]
   let rewritesHost: Bool
+  let hostRewrite: String?
+  let redirect: RouteRedirect?
   /// The length is in bytes.
   let prefixRewrite: (matchedLength: Int, replacement: String)?
   /// Nil admits every request.
@@ -52,6 +57,8 @@ final class Route {
     retryPolicy = RetryPolicy(handling)
     hashPolicies = route.hashPolicies
     rewritesHost = route.rewritesHost
+    hostRewrite = route.hostRewrite.isEmpty ? nil : route.hostRewrite
+    redirect = route.redirect
     // A regular expression matches the whole path.
     let matchedLength = match.pathRegex.isEmpty ? path.utf8.count : .max
     prefixRewrite = handling.prefixRewrite.isEmpty ? nil : (matchedLength, handling.prefixRewrite)

@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulMeshRules
 import ProconsulProxySpec
 
 /// A route table, compiled and linked to one worker's clusters.
@@ -7,13 +8,15 @@ final class Router {
   private let worker: Worker
   /// There, a prefix that is rewritten to `/` leaves no `//` behind. A `service-router` replaces it literally.
   private let isAPIGateway: Bool
-  private let suppressesProxyHeaders: Bool
+  let suppressesProxyHeaders: Bool
+  private let ignoresPorts: Bool
   private var virtualHosts: [(domain: String, routes: [Route])] = []
 
   init(_ table: RouteTable, suppressesProxyHeaders: Bool = false, worker: Worker) {
     self.worker = worker
     self.suppressesProxyHeaders = suppressesProxyHeaders
     isAPIGateway = worker.configuration.snapshot.kind == ServiceKind.apiGateway
+    ignoresPorts = table.ignoresPorts
     var position = 0
     for host in table.hosts {
       var routes: [Route] = []
@@ -53,6 +56,17 @@ final class Router {
       request.path = stripsPrefix ? rest : rewrite.replacement + rest
       guard request.isWellFormedRequest else { return .reject(.malformed) }
     }
+    if let host = route.hostRewrite {
+      request.authority = host
+      guard request.isWellFormedRequest else { return .reject(.malformed) }
+    }
+    if let redirect = route.redirect {
+      guard let response = Head(redirect, of: request) else { return .reject(.malformed) }
+      info.cluster = nil
+      target.responseMutations.apply(to: response, of: info, on: worker)
+      return .respond(response)
+    }
+    if target.isInvalid { return .reject(.invalidBackend) }
     if target.appendsForwardedFor, let client = info.connection.sourceIP {
       let earlier = request.headers["x-forwarded-for"].flatMap { $0.isEmpty ? nil : $0 + "," } ?? ""
       request.headers["x-forwarded-for"] = earlier + client.description
@@ -63,13 +77,25 @@ final class Router {
 
   /// Only the routes of the most specific virtual host are considered.
   private func firstRoute(matching request: Head) -> Route? {
-    let authority = request.authority.asciiLowercased
+    var authority = (ignoresPorts ? request.host : request.authority).asciiLowercased
+    // Browsers accept the same certificate for `bank.test.`, so a wider pattern must not get that name.
+    if ignoresPorts, authority.ends(with: ".") { authority.removeLast() }
     var best: (specificity: Int, routes: [Route]) = (-1, [])
     for host in virtualHosts {
       guard let specificity = domainSpecificity(of: host.domain, for: authority) else { continue }
       if specificity > best.specificity { best = (specificity, host.routes) }
     }
     return best.routes.first { $0.matcher.matches(request) }
+  }
+}
+
+extension Head {
+  /// Nil if the request has no host, or the redirect is not valid HTTP.
+  fileprivate convenience init?(_ redirect: RouteRedirect, of request: Head) {
+    guard !request.host.isEmpty, redirect.scheme.isToken, (300..<400).contains(redirect.status) else { return nil }
+    self.init(status: redirect.status)
+    let port = redirect.port == 0 ? "" : ":\(redirect.port)"
+    headers.add("location", "\(redirect.scheme)://\(request.host)\(port)\(request.target)")
   }
 }
 

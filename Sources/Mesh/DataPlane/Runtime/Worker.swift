@@ -40,6 +40,8 @@ final class Worker {
   /// Stands in for the downstream connection of internal requests.
   let internalConnectionInfo = ConnectionInfo()
 
+  /// By the name of their route table.
+  private var routers: [String: Router] = [:]
   private var flushQueue: [Connection] = []
   private var previousRouteStats: [String: TrafficStats] = [:]
   private var problems: Set<String> = []
@@ -115,6 +117,7 @@ final class Worker {
 
   private func rebuildListeners() {
     listeners = [:]
+    routers = [:]
     upstreamRouters = [:]
     for settings in configuration.snapshot.listeners {
       let listener = Listener(settings, worker: self)
@@ -127,6 +130,16 @@ final class Worker {
       }
       reportProblem("mirror_to: \(name) is not an upstream that speaks HTTP")
     }
+  }
+
+  /// Chains that differ only in their certificates name the same table, which is compiled once.
+  func router(for http: HTTPHandling) -> Router {
+    let known = http.routes == nil ? routers[http.routeTable] : nil
+    if let known, known.suppressesProxyHeaders == http.suppressesProxyHeaders { return known }
+    let table = http.routes ?? configuration.routeTables[http.routeTable] ?? RouteTable()
+    let router = Router(table, suppressesProxyHeaders: http.suppressesProxyHeaders, worker: self)
+    if http.routes == nil { routers[http.routeTable] = router }
+    return router
   }
 
   /// Notes a part of the configuration that is ignored.

@@ -32,9 +32,11 @@ struct RoutedHosts {
   }
 }
 
+typealias MatchPrecedence = (path: Int, length: Int, method: Int, headers: Int, parameters: Int)
+
 extension ServiceRouteHTTPMatch? {
   /// The more specific match wins, regardless of entry names (Kubernetes Gateway API, "HTTPRouteRule").
-  fileprivate var precedence: (path: Int, length: Int, method: Int, headers: Int, parameters: Int) {
+  var precedence: MatchPrecedence {
     // The same as the path `/`.
     guard let self else { return (0, 1, 0, 0, 0) }
     let path = [self.pathPrefix, self.pathRegex, self.pathExact]

@@ -43,31 +43,45 @@ private struct ListenerRoute: PartRecipe {
 }
 
 /// What all ports of an API gateway share.
-private struct APIContext: Equatable {
+struct APIContext: Equatable {
   let gateway: Gateway
   let limits: RouteLimits
   let headers: ProxyHeaders
+  /// See `GatewayDetails.backendNode`.
+  let backendNode: String
 }
 
 extension ProxySnapshot {
   /// Adds the listeners of an API gateway, with the routes that the servers have bound to them.
   mutating func addAPI(of gateway: Gateway, from inputs: inout some ProxyInputs) {
     guard let entry = inputs.entry(APIGateway.self, gateway.registration.identity) else { return }
+    let details = GatewayDetails(of: entry)
+    guard details != nil || !entry.hasGatewayAPIDetails else {
+      closed.append("all listeners: the Meta of the api-gateway entry was edited, or comes from a newer controller")
+      return
+    }
     let attached = inputs.listeners(of: entry)
     let context = APIContext(
-      gateway: gateway, limits: RouteLimits(attached, defaults: entry.defaults), headers: ProxyHeaders(gateway))
+      gateway: gateway, limits: RouteLimits(attached, defaults: entry.defaults), headers: ProxyHeaders(gateway),
+      backendNode: details?.backendNode ?? "")
     problems += context.headers.problems
     for port in APIPort.all(attached, defaults: entry.tls) {
       let presented = port.certificates.compactMap { ProxyCertificate($0, of: entry, from: &inputs) }
       // Never fall back to plaintext because a certificate is missing.
       if port.namesCertificates, presented.isEmpty {
-        closed.append("port \(port.number): none of its certificates exists")
+        // A closed part would make the pods of a Kubernetes Gateway unready, with all their other ports.
+        let reason = "port \(port.number): none of its certificates exists"
+        if details == nil { closed.append(reason) } else { problems.append(reason) }
         continue
       }
       let added =
-        ServiceProtocol.hasRequests(port.protocol)
-        ? httpListeners(at: port, presented, context, from: &inputs)
-        : tcpListeners(at: port, presented, context, from: &inputs)
+        if !ServiceProtocol.hasRequests(port.protocol) {
+          tcpListeners(at: port, presented, context, from: &inputs)
+        } else if let details {
+          gatewayAPIListeners(at: port, of: details, presented, context, from: &inputs)
+        } else {
+          httpListeners(at: port, presented, context, from: &inputs)
+        }
       if added.isEmpty { continue }
       listeners += added
       certificates += presented.filter { !certificates.contains($0) }
@@ -190,12 +204,25 @@ extension ProxySnapshot {
     guard let route = port.listeners.flatMap(\.tcpRoutes).first, let service = route.services.first else { return [] }
     let source = port.secret(of: service.tls)
     let name = service.target(from: route.scope)
-    guard canServe(route.name, with: source),
-      let parts = add(name, context.limits.config(of: name), of: context.gateway, from: &inputs),
-      var chain = context.gateway.tcpChain(parts)
+    guard canServe(route.name, with: source), var chain = tcpChain(to: name, route.backend, context, from: &inputs)
     else { return [] }
     chain.tls = source.map(port.tls) ?? port.tls(presented)
     return context.gateway.listeners(name.label, port.number, [chain], readsServerName: !presented.isEmpty)
+  }
+
+  private mutating func tcpChain(
+    to service: ServiceName, _ backend: RouteDetails.Backend, _ context: APIContext,
+    from inputs: inout some ProxyInputs
+  ) -> ListenerChain? {
+    guard backend.kind == .mesh else {
+      var chain = ListenerChain()
+      chain.label = "upstream.\(service.label)"
+      chain.cluster = route(to: service, backend, context, from: &inputs).clusters.first?.name
+      return chain
+    }
+    let config = context.limits.config(of: service)
+    let parts = add(service, config, podNamespace: backend.podNamespace, of: context.gateway, from: &inputs)
+    return parts.flatMap(context.gateway.tcpChain)
   }
 
   /// Whether a route's own certificate, if it has one, can be fetched. If not, the route is recorded as closed.

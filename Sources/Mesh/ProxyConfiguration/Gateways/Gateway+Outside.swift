@@ -8,10 +8,11 @@ import ProconsulProxySpec
 extension ProxySnapshot {
   /// Adds the clusters to which the chain of a service leads.
   ///
+  /// - Parameter podNamespace: see `RouteDetails.Backend`.
   /// - Returns: the compiled chain; nil if it is unavailable or invalid.
   mutating func add(
-    _ service: ServiceName, _ config: UpstreamConfig = UpstreamConfig(), of gateway: Gateway,
-    from inputs: inout some ProxyInputs
+    _ service: ServiceName, _ config: UpstreamConfig = UpstreamConfig(), podNamespace: String = "",
+    of gateway: Gateway, from inputs: inout some ProxyInputs
   ) -> ChainParts? {
     var upstream = Upstream()
     upstream.destinationName = service.name
@@ -20,6 +21,7 @@ extension ProxySnapshot {
       guard var parts = try plan.parts(gateway.scope, from: &inputs) else { return nil }
       parts.config = config
       parts.checksAggregates = kind == ServiceKind.ingressGateway
+      if !podNamespace.isEmpty { parts.restrict(toPodsOf: podNamespace) }
       add(parts)
       return parts
     } catch {

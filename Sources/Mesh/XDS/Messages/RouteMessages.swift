@@ -12,7 +12,10 @@ extension Translation {
 
   /// By their numbers in protobuf.
   func fieldsAfterHosts(of table: RouteTable) -> Dynamic {
-    .message(["validateClusters": table.validatesClusters.map { .bool($0) }])
+    .message([
+      "validateClusters": table.validatesClusters.map { .bool($0) },
+      "ignorePortInHostMatching": .flag(table.ignoresPorts),
+    ])
   }
 
   /// - Parameter amongTokens: whether any route of the table requires a JWT.
@@ -49,6 +52,7 @@ extension ProxyRoute {
       "cluster": isPlain ? .string(clusters[0].name) : nil,
       "weightedClusters": isPlain ? nil : ["clusters": .array(shares)],
       "autoHostRewrite": .flag(rewritesHost),
+      "hostRewriteLiteral": .text(hostRewrite),
       "prefixRewrite": .text(handling.prefixRewrite),
       "timeout": handling.requestTimeout == .zero ? nil : .duration(handling.requestTimeout),
       "idleTimeout": handling.idleTimeout == .zero ? nil : .duration(handling.idleTimeout),

@@ -56,6 +56,7 @@ struct SnapshotSource: Sendable {
             var snapshot = known.snapshot
             if described?.listens == false { snapshot.listeners.removeAll { $0.direction == .inbound } }
             try await proxy.apply(snapshot)
+            if proxy.awaitsFiles { refreshAt = .now + .seconds(1) }
           }
           report = proxy.report
         } catch {
