@@ -737,7 +737,10 @@ let unitTests: [Target] = [
     ]),
   tests(
     "ProconsulKubernetesTests", at: "Tests/Unit/Kubernetes",
-    ["ConsulClient", "Model", "ProconsulCertificates", "ProconsulKubernetes", "ProconsulTestSupport"]),
+    [
+      "ConsulClient", "Model", "ProconsulCertificates", "ProconsulKubernetes", "ProconsulMeshRules",
+      "ProconsulTestSupport",
+    ]),
   tests(
     "ProconsulCLITests", at: "Tests/Unit/CLI",
     [

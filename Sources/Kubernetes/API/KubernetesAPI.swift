@@ -80,6 +80,15 @@ package struct KubernetesAPI: Sendable {
     return try await perform(request)
   }
 
+  /// Does nothing if the pod is gone.
+  func annotate(_ pod: MeshPod, _ annotations: [String: String]) async throws {
+    do {
+      try await patch(
+        "/api/v1/namespaces/\(pod.namespace)/pods/\(pod.name)",
+        ["metadata": ["annotations": Dynamic(texts: annotations)]])
+    } catch let error as ClientError where error.isNotFound {}
+  }
+
   /// Creates an object by server-side apply. Unlike a POST it names the object, so a role can allow it for some names.
   func apply(_ path: String, _ object: Dynamic) async throws {
     var request = APIRequest("PATCH", path, body: Array(object.json.utf8))

@@ -7,6 +7,7 @@ struct ManagedObjects: Sendable {
   struct Kind: Sendable {
     static let service = Kind(version: "v1", name: "Service")
     static let serviceAccount = Kind(version: "v1", name: "ServiceAccount")
+    static let secret = Kind(version: "v1", name: "Secret")
     static let endpointSlice = Kind(version: "discovery.k8s.io/v1", name: "EndpointSlice")
     static let deployment = Kind(version: "apps/v1", name: "Deployment")
 

@@ -50,6 +50,14 @@ struct CatalogPlan {
     }
   }
 
+  /// - Parameter backends: nil keeps those that are registered.
+  mutating func add(_ backends: [String: PlainBackend]?, _ placement: Placement, cluster: String) {
+    let node = placement.backendNode
+    nodeAddresses[node] = "127.0.0.1"
+    let wanted = backends?.values.flatMap { $0.instances(placement, cluster: cluster) }
+    add(wanted ?? present.values.filter { $0.node == node }, of: "the backends of Gateways")
+  }
+
   private mutating func addSidecars(
     _ pods: [MeshPod], _ index: ServiceIndex, _ presentByPod: [String?: [CatalogInstance]], cluster: String
   ) {

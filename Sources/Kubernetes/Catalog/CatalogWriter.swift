@@ -28,13 +28,16 @@ struct CatalogWriter {
     problems = ProblemLog("update the catalog for an object", logger)
   }
 
+  /// - Parameter backends: nil while the routes of Gateways are not known.
   mutating func reconcile(
-    pods: [MeshPod], services: [KubernetesService], gateways: [GatewayDefinition], sync: ServiceSync?
+    pods: [MeshPod], services: [KubernetesService], gateways: [GatewayDefinition], backends: [String: PlainBackend]?,
+    sync: ServiceSync?
   ) async throws {
     let isFresh = readAt.map { $0.duration(to: .now) < Self.rereadInterval } ?? false
     let emptyNodes = isFresh ? [] : try await read()
-    let wanted = CatalogPlan(
+    var wanted = CatalogPlan(
       pods: pods, services: services, gateways: gateways, sync: sync, present: present, cluster: cluster)
+    wanted.add(backends, placement, cluster: cluster)
     problems.report(wanted.problems)
     // One instance that the servers refuse holds up no other.
     var failures: [any Error] = []

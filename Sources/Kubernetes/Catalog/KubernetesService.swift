@@ -9,6 +9,8 @@ struct KubernetesService: Sendable, Equatable {
     let nodePort: Int
     /// A number, or the name of a container's port.
     let target: String
+    let isTCP: Bool
+    let appProtocol: String
   }
 
   let name: String
@@ -16,6 +18,8 @@ struct KubernetesService: Sendable, Equatable {
   let type: String
   /// Nil for a headless Service.
   let clusterIP: String?
+  /// One for each IP family.
+  let clusterIPs: [String]
   let ports: [Port]
   let externalIPs: [String]
   /// The addresses and names of its load balancers.
@@ -33,10 +37,12 @@ struct KubernetesService: Sendable, Equatable {
     namespace = service.namespace
     type = spec.text("type")
     clusterIP = IPAddress(spec.text("clusterIP"))?.description
+    clusterIPs = ([spec.member("clusterIP")] + spec.items("clusterIPs").dropFirst()).compactMap(\.string)
     let ports = spec.items("ports").map {
       Port(
         name: $0.text("name"), port: $0.integer("port") ?? 0, nodePort: $0.integer("nodePort") ?? 0,
-        target: $0["targetPort"]?.string ?? String($0.integer("targetPort") ?? $0.integer("port") ?? 0))
+        target: $0["targetPort"]?.string ?? String($0.integer("targetPort") ?? $0.integer("port") ?? 0),
+        isTCP: ["", "TCP"].contains($0.text("protocol")), appProtocol: $0.text("appProtocol"))
     }
     self.ports = ports
     externalIPs = spec.items("externalIPs").compactMap(\.string)
@@ -47,6 +53,8 @@ struct KubernetesService: Sendable, Equatable {
     sync = Result { () throws(ObjectProblem) in try SyncOptions(service, ports: ports) }
   }
 
+  /// `namespace/name`
+  var key: String { "\(namespace)/\(name)" }
   var clusterIPv4: String? { clusterIP?.contains(":") == false ? clusterIP : nil }
 
   func selects(_ labels: [String: String]) -> Bool {

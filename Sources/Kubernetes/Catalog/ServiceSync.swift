@@ -35,6 +35,8 @@ struct ServiceEndpoints: Sendable, Equatable {
     let address: String
     let node: String
     let isReady: Bool
+    /// Whether the slice says that it is a pod.
+    let isPod: Bool
   }
 
   /// `namespace/name`
@@ -50,7 +52,8 @@ struct ServiceEndpoints: Sendable, Equatable {
     endpoints = slice.json.items("endpoints").compactMap { endpoint in
       guard let address = endpoint.items("addresses").first?.string else { return nil }
       return Endpoint(
-        address: address, node: endpoint.text("nodeName"), isReady: endpoint["conditions"]?["ready"] != false)
+        address: address, node: endpoint.text("nodeName"), isReady: endpoint["conditions"]?["ready"] != false,
+        isPod: endpoint.member("targetRef").text("kind") == "Pod")
     }
   }
 }

@@ -83,7 +83,8 @@ package struct KubernetesController: Sendable {
     let services = ResourceCache(
       "/api/v1/services", api, changed: { for signal in [catalog, routes] { signal.raise() } },
       parse: { KubernetesService($0) })
-    let gateways = LatestValue<[GatewayDefinition]>(changed: catalog.raise)
+    let gateways = LatestValue<GatewayCatalog>(changed: catalog.raise)
+    if settings.gatewayAPI == nil { gateways.value = GatewayCatalog() }
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await pods.follow(logger: logger) }
       tasks.addTask { await services.follow(logger: logger) }
@@ -103,7 +104,7 @@ package struct KubernetesController: Sendable {
       if let workload = settings.gatewayAPI {
         let controller = GatewayController(
           workload: workload, settings: settings, pods: pods, services: services, changes: routes,
-          definitions: gateways, client: client, api: api, logger: logger)
+          catalog: gateways, client: client, api: api, logger: logger)
         tasks.addTask { await controller.run() }
       }
       // No cluster with external servers can have the default name.
@@ -151,7 +152,7 @@ package struct KubernetesController: Sendable {
 
   private func maintainCatalog(
     _ pods: ResourceCache<MeshPod>, _ services: ResourceCache<KubernetesService>,
-    _ gateways: LatestValue<[GatewayDefinition]>, _ changes: WakeSignal
+    _ gateways: LatestValue<GatewayCatalog>, _ changes: WakeSignal
   ) async {
     let slices = ResourceCache("/apis/discovery.k8s.io/v1/endpointslices", api, changed: changes.raise) {
       ServiceEndpoints($0)
@@ -182,7 +183,8 @@ package struct KubernetesController: Sendable {
         if mayHaveDepartures { departures.raise() }
         known = running
         try await writer.reconcile(
-          pods: pods, services: services, gateways: settings.gateways + (gateways.value ?? []), sync: sync)
+          pods: pods, services: services, gateways: settings.gateways + (gateways.value?.gateways ?? []),
+          backends: gateways.value?.backends, sync: sync)
       }
     }
   }
@@ -192,11 +194,7 @@ package struct KubernetesController: Sendable {
     await RetryLoop("give pods the servers' CA", logger).run(pause: Self.resyncInterval, wake: wake) {
       let authorities = try settings.injection.current().authorities
       for pod in pods.values ?? [] where !authorities.isEmpty && !["", authorities].contains(pod.authorities) {
-        let annotations = Dynamic(texts: [ProxyContainer.authorityAnnotation: authorities])
-        do {
-          try await api.patch(
-            "/api/v1/namespaces/\(pod.namespace)/pods/\(pod.name)", ["metadata": ["annotations": annotations]])
-        } catch let error as ClientError where error.isNotFound {}
+        try await api.annotate(pod, [ProxyContainer.authorityAnnotation: authorities])
       }
     }
   }

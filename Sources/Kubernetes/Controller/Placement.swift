@@ -5,6 +5,7 @@ import Model
 package struct Placement: Sendable {
   /// The prefix of an installation that has the datacenter to itself. Its names are those of consul-k8s.
   package static let usualPrefix = "consul"
+  static let backendNodePrefix = "k8s-gateway-backends"
 
   /// Begins the names of its auth method and policies. Any but the usual one is also part of the names of its nodes.
   package var prefix = usualPrefix
@@ -25,6 +26,8 @@ package struct Placement: Sendable {
   /// Clusters have nodes of the same name, and would replace each other's instances there.
   private var qualifier: String { isUsual ? "" : "-\(prefix)" }
   var syncNode: String { "k8s-sync" + qualifier }
+  /// Has the endpoints of the Services without a sidecar that routes lead to.
+  var backendNode: String { Self.backendNodePrefix + qualifier }
   /// - Parameter name: of a node of Kubernetes.
   func node(_ name: String) -> String { "\(name)\(qualifier)-virtual" }
 

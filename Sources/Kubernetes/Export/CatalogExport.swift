@@ -11,9 +11,11 @@ struct CatalogExport {
     let ports: [String: Int]
     let isHealthy: Bool
 
+    var family: String { IPAddress(address)?.isIPv4 == true ? "IPv4" : "IPv6" }
+
     /// Those on a node as `/v1/internal/ui/nodes` lists it, except for proxies and for what this cluster has registered.
     static func all(on node: Dynamic, cluster: String) -> [Instance] {
-      guard node.text("PeerName").isEmpty else { return [] }
+      guard node.text("PeerName").isEmpty, !node.text("Node").hasPrefix(Placement.backendNodePrefix) else { return [] }
       let failing = Set(node.items("Checks").filter { $0.text("Status") == "critical" }.map { $0.text("ServiceID") })
       let foreign = node.items("Services").filter {
         $0.text("Kind").isEmpty && $0.texts("Meta")[MetaKey.cluster.rawValue] != cluster
@@ -90,7 +92,13 @@ struct CatalogExport {
       return
     }
     let ports = Self.ports(of: reachable, keeping: former?.spec.items("ports") ?? [])
-    let spec: Dynamic = ["type": "ClusterIP", "ports": Self.json(ports)]
+    // kube-proxy connects a cluster IP only to endpoints of its own family.
+    let families = Set(reachable.map(\.family))
+    // The first family of a Service cannot change, so the Service is deleted now and made again in the next round.
+    if let first = former?.spec.items("ipFamilies").first?.string, !families.contains(first) { return }
+    var spec: Dynamic = ["type": "ClusterIP", "ports": Self.json(ports)]
+    spec.set("ipFamilyPolicy", families.count == 1 ? "SingleStack" : "PreferDualStack")
+    if families.count == 1 { spec.set("ipFamilies", Dynamic(texts: Array(families))) }
     services.append(KubernetesObject(["metadata": metadata, "spec": spec]))
     slices["\(namespace)/\(name)"] = slices(of: name, reachable, ports: Set(ports.keys))
   }
@@ -119,9 +127,7 @@ struct CatalogExport {
       let ports: [String: Int]
     }
     let groups = Dictionary(grouping: instances) { instance in
-      Shape(
-        family: IPAddress(instance.address)?.isIPv4 == true ? "IPv4" : "IPv6",
-        ports: instance.ports.filter { ports.contains($0.key) })
+      Shape(family: instance.family, ports: instance.ports.filter { ports.contains($0.key) })
     }
     let labels = ["kubernetes.io/service-name": service, "endpointslice.kubernetes.io/managed-by": "proconsul"]
     return groups.flatMap { shape, members in
@@ -145,7 +151,7 @@ struct CatalogExport {
 
 extension IPAddress {
   /// The API server refuses a slice with any other.
-  fileprivate var isReachableFromPods: Bool { !isLoopback && !isLinkLocal && !isUnspecified }
+  var isReachableFromPods: Bool { !isLoopback && !isLinkLocal && !isUnspecified }
 }
 
 extension String {

@@ -3,12 +3,20 @@ import ConsulClient
 import Logging
 import Model
 
+/// What the catalog needs for the Gateway API.
+struct GatewayCatalog: Sendable, Equatable {
+  var gateways: [GatewayDefinition] = []
+  /// By name.
+  var backends: [String: PlainBackend] = [:]
+}
+
 /// Runs the Gateways of the Gateway API.
 ///
-///     objects ─▶ GatewayPlan ─┬─▶ GatewayAccess, GatewayEntries ─▶ servers ─┬─▶ GatewayStatuses
-///                             └─▶ GatewayWorkload ─▶ Kubernetes ────────────┘
+///     GatewayWatches ─▶ GatewayPlan ─┬─▶ GatewayAccess, GatewayEntries, GatewayCatalog ─▶ servers ─┬─▶ GatewayStatuses
+///     GatewaySecrets ───┘            └─▶ GatewayWorkload ─▶ Kubernetes ────────────────────────────┘
 struct GatewayController: Sendable {
-  private static let plurals = ["gatewayclasses", "gateways", "referencegrants"] + RouteKind.allCases.map(\.plural)
+  /// How soon a machine that joins the mesh stops being a backend without a sidecar.
+  private static let meshPortsLifetime = Duration.seconds(30)
   /// The servers bind routes a moment after they are written, and again when the entries of their services change.
   private static let interval = Duration.seconds(5)
 
@@ -18,8 +26,7 @@ struct GatewayController: Sendable {
   let services: ResourceCache<KubernetesService>
   /// Is raised when pods or Services change, too.
   let changes: WakeSignal
-  /// For the catalog.
-  let definitions: LatestValue<[GatewayDefinition]>
+  let catalog: LatestValue<GatewayCatalog>
   let client: ConsulClient
   let api: KubernetesAPI
   let logger: Logger
@@ -27,73 +34,40 @@ struct GatewayController: Sendable {
   /// Runs until the task is cancelled. It begins anew when definitions of the API are installed or upgraded.
   func run() async {
     await RetryLoop("find the Gateway API", logger).run(pause: .zero) {
-      let versions = try await versions()
+      let versions = try await GatewayWatches.versions(api)
       await withTaskGroup(of: Void.self) { tasks in
         tasks.addTask { await maintain(versions) }
-        while (try? await Task.sleep(for: .seconds(30))) != nil, (try? await self.versions()) ?? versions == versions {}
+        while (try? await Task.sleep(for: .seconds(30))) != nil,
+          (try? await GatewayWatches.versions(api)) ?? versions == versions
+        {}
         tasks.cancelAll()
       }
     }
   }
 
-  /// The newest `group/version` that has each collection. Only classes and Gateways are required.
-  private func versions() async throws -> [String: String] {
-    var found: [String: String] = [:]
-    for version in try await api.get("/apis/\(GatewayPlan.group)")?.json.items("versions").map({
-      $0.text("groupVersion")
-    }) ?? [] {
-      let names = try await api.get("/apis/\(version)")?.json.items("resources").map { $0.text("name") } ?? []
-      for name in names where Self.plurals.contains(name) && found[name] == nil { found[name] = version }
-    }
-    guard found["gatewayclasses"] != nil, found["gateways"] != nil else {
-      throw ObjectProblem("install its custom resource definitions")
-    }
-    return found
-  }
+  private var ownership: ServiceOwnership { settings.injection.ownership }
 
-  private func maintain(_ versions: [String: String]) async {
-    let caches = Dictionary(
-      uniqueKeysWithValues: versions.map {
-        ($0, ResourceCache("/apis/\($1)/\($0)", api, changed: changes.raise) { $0 })
-      })
-    let namespaces = ResourceCache("/api/v1/namespaces", api, changed: changes.raise) { $0 }
-    let made = [ManagedObjects.Kind.serviceAccount, .deployment, .service].map {
-      ManagedObjects($0, for: "gateway", in: nil, api, changed: changes.raise)
-    }
-    let all = Array(caches.values) + [namespaces] + made.map(\.cache)
+  private func maintain(_ versions: [GatewayCollection: String]) async {
+    let watches = GatewayWatches(versions, followsAllPods: workload.allowsPlainBackends, api, changed: changes.raise)
     await withTaskGroup(of: Void.self) { tasks in
-      for cache in all { tasks.addTask { await cache.follow(logger: logger) } }
-      let ownership = settings.injection.ownership
+      tasks.addTask { await watches.follow(logger: logger) }
       var access = GatewayAccess(
         group: "The Gateway", AccessWriter(placement: ownership.placement, client: client, logger: logger))
       var entries = GatewayEntries(cluster: settings.cluster, client: client, logger: logger)
+      var secrets = GatewaySecrets(api: api)
+      var meshPorts: MeshPorts?
       await RetryLoop("apply the Gateway API", logger).run(pause: Self.interval, wake: changes) {
-        guard all.allSatisfy({ $0.values != nil }), let pods = pods.values, let services = services.values else {
-          return
-        }
-        func objects(_ plural: String) -> [KubernetesObject] { caches[plural]?.values ?? [] }
-        var inputs = GatewayPlan.Inputs(
-          backends: BackendResolver(
-            services: services, pods: pods, grants: objects("referencegrants"), ownership.placement))
-        inputs.classes = objects("gatewayclasses")
-        inputs.gateways = objects("gateways")
-        for kind in RouteKind.allCases { inputs.routes[kind] = objects(kind.plural) }
-        for namespace in namespaces.values ?? [] { inputs.namespaces[namespace.name] = namespace.labels }
-        let plan = GatewayPlan(inputs, ownership, reserved: settings.gateways.map(\.name))
-        let accepted = plan.gateways.filter { $0.refusal == nil }
-        let kept = Set(plan.gateways.filter { $0.refusal != nil }.map(\.object.key))
-        definitions.value = accepted.map(\.definition)
-        if ownership.usesACLs {
-          // A Gateway that was never accepted has no service account, and must not get permissions.
-          let running = Set((made[0].cache.values ?? []).map(GatewayWorkload.gatewayKey))
-          try await access.reconcile(
-            plan.gateways.filter { $0.refusal == nil || running.contains($0.object.key) }.map(\.definition))
-        }
+        guard var inputs = inputs(from: watches) else { return }
+        inputs.secrets = try await secrets.read(GatewayPlan.secretKeys(inputs, ownership))
+        let plan = try await plan(inputs, &meshPorts)
+        let running = plan.gateways.filter(\.isRunning)
+        catalog.value = GatewayCatalog(gateways: running.map(\.definition), backends: plan.plainBackends)
+        if ownership.usesACLs { try await access.reconcile(running.map(\.definition)) }
+        let workloadProblems = try await run(plan.gateways, watches, apiVersion: versions[.gateways] ?? "")
+        try await secrets.announce(watches.secrets.cache.values ?? [], to: inputs.meshPods)
         let statuses = GatewayStatuses(
-          entryProblems: try await entries.reconcile(plan.entries, keeping: kept),
-          workloadProblems: try await run(accepted, keeping: kept, made, apiVersion: versions["gateways"] ?? ""),
-          services: services, pods: pods,
-          now: WallClock.now())
+          entryProblems: try await entries.reconcile(running), workloadProblems: workloadProblems,
+          services: inputs.services, pods: inputs.meshPods, now: WallClock.now())
         try await publish(statuses, of: plan, versions)
         // Each round lists the entries, so many changes of pods share one.
         try await Task.sleep(for: .seconds(1))
@@ -101,37 +75,81 @@ struct GatewayController: Sendable {
     }
   }
 
-  /// - Parameter made: the service accounts, Deployments and Services.
+  /// Nil until every list is complete.
+  private func inputs(from watches: GatewayWatches) -> GatewayInputs? {
+    guard var inputs = watches.inputs, let pods = pods.values, let services = services.values else { return nil }
+    inputs.meshPods = pods
+    inputs.services = services
+    inputs.settings = workload
+    inputs.installation = api.namespace
+    inputs.reservedNames = settings.gateways.map(\.name)
+    return inputs
+  }
+
+  private typealias MeshPorts = (all: Set<ServiceAddress>, readAt: ContinuousClock.Instant)
+
+  /// Reads the whole catalog only if a backend without a sidecar is outside the cluster.
+  private func plan(_ inputs: GatewayInputs, _ meshPorts: inout MeshPorts?) async throws -> GatewayPlan {
+    var inputs = inputs
+    if meshPorts.map({ $0.readAt.duration(to: .now) > Self.meshPortsLifetime }) ?? true {
+      let plan = GatewayPlan(inputs, ownership)
+      guard plan.plainBackends.values.contains(where: \.leavesCluster) else { return plan }
+      let everywhere = ownership.placement.client(client, in: ownership.placement.home.allNamespaces)
+      let nodes = try await everywhere.perform(APIRequest("GET", "/v1/internal/ui/nodes")).json().array ?? []
+      meshPorts = (Set(nodes.flatMap(GuardedAddresses.meshPorts)), .now)
+    }
+    inputs.meshPorts = meshPorts?.all ?? []
+    return GatewayPlan(inputs, ownership)
+  }
+
   /// - Returns: problems by the key of the Gateway.
-  private func run(
-    _ gateways: [PlannedGateway], keeping kept: Set<String>, _ made: [ManagedObjects], apiVersion: String
-  ) async throws -> [String: String] {
-    let workloads = gateways.map {
-      GatewayWorkload(gateway: $0, settings: workload, injection: settings.injection, apiVersion: apiVersion)
-    }
+  private func run(_ gateways: [PlannedGateway], _ watches: GatewayWatches, apiVersion: String) async throws
+    -> [String: String]
+  {
+    let all = gateways.map { GatewayWorkload(gateway: $0, injection: settings.injection, apiVersion: apiVersion) }
+    let refused = Set(gateways.filter { $0.refusal != nil }.map(\.object.key))
     var problems: [String: String] = [:]
-    for (objects, part) in zip(made, [\GatewayWorkload.account, \.deployment, \.service]) {
-      let refused = try await objects.reconcile(workloads.map { $0[keyPath: part] }) {
-        kept.contains(GatewayWorkload.gatewayKey(of: $0))
-      }
-      for workload in workloads where problems[workload.gateway.object.key] == nil {
-        problems[workload.gateway.object.key] = refused[workload[keyPath: part].key]
+    func write(
+      _ part: (GatewayWorkload) -> KubernetesObject, of workloads: [GatewayWorkload], to objects: ManagedObjects,
+      keeping kept: Set<String>
+    ) async throws {
+      let wanted = workloads.map(part)
+      let failures = try await objects.reconcile(wanted) { kept.contains(GatewayWorkload.gatewayKey(of: $0)) }
+      for (key, object) in zip(workloads.map(\.gateway.object.key), wanted) where problems[key] == nil {
+        problems[key] = failures[object.key]
       }
     }
+    let accepted = all.filter { $0.gateway.refusal == nil }
+    try await write(\.account, of: accepted, to: watches.accounts, keeping: refused)
+    try await write(\.secret, of: all.filter(\.gateway.isRunning), to: watches.secrets, keeping: [])
+    try await write(\.deployment, of: accepted, to: watches.deployments, keeping: refused)
+    try await write(\.service, of: accepted, to: watches.services, keeping: refused)
     return problems
   }
 
-  private func publish(_ statuses: GatewayStatuses, of plan: GatewayPlan, _ versions: [String: String]) async throws {
-    func publish(_ status: Dynamic?, of object: KubernetesObject, in plural: String) async throws {
+  private func publish(_ statuses: GatewayStatuses, of plan: GatewayPlan, _ versions: [GatewayCollection: String])
+    async throws
+  {
+    // A status that the API server refuses holds up no other.
+    var failure: (any Error)?
+    func publish(_ status: Dynamic?, of object: KubernetesObject, in collection: GatewayCollection) async throws {
       guard let status, !object.status.includes(status) else { return }
       let namespace = object.namespace.isEmpty ? "" : "/namespaces/\(object.namespace)"
-      try await api.publish(
-        status, of: object, at: "/apis/\(versions[plural] ?? "")\(namespace)/\(plural)/\(object.name)")
+      do {
+        try await api.publish(
+          status, of: object,
+          at: "/apis/\(versions[collection] ?? "")\(namespace)/\(collection.rawValue)/\(object.name)")
+      } catch ClientError.unexpectedStatus(let code, let reason) where code < 500 {
+        failure = ObjectProblem("the status of \(object.key) was refused: \(reason)")
+      }
     }
-    for (object, accepted) in plan.classes {
-      try await publish(statuses.status(of: object, accepted: accepted), of: object, in: "gatewayclasses")
+    for own in plan.classes {
+      try await publish(statuses.status(of: own.object, accepted: own.accepted), of: own.object, in: .classes)
     }
-    for gateway in plan.gateways { try await publish(statuses.status(of: gateway), of: gateway.object, in: "gateways") }
-    for route in plan.routes { try await publish(statuses.status(of: route), of: route.object, in: route.kind.plural) }
+    for gateway in plan.gateways { try await publish(statuses.status(of: gateway), of: gateway.object, in: .gateways) }
+    for route in plan.routes {
+      try await publish(statuses.status(of: route), of: route.object, in: route.kind.collection)
+    }
+    if let failure { throw failure }
   }
 }

@@ -1,6 +1,14 @@
 import ConsulClient
 import Logging
 import Model
+import ProconsulMeshRules
+
+struct PlannedEntry {
+  let wanted: ConfigEntry
+  /// What is written if the servers refuse the wanted entry. Neither the former rules of a route nor wider routes may get its
+  /// requests.
+  var fallback: ConfigEntry?
+}
 
 /// Makes the config entries of a `GatewayPlan`.
 struct GatewayEntries {
@@ -18,23 +26,26 @@ struct GatewayEntries {
     self.logger = logger
   }
 
-  /// - Parameter kept: the keys of the Gateways whose entries stay as they are.
   /// - Returns: why entries are not in effect, by name.
-  mutating func reconcile(_ wanted: [ConfigEntry], keeping kept: Set<String>) async throws -> [String: String] {
+  mutating func reconcile(_ gateways: [PlannedGateway]) async throws -> [String: String] {
     var stored: [String: ConfigEntry] = [:]
     for kind in Self.kinds {
       for entry in try await client.configEntries.list(kind.rawValue) { stored[entry.key] = entry }
     }
     var problems: [String: String] = [:]
-    for entry in wanted {
-      do {
-        problems[entry.name] = try await write(entry, over: stored.removeValue(forKey: entry.key))
-      } catch ClientError.unexpectedStatus(_, let reason) {
-        problems[entry.name] = reason
+    for gateway in gateways {
+      let entries = gateway.entries
+      // Our routes would attach to somebody else's gateway of that name.
+      if let problem = foreignOwnership(of: stored[ConfigEntry(APIGateway(name: gateway.definition.name)).key]) {
+        for entry in entries { problems[entry.wanted.name] = problem }
+        continue
+      }
+      for entry in entries {
+        let present = stored.removeValue(forKey: entry.wanted.key)
+        problems[entry.wanted.name] = try await write(entry, of: gateway.object.key, over: present)
       }
     }
-    for entry in stored.values
-    where entry.record.meta[.cluster] == cluster && !kept.contains(entry.record.meta[EntryPlan.resourceKey] ?? "") {
+    for entry in stored.values where entry.record.meta[.cluster] == cluster {
       _ = try await client.configEntries.delete(entry.kind.rawValue, entry.name, ifIndex: entry.modifyIndex)
       written[entry.key] = nil
       logger.info("deleted a config entry", metadata: ["entry": "\(entry.key)"])
@@ -42,34 +53,51 @@ struct GatewayEntries {
     return problems
   }
 
-  /// - Returns: why it is not in effect.
-  private mutating func write(_ entry: ConfigEntry, over present: ConfigEntry?) async throws -> String? {
-    if let present, present.record.meta[.cluster] != cluster {
-      return "the entry \(entry.key) was not written from this cluster; delete it"
+  private func foreignOwnership(of entry: ConfigEntry?) -> String? {
+    guard let entry, entry.record.meta[.cluster] != cluster else { return nil }
+    return "the config entry \(entry.key) was not written from this cluster; delete it, or choose another name"
+  }
+
+  /// - Parameter gateway: the key of its Gateway.
+  /// - Returns: why the wanted entry is not in effect.
+  private mutating func write(_ entry: PlannedEntry, of gateway: String, over present: ConfigEntry?) async throws
+    -> String?
+  {
+    if let problem = foreignOwnership(of: present) { return problem }
+    do {
+      try await write(entry.wanted, of: gateway, over: present)
+    } catch ClientError.unexpectedStatus(let code, let reason) {
+      // An election gives status 500 just as an invalid entry does, and must close no route.
+      let isInvalid = code == 413 || (try? marked(entry.wanted, of: gateway).prepared(in: .default)) == nil
+      if isInvalid, let fallback = entry.fallback { try? await write(fallback, of: gateway, over: present) }
+      return reason
     }
-    if let present, let last = written[entry.key], last.entry == entry, last.hash == present.record.common.hash {
-      return (present.record as? any StatusRecord)?.status.conditions.first {
-        $0.type != "Conflicted" && $0.status == "False"
-      }?.message
-    }
-    if entry.as(HTTPRoute.self)?.rules.flatMap(\.services).contains(where: { $0.name == RouteTranslation.deadEnd })
-      == true
-    {
-      // Servers bind a route only if all its services speak HTTP.
-      var defaults = ServiceDefaults(name: RouteTranslation.deadEnd)
-      defaults.protocol = "http"
-      _ = try await client.configEntries.write(ConfigEntry(defaults), ifIndex: 0)
-    }
-    var marked = entry
-    marked.record.common.meta[MetaKey.externalSource.rawValue] = "kubernetes"
-    marked.record.common.meta[MetaKey.cluster.rawValue] = cluster
+    // Gateways serve HTTP routes whether or not the servers have bound them.
+    guard let present, present.kind != .httpRoute, isCurrent(entry.wanted, present) else { return nil }
+    let conditions = (present.record as? any StatusRecord)?.status.conditions
+    return conditions?.first { $0.type != "Conflicted" && $0.status == "False" }?.message
+  }
+
+  private func isCurrent(_ entry: ConfigEntry, _ present: ConfigEntry) -> Bool {
+    written[entry.key].map { $0.entry == entry && $0.hash == present.record.common.hash } ?? false
+  }
+
+  private func marked(_ entry: ConfigEntry, of gateway: String) -> ConfigEntry {
+    var entry = entry
+    entry.record.common.meta[EntryPlan.resourceKey] = gateway
+    entry.record.common.meta[MetaKey.externalSource.rawValue] = "kubernetes"
+    entry.record.common.meta[MetaKey.cluster.rawValue] = cluster
+    return entry
+  }
+
+  private mutating func write(_ entry: ConfigEntry, of gateway: String, over present: ConfigEntry?) async throws {
+    if let present, isCurrent(entry, present) { return }
     // Without an index: the servers change it with each status.
-    _ = try await client.configEntries.write(marked, ifIndex: present == nil ? 0 : nil)
+    _ = try await client.configEntries.write(marked(entry, of: gateway), ifIndex: present == nil ? 0 : nil)
     written[entry.key] = (
       entry, try await client.configEntries.read(entry.kind.rawValue, entry.name).record.common.hash
     )
     logger.info("wrote a config entry", metadata: ["entry": "\(entry.key)"])
-    return nil
   }
 }
 

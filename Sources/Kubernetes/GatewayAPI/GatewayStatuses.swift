@@ -17,20 +17,24 @@ struct GatewayStatuses {
 
   func status(of gateway: PlannedGateway) -> Dynamic {
     let object = gateway.object
-    let isPartial = gateway.listeners.contains { $0.problem != nil }
+    let problems = gateway.listenerProblems
     let accepted =
       gateway.refusal
-      ?? Condition(type: "Accepted", isTrue: true, reason: isPartial ? "ListenersNotValid" : "Accepted", message: "")
+      ?? Condition(
+        type: "Accepted", isTrue: true, reason: problems.isEmpty ? "Accepted" : "ListenersNotValid", message: problems)
     let own = services.first { $0.namespace == object.namespace && $0.name == object.name }
     let addresses = workloadProblems[object.key] == nil && gateway.refusal == nil ? own?.addresses ?? [] : []
-    let programmed = programmed(gateway, hasAddress: !addresses.isEmpty)
+    let running = programmed(gateway)
+    let programmed =
+      running.isTrue && addresses.isEmpty
+      ? .failed("Programmed", "AddressNotAssigned", "its Service has no load balancer yet") : running
     let listeners: [Dynamic] = gateway.listeners.map { listener in
       let former = object.status.items("listeners").first { $0.text("name") == listener.name } ?? .null
       return [
         "name": .string(listener.name), "attachedRoutes": Dynamic(integer: listener.attachedRoutes),
         "supportedKinds": .array(
           listener.supportedKinds.map { ["group": .string(GatewayPlan.group), "kind": .string($0.rawValue)] }),
-        "conditions": Self.conditions(of: listener, gateway: programmed).json(
+        "conditions": Self.conditions(of: listener, gateway: running).json(
           replacing: former, generation: object.generation, now: now),
       ]
     }
@@ -42,19 +46,21 @@ struct GatewayStatuses {
     ]
   }
 
-  private func programmed(_ gateway: PlannedGateway, hasAddress: Bool) -> Condition {
+  /// Regardless of its address.
+  private func programmed(_ gateway: PlannedGateway) -> Condition {
     if let problem = gateway.refusal?.message ?? workloadProblems[gateway.object.key]
       ?? entryProblems[gateway.definition.name]
     {
       return .failed("Programmed", "Invalid", problem)
     }
+    if gateway.listeners.allSatisfy({ $0.problem != nil }) {
+      return .failed("Programmed", "Invalid", gateway.listenerProblems)
+    }
     let isRunning = pods.contains {
       $0.namespace == gateway.object.namespace && $0.gatewayAccount == gateway.definition.account
         && $0.readiness.isReady
     }
-    guard isRunning else { return .failed("Programmed", "Pending", "no pod of the gateway is ready") }
-    return hasAddress
-      ? .met("Programmed") : .failed("Programmed", "AddressNotAssigned", "its Service has no load balancer yet")
+    return isRunning ? .met("Programmed") : .failed("Programmed", "Pending", "no pod of the gateway is ready")
   }
 
   private static func conditions(of listener: GatewayListener, gateway: Condition) -> [Condition] {
@@ -62,11 +68,13 @@ struct GatewayStatuses {
       if let problem = listener.problem { .failed("Programmed", "Invalid", problem.message) } else if gateway.isTrue {
         gateway
       } else { .failed("Programmed", "Pending", gateway.message) }
-    let resolved: Condition =
-      listener.allowsUnsupportedKinds
-      ? .failed("ResolvedRefs", "InvalidRouteKinds", "it allows a kind of route that it cannot serve")
-      : .met("ResolvedRefs")
-    let usual = [.met("Accepted"), .failed("Conflicted", "NoConflicts", ""), resolved, programmed]
+    let accepted: Condition =
+      if let problem = listener.problem, !listener.isAccepted {
+        .failed("Accepted", problem.reason, problem.message)
+      } else { .met("Accepted") }
+    let usual = [
+      accepted, .failed("Conflicted", "NoConflicts", ""), listener.unresolved ?? .met("ResolvedRefs"), programmed,
+    ]
     return usual.map { $0.type == listener.problem?.type ? listener.problem ?? $0 : $0 }
   }
 
@@ -83,9 +91,12 @@ struct GatewayStatuses {
           names.compactMap { entryProblems[$0] }.first.map { .failed("Accepted", "ConsulAgentError", $0) }
             ?? .met("Accepted")
         }
+      let conditions = [
+        accepted, route.unresolved ?? .met("ResolvedRefs"), accepted.isTrue ? route.partiallyInvalid : nil,
+      ]
       return [
         "parentRef": parent.reference, "controllerName": .string(GatewayPlan.controllerName),
-        "conditions": [accepted, route.unresolved ?? .met("ResolvedRefs")].json(
+        "conditions": conditions.compactMap(\.self).json(
           replacing: former, generation: route.object.generation, now: now),
       ]
     }

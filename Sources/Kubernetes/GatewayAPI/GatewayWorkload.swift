@@ -6,20 +6,30 @@ package struct GatewayWorkloadSettings: Sendable {
   package var replicas = 1
   /// The proxy's `resources`.
   package var resources: Dynamic = [:]
+  /// Whether routes may lead to endpoints without a sidecar.
+  package var allowsPlainBackends = false
+  /// The GatewayClassConfig that has changed these settings.
+  var configName: String?
+  var nodeSelector: [String: String] = [:]
+  var tolerations: [Dynamic] = []
+  /// The annotations of a Gateway that its Service gets, too.
+  var copiedAnnotations: [String] = []
 
   package init() {}
 }
 
-/// The service account, Deployment and Service of a Gateway. The webhook completes its pods.
+/// The service account, Secret, Deployment and Service of a Gateway. The webhook completes its pods.
 struct GatewayWorkload {
   private static let label = Annotations.prefix + "gateway"
+  /// On the service account: `GatewayWorkloadSettings.configName`.
+  static let configAnnotation = Annotations.prefix + "gateway-class-config"
 
   let gateway: PlannedGateway
-  let settings: GatewayWorkloadSettings
   let injection: InjectionSettings
   /// Of the Gateway.
   let apiVersion: String
 
+  private var settings: GatewayWorkloadSettings { gateway.settings }
   private var selector: [String: String] { [Self.label: gateway.object.name] }
   private var infrastructure: Dynamic { gateway.object.spec.member("infrastructure") }
   private var labels: [String: String] {
@@ -31,10 +41,10 @@ struct GatewayWorkload {
   /// The key of the Gateway that an object was made for.
   static func gatewayKey(of object: KubernetesObject) -> String { "\(object.namespace)/\(object.labels[label] ?? "")" }
 
-  private func object(_ name: String, spec: Dynamic?) -> KubernetesObject {
+  private func object(_ name: String, annotations: [String: String] = [:], spec: Dynamic? = nil) -> KubernetesObject {
     let metadata: Dynamic = [
       "name": .string(name), "namespace": .string(gateway.object.namespace), "labels": Dynamic(texts: labels),
-      "annotations": Dynamic(texts: infrastructure.texts("annotations")),
+      "annotations": Dynamic(texts: annotations.merging(infrastructure.texts("annotations")) { $1 }),
       "ownerReferences": [gateway.object.ownerReference(apiVersion: apiVersion, kind: "Gateway")],
     ]
     var json: Dynamic = ["metadata": metadata]
@@ -42,31 +52,40 @@ struct GatewayWorkload {
     return KubernetesObject(json)
   }
 
-  var account: KubernetesObject { object(gateway.definition.account, spec: nil) }
+  var account: KubernetesObject {
+    object(gateway.definition.account, annotations: settings.configName.map { [Self.configAnnotation: $0] } ?? [:])
+  }
+
+  /// A copy of the certificates of all listeners. The pods mount only this Secret, so they stay when listeners change, and
+  /// certificates can come from other namespaces. It lacks the Gateway's annotations, by which other controllers replicate Secrets.
+  var secret: KubernetesObject {
+    var metadata = object(gateway.definition.account).json.member("metadata")
+    metadata.set("annotations", nil)
+    metadata.set("labels", Dynamic(texts: selector))
+    return KubernetesObject(["metadata": metadata, "data": Dynamic(texts: gateway.certificateFiles)])
+  }
 
   var service: KubernetesObject {
     let ports: [Dynamic] = gateway.ports.map {
-      ["name": .string("port-\($0)"), "port": Dynamic(integer: $0), "protocol": "TCP"]
+      [
+        "name": .string("port-\($0)"), "port": Dynamic(integer: $0), "targetPort": Dynamic(integer: $0),
+        "protocol": "TCP",
+      ]
     }
     return object(
       gateway.object.name,
+      annotations: gateway.object.annotations.filter { settings.copiedAnnotations.contains($0.key) },
       spec: ["type": .string(settings.serviceType), "selector": Dynamic(texts: selector), "ports": .array(ports)])
   }
 
   var deployment: KubernetesObject {
-    let mounts: [Dynamic] = gateway.secrets.enumerated().map {
-      [
-        "name": .string("certificate-\($0)"), "mountPath": .string("\(PlannedGateway.certificateFolder)/\($1)"),
-        "readOnly": true,
-      ]
-    }
-    // A Secret that is missing closes its own port, and no other.
-    let volumes: [Dynamic] = gateway.secrets.enumerated().map {
-      ["name": .string("certificate-\($0)"), "secret": ["secretName": .string($1), "optional": true]]
-    }
+    let mount: Dynamic = [
+      "name": "certificates", "mountPath": .string(PlannedGateway.certificateFolder), "readOnly": true,
+    ]
+    let volume: Dynamic = ["name": "certificates", "secret": ["secretName": .string(gateway.definition.account)]]
     var container: Dynamic = [
       "name": "gateway", "image": .string(injection.image), "resources": settings.resources,
-      "volumeMounts": .array(mounts),
+      "volumeMounts": [mount],
       "terminationMessagePolicy": "FallbackToLogsOnError",
       // Until the Service no longer leads here.
       "lifecycle": ["preStop": ["sleep": ["seconds": 5]]],
@@ -86,7 +105,8 @@ struct GatewayWorkload {
       "spec": [
         "serviceAccountName": .string(gateway.definition.account), "automountServiceAccountToken": false,
         "enableServiceLinks": false,
-        "securityContext": security, "containers": [container], "volumes": .array(volumes),
+        "securityContext": security, "containers": [container], "volumes": [volume],
+        "nodeSelector": Dynamic(texts: settings.nodeSelector), "tolerations": .array(settings.tolerations),
       ],
     ]
     return object(

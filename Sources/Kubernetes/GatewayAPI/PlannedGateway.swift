@@ -1,57 +1,140 @@
 import Model
+import ProconsulMeshRules
 
 /// A Gateway of one of our classes, and what stands for it at the servers.
 struct PlannedGateway {
   static let certificateFolder = "/consul/certificates"
+  /// The API server's limit on the data of a Secret, in bytes.
+  private static let certificatesSizeMax = 1 << 20
 
   let object: KubernetesObject
   let definition: GatewayDefinition
+  let settings: GatewayWorkloadSettings
   var listeners: [GatewayListener]
-  /// Why it is not accepted. What was made for it before then stays, so that a mistake releases no load balancer.
-  var refusal: Condition?
+  var routeEntries: [PlannedEntry] = []
+  /// Why it is not accepted. Its Deployment and Service then stay as they are, so that a mistake releases no load balancer.
+  private(set) var refusal: Condition?
+  /// Whether it has permissions, config entries and certificates. These stay current even if it is refused after its start.
+  /// Otherwise its owner could keep a revoked grant in force by making a mistake on purpose.
+  private(set) var isRunning = false
+  private let backendNode: String
 
-  init(_ object: KubernetesObject, _ ownership: ServiceOwnership) {
+  /// - Parameter takenNames: those of older gateways in the catalog.
+  init(
+    _ object: KubernetesObject, of ownClass: PlannedClass, _ inputs: GatewayInputs, _ ownership: ServiceOwnership,
+    takenNames: Set<String>
+  ) {
     self.object = object
+    settings = ownClass.settings
+    backendNode = settings.allowsPlainBackends ? ownership.placement.backendNode : ""
     // Mirrored namespaces keep their gateways apart, although all are in the default namespace.
     let isQualified = !ownership.placement.scope(of: object.namespace).isDefaultNamespace
     definition = GatewayDefinition(
       kind: ServiceKind.apiGateway, name: isQualified ? "\(object.name)-\(object.namespace)" : object.name,
-      object: object.name,
-      namespace: object.namespace)
-    listeners = object.spec.items("listeners").map { GatewayListener($0, in: object.namespace) }
-    for (index, listener) in listeners.enumerated()
-    where listeners.contains(where: { $0.port == listener.port && $0.protocol != listener.protocol }) {
-      listeners[index].problem = Condition(
-        type: "Conflicted", isTrue: true, reason: "ProtocolConflict",
-        message: "the listeners of port \(listener.port) differ in their protocols")
+      object: object.name, namespace: object.namespace)
+    listeners = object.spec.items("listeners").map { GatewayListener($0, of: object, inputs) }
+    markConflicts()
+    limitCertificates()
+    if let problem = nameProblem(ownership, takenNames) {
+      refusal = .failed("Accepted", "Invalid", problem)
+      return
     }
-    let other =
-      object.spec.firstMember(besides: ["gatewayClassName", "listeners", "infrastructure"])
-      ?? object.spec.member("infrastructure").firstMember(besides: ["labels", "annotations"]).map {
-        "infrastructure." + $0
+    let account = inputs.accounts[object.key]
+    refusal = specProblem(ownClass, account: account)
+    isRunning = refusal == nil || account != nil
+  }
+
+  private mutating func markConflicts() {
+    let supported = listeners.enumerated().filter { $0.element.routeKind != nil }
+    for (index, listener) in supported {
+      let others = supported.filter { $0.offset != index && $0.element.port == listener.port }.map(\.element)
+      func conflict(_ reason: String, _ what: String) -> Condition {
+        Condition(
+          type: "Conflicted", isTrue: true, reason: reason,
+          message: "another listener of port \(listener.port) has \(what)")
       }
-    if !ownership.namespaces.isEmpty, !ownership.namespaces.contains(object.namespace) {
-      refusal = .failed("Accepted", "Invalid", "the namespace \(object.namespace) is not among the mesh's")
-    } else if !object.name.isServiceName || definition.name == "consul" {
-      refusal = .failed(
-        "Accepted", "Invalid",
-        "its name becomes that of a Service, so it has no dots, begins with a letter, and is not consul")
-    } else if let other {
-      refusal = .failed(
-        "Accepted", other == "addresses" ? "UnsupportedAddress" : "Invalid", "spec.\(other) is not supported")
-    } else if ports.isEmpty {
-      refusal = .failed("Accepted", "ListenersNotValid", "no listener can be served")
+      if others.contains(where: { $0.protocol != listener.protocol }) {
+        listeners[index].problem = conflict("ProtocolConflict", "a different protocol")
+      } else if others.contains(where: { $0.hostname == listener.hostname }) {
+        listeners[index].problem = conflict("HostnameConflict", "the same host name")
+      }
     }
   }
 
+  private mutating func limitCertificates() {
+    var room = Self.certificatesSizeMax
+    for (index, listener) in listeners.enumerated() where listener.problem == nil {
+      let size = listener.certificates.reduce(0) { $0 + $1.size }
+      if size <= room {
+        room -= size
+      } else {
+        listeners[index].problem = .unresolved(
+          "InvalidCertificateRef", "the certificates of all listeners exceed 1 MiB; move some to another Gateway")
+      }
+    }
+  }
+
+  private func nameProblem(_ ownership: ServiceOwnership, _ takenNames: Set<String>) -> String? {
+    if !ownership.namespaces.isEmpty, !ownership.namespaces.contains(object.namespace) {
+      return "the namespace \(object.namespace) is not among the mesh's"
+    }
+    if !object.name.isServiceName || definition.name == "consul" {
+      return "its name becomes that of a Service, so it has no dots, begins with a letter, and is not consul"
+    }
+    return takenNames.contains(definition.name)
+      ? "an older gateway has the name \(definition.name) in the catalog" : nil
+  }
+
+  /// - Parameter account: nil if the Gateway has never been started.
+  private func specProblem(_ ownClass: PlannedClass, account: KubernetesObject?) -> Condition? {
+    if !ownClass.accepted.isTrue { return ownClass.accepted }
+    // The chart's settings could turn an internal Service into a public one.
+    if ownClass.hasLostConfig, let former = account?.annotations[GatewayWorkload.configAnnotation] {
+      return .failed(
+        "Accepted", "InvalidParameters",
+        "the GatewayClassConfig \(former) is gone; remove the parametersRef of the class to use the chart's settings")
+    }
+    var known = ["gatewayClassName", "listeners", "infrastructure", "tls"]
+    if ["", "None"].contains(object.spec.member("allowedListeners").member("namespaces").text("from")) {
+      known.append("allowedListeners")
+    }
+    let unknown =
+      object.spec.members(besides: known)
+      + object.spec.member("infrastructure").members(besides: ["labels", "annotations"]).map { "infrastructure." + $0 }
+      + object.spec.member("tls").members(besides: ["frontend"]).map { "tls." + $0 }
+    if let field = unknown.first {
+      let reasons = ["addresses": "UnsupportedAddress", "infrastructure.parametersRef": "InvalidParameters"]
+      return .failed("Accepted", reasons[field] ?? "Invalid", "spec.\(field) is not supported")
+    }
+    return ports.isEmpty ? .failed("Accepted", "ListenersNotValid", listenerProblems) : nil
+  }
+
+  /// "" if all listeners are served.
+  var listenerProblems: String {
+    listeners.compactMap { listener in listener.problem.map { "listener \(listener.name): \($0.message)" } }
+      .joined(separator: "; ")
+  }
+
   private var served: [GatewayListener] { listeners.filter { $0.problem == nil } }
-  var ports: [Int] { Set(served.map(\.port)).sorted() }
-  var secrets: [String] { Set(served.flatMap(\.certificates)).sorted() }
+  /// Those of its Service. A listener that waits for its Secret has its port already.
+  var ports: [Int] { Set(listeners.filter(\.isAccepted).map(\.port)).sorted() }
+
+  /// The content of `certificateFolder` in Base64, by file name.
+  var certificateFiles: [String: String] {
+    var files: [String: String] = [:]
+    for (name, certificate) in served.flatMap({ zip($0.certificateNames, $0.certificates) }) {
+      files[name + ".crt"] = certificate.chain
+      files[name + ".key"] = certificate.key.revealed
+    }
+    return files
+  }
+
+  // MARK: Config entries
 
   /// An entry has one host name for a port: that of all its listeners, or else `*`.
   func hostname(of port: Int) -> String {
     let names = Set(served.filter { $0.port == port }.map(\.hostname))
-    return names.count == 1 ? names.first ?? "*" : "*"
+    return names.count == 1 ? names.first ?? HostPattern.any : HostPattern.any
   }
 
   /// The entry's listener for a port.
@@ -63,32 +146,51 @@ struct PlannedGateway {
     return reference
   }
 
-  /// Certificates stay in files, so the controller needs no access to Secrets, and no key is stored at the servers.
-  var entries: [ConfigEntry] {
-    func name(of secret: String) -> String { "\(definition.name).\(secret)" }
-    let certificates = secrets.map { secret in
-      var entry = FileSystemCertificate(name: name(of: secret))
-      entry.certificate = "\(Self.certificateFolder)/\(secret)/tls.crt"
-      entry.privateKey = "\(Self.certificateFolder)/\(secret)/tls.key"
+  /// In an order in which they can be written. Certificates stay in files, so that no key is stored at the servers.
+  var entries: [PlannedEntry] {
+    guard isRunning, !served.isEmpty else { return [] }
+    let certificates = served.flatMap(\.certificateNames).map { name in
+      var entry = FileSystemCertificate(name: entryName(ofCertificate: name))
+      entry.certificate = "\(Self.certificateFolder)/\(name).crt"
+      entry.privateKey = "\(Self.certificateFolder)/\(name).key"
       return ConfigEntry(entry)
     }
     var gateway = APIGateway(name: definition.name)
-    gateway.listeners = ports.map { port in
-      let merged = served.filter { $0.port == port }
-      var listener = APIGatewayListener()
-      listener.name = reference(to: port).sectionName
-      listener.port = port
-      listener.protocol = merged.first?.routeKind == .tcp ? "tcp" : "http"
-      if listener.protocol == "http", hostname(of: port) != "*" { listener.hostname = hostname(of: port) }
-      var seen: Set<String> = []
-      listener.tls.certificates = merged.flatMap(\.certificates).filter { seen.insert($0).inserted }.map { secret in
-        var reference = ResourceReference()
-        reference.kind = FileSystemCertificate.kind.rawValue
-        reference.name = name(of: secret)
-        return reference
-      }
+    gateway.listeners = Set(served.map(\.port)).sorted().map(entryListener)
+    details.store(in: &gateway)
+    return (certificates + [ConfigEntry(gateway)]).map { PlannedEntry(wanted: $0) } + routeEntries
+  }
+
+  private func entryName(ofCertificate name: String) -> String { "\(definition.name).\(name)" }
+
+  private func entryListener(at port: Int) -> APIGatewayListener {
+    let merged = served.filter { $0.port == port }
+    assert(Set(merged.map(\.certificates.isEmpty)).count == 1, "a port is served either with TLS or without")
+    var listener = APIGatewayListener()
+    listener.name = reference(to: port).sectionName
+    listener.port = port
+    listener.protocol = merged.first?.routeKind == .tcp ? "tcp" : "http"
+    if listener.protocol == "http", hostname(of: port) != HostPattern.any { listener.hostname = hostname(of: port) }
+    listener.tls.certificates = merged.flatMap(\.certificateNames).map { name in
+      var reference = ResourceReference()
+      reference.kind = FileSystemCertificate.kind.rawValue
+      reference.name = entryName(ofCertificate: name)
+      return reference
+    }
+    return listener
+  }
+
+  /// It also has the listeners that are not served, so that wider ones do not get their hosts.
+  private var details: GatewayDetails {
+    var details = GatewayDetails()
+    details.backendNode = backendNode
+    details.listeners = listeners.filter { $0.routeKind == .http || $0.hostname != HostPattern.any }.map { own in
+      var listener = GatewayDetails.Listener()
+      listener.port = own.port
+      listener.hostname = own.hostname
+      if own.problem == nil { listener.certificates = own.certificateNames.map(entryName) }
       return listener
     }
-    return certificates + [ConfigEntry(gateway)]
+    return details
   }
 }

@@ -47,6 +47,13 @@ struct CatalogExportTests {
     #expect(Array(next.problems.keys) == ["my-db"])
   }
 
+  @Test func aServiceIsMadeAgainWhenItsInstancesChangeTheirIPFamily() {
+    let moved = [instance("db", "2001:db8::1")]
+    let deletion = export(moved, after: export([instance()]))
+    #expect(deletion.services.isEmpty)
+    #expect(export(moved, after: deletion).services.map { $0.spec.items("ipFamilies") } == [["IPv6"]])
+  }
+
   @Test func slicesAreSplitByPortFamilyAndSize() {
     let many = (0..<1001).map { instance("db", "10.1.\($0 / 250).\($0 % 250)") }
     let slices = Array(export(many + [instance(port: 1), instance("db", "2001:db8::1")]).slices.values.joined())

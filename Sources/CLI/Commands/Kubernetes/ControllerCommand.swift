@@ -48,6 +48,8 @@ enum ControllerCommand {
   private static let gatewayReplicas = Flag<Int>.int("gateway-replicas", default: 1, "Number of pods of each.")
   private static let gatewayResources = Flag.string(
     "gateway-resources", default: "{}", "resources of those pods, as JSON.")
+  private static let plainBackends = Flag.bool(
+    "gateway-backends-without-sidecar", "Let routes lead to Services without a sidecar, without mutual TLS.")
 
   static var command: Command {
     Command(
@@ -63,7 +65,7 @@ enum ControllerCommand {
         name.any, podName.any, cluster.any, lifetime.any, image.any, pullPolicy.any, resources.any, transparent.any,
         syncs.any, syncsAll.any, addsNamespace.any, exports.any, exportPrefix.any, external.any, kubernetesURL.any,
         webhook.any, entries.any, peerings.any, meshGateway.any, wanAddress.any, terminating.any, gatewayAPI.any,
-        gatewayService.any, gatewayReplicas.any, gatewayResources.any, ClientFlags.partition.any,
+        gatewayService.any, gatewayReplicas.any, gatewayResources.any, plainBackends.any, ClientFlags.partition.any,
       ] + KubernetesCommands.common
     ) { invocation in
       let logger = try KubernetesCommands.logger(invocation)
@@ -105,6 +107,7 @@ enum ControllerCommand {
       settings.gatewayAPI?.serviceType = invocation[gatewayService]
       settings.gatewayAPI?.replicas = invocation[gatewayReplicas]
       settings.gatewayAPI?.resources = try object(gatewayResources, invocation)
+      settings.gatewayAPI?.allowsPlainBackends = invocation[plainBackends]
     }
     if invocation[syncs] {
       settings.sync = SyncSettings()

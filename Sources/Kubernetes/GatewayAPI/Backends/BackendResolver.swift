@@ -1,0 +1,136 @@
+import Model
+import ProconsulMeshRules
+
+/// What a `backendRef` leads to.
+struct ResolvedBackend {
+  static let invalid = ResolvedBackend(details: RouteDetails.Backend(.invalid))
+  static let empty = ResolvedBackend(details: RouteDetails.Backend(.empty))
+
+  /// A config entry needs a name even for a backend that leads nowhere.
+  var service = ServiceName("unresolved-backend", in: .default)
+  var details = RouteDetails.Backend()
+  /// Nil unless it has no sidecar.
+  var plain: PlainBackend?
+
+  /// For the config entry.
+  var namespace: String { service.scope.isDefaultNamespace ? "" : service.namespace }
+}
+
+/// Finds what is behind a `backendRef`. Only the pods of a Service say which service of the mesh it stands for, because anybody can
+/// give a Service any name or annotation. Pure.
+struct BackendResolver {
+  private let inputs: GatewayInputs
+  private let placement: Placement
+  private let services: [String: KubernetesService]
+  /// By the key of their Service.
+  private let slices: [String: [ServiceEndpoints]]
+  /// By namespace.
+  private let pods: [String: [(pod: MeshPod, options: PodOptions)]]
+  /// The Kubernetes namespaces that have pods of each service, by its folded name.
+  private var owners: [ServiceName: Set<String>] = [:]
+  /// Nil if backends without a sidecar are not allowed.
+  private let guarded: GuardedAddresses?
+
+  init(_ inputs: GatewayInputs, _ placement: Placement) {
+    self.inputs = inputs
+    self.placement = placement
+    services = Dictionary(inputs.services.map { ($0.key, $0) }) { first, _ in first }
+    slices = Dictionary(grouping: inputs.slices, by: \.service)
+    let valid = inputs.meshPods.compactMap { pod in (try? pod.options.get()).map { (pod: pod, options: $0) } }
+    pods = Dictionary(grouping: valid, by: \.pod.namespace)
+    guarded = inputs.settings.allowsPlainBackends ? GuardedAddresses(inputs) : nil
+    for (pod, options) in valid {
+      owners[ServiceName(options.service ?? "", in: pod.scope).folded, default: []].insert(pod.namespace)
+    }
+  }
+
+  /// - Parameter home: the namespace of the route.
+  func resolve(_ reference: Dynamic, of kind: RouteKind, in home: String) throws(Condition) -> ResolvedBackend {
+    guard reference.refers(toCoreKind: "Service") else {
+      throw .unresolved("InvalidKind", "a backend must be a Service, not a \(reference.text("kind"))")
+    }
+    let key = try inputs.grants.key(of: reference, to: "Service", from: kind.rawValue, in: home)
+    guard let service = services[key] else { throw .unresolved("BackendNotFound", "there is no Service \(key)") }
+    let number = reference.integer("port") ?? 0
+    guard let port = service.ports.first(where: { $0.port == number && $0.isTCP }) else {
+      throw .unresolved("BackendNotFound", "the Service \(key) has no TCP port \(number)")
+    }
+    if let exported = service.exportedFrom {
+      guard service.namespace == inputs.installation else {
+        throw .unresolved(
+          "RefNotPermitted",
+          "the Service \(key) has the annotation \(CatalogExport.annotation), which is honoured only in the namespace "
+            + inputs.installation)
+      }
+      return ResolvedBackend(service: ServiceName(exported, in: placement.home))
+    }
+    if let name = try meshService(behind: port, of: service) { return backend(name, in: service.namespace) }
+    if service.type == "ExternalName" {
+      throw .unresolved("InvalidKind", "the Service \(key) has the type ExternalName, which is not supported")
+    }
+    if slices[key]?.contains(where: { !$0.endpoints.isEmpty }) == true {
+      return try plainBackend(port, of: service, kind)
+    }
+    // A name that belongs to the Service's namespace may still have instances elsewhere, or a failover.
+    let usual = backend(service.name, in: service.namespace)
+    let isOwn = placement.mirror != nil || owners[usual.service.folded]?.contains(service.namespace) == true
+    return isOwn ? usual : .empty
+  }
+
+  /// Nil if the Service selects no pod of the mesh.
+  private func meshService(behind port: KubernetesService.Port, of service: KubernetesService) throws(Condition)
+    -> String?
+  {
+    let selected = (pods[service.namespace] ?? []).filter { service.selects($0.pod.labels) }
+    if selected.isEmpty { return nil }
+    let names = Set(selected.compactMap(\.options.service))
+    guard names.count == 1 else {
+      throw .unresolved("BackendNotFound", "the Service \(service.key) selects the pods of several services")
+    }
+    guard selected.contains(where: { $0.pod.number(of: port) == $0.options.port }) else {
+      throw .unresolved(
+        "BackendNotFound",
+        "a gateway reaches only the first port of a pod's service, and port \(port.port) of \(service.key) leads to another"
+      )
+    }
+    return names.first
+  }
+
+  /// Without mirroring, pods of several namespaces can be one service. A route then gets only those of its Service's namespace.
+  private func backend(_ name: String, in namespace: String) -> ResolvedBackend {
+    var backend = ResolvedBackend(service: ServiceName(name, in: placement.scope(of: namespace)))
+    if owners[backend.service.folded]?.isSubset(of: [namespace]) == false { backend.details.podNamespace = namespace }
+    return backend
+  }
+
+  private func plainBackend(_ port: KubernetesService.Port, of service: KubernetesService, _ kind: RouteKind)
+    throws(Condition)
+    -> ResolvedBackend
+  {
+    guard let guarded else {
+      throw .unresolved(
+        "RefNotPermitted",
+        "the endpoints of the Service \(service.key) are not in the mesh; give its pods a sidecar, or set "
+          + "gatewayAPI.backendsWithoutSidecar in the chart to reach them without mutual TLS")
+    }
+    let policy = inputs[.backendTLSPolicies].first { policy in
+      policy.namespace == service.namespace
+        && policy.spec.items("targetRefs").contains {
+          $0.refers(toCoreKind: "Service") && $0.text("name") == service.name
+            && ["", port.name].contains($0.text("sectionName"))
+        }
+    }
+    if let policy {
+      throw .unresolved(
+        "UnsupportedProtocol", "the BackendTLSPolicy \(policy.key) requires TLS to the backend, which is not supported")
+    }
+    if ["https", "kubernetes.io/wss"].contains(port.appProtocol.lowercased()), kind == .http {
+      throw .unresolved(
+        "UnsupportedProtocol", "port \(port.port) of \(service.key) expects TLS, which is not supported")
+    }
+    let plain = try PlainBackend(port, of: service, slices[service.key] ?? [], guarded)
+    return ResolvedBackend(
+      service: ServiceName(plain.name, in: placement.home),
+      details: RouteDetails.Backend(port.appProtocol == "kubernetes.io/h2c" ? .plainHTTP2 : .plain), plain: plain)
+  }
+}

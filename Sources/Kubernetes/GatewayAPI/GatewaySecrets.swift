@@ -1,0 +1,53 @@
+import ConsulClient
+import Model
+
+/// Reads the Secrets of listeners, and gets their copies into the pods of gateways without delay.
+struct GatewaySecrets {
+  /// They are read by name, because a watch would send the controller every Secret of the cluster.
+  private static let rereadInterval = Duration.seconds(4)
+  private static let versionAnnotation = Annotations.prefix + "certificates-version"
+
+  private struct Reading {
+    let time = ContinuousClock.now
+    let version: String?
+    /// Nil if the Secret does not exist.
+    let certificate: Result<ListenerCertificate, ObjectProblem>?
+  }
+
+  private let api: KubernetesAPI
+  private var readings: [String: Reading] = [:]
+  /// The version of its gateway's Secret that each pod was told of, by the pod's uid.
+  private var announced: [String: String] = [:]
+
+  init(api: KubernetesAPI) { self.api = api }
+
+  /// - Parameter keys: each is `namespace/name`.
+  mutating func read(_ keys: Set<String>) async throws -> [String: Result<ListenerCertificate, ObjectProblem>] {
+    readings = readings.filter { keys.contains($0.key) }
+    for key in keys {
+      let last = readings[key]
+      if let last, last.time.duration(to: .now) < Self.rereadInterval { continue }
+      let secret = try await api.get("/api/v1/namespaces/" + key.split(separator: "/").joined(separator: "/secrets/"))
+      let certificate =
+        secret?.version == last?.version
+        ? last?.certificate
+        : secret.map { secret in Result { () throws(ObjectProblem) in try ListenerCertificate(secret) } }
+      readings[key] = Reading(version: secret?.version, certificate: certificate)
+    }
+    return readings.compactMapValues(\.certificate)
+  }
+
+  /// The kubelet refreshes a mounted Secret about once a minute, and whenever the pod changes. So this changes an annotation.
+  ///
+  /// - Parameter copies: the Secrets that gateways mount. Each has the name of its gateway's service account.
+  mutating func announce(_ copies: [KubernetesObject], to pods: [MeshPod]) async throws {
+    let versions = Dictionary(copies.map { ($0.key, $0.version) }) { first, _ in first }
+    var current: [String: String] = [:]
+    for pod in pods {
+      guard let account = pod.gatewayAccount, let version = versions["\(pod.namespace)/\(account)"] else { continue }
+      current[pod.uid] = version
+      if announced[pod.uid] != version { try await api.annotate(pod, [Self.versionAnnotation: version]) }
+    }
+    announced = current
+  }
+}

@@ -1,0 +1,34 @@
+import Model
+import NIOSSL
+
+/// The certificate chain and private key of a Secret, which a gateway is known to be able to use.
+struct ListenerCertificate: Sendable, Equatable {
+  /// Both are PEM in Base64, as in the Secret.
+  let chain: String
+  let key: Secret
+
+  /// In bytes, after decoding.
+  var size: Int { (chain.utf8.count + key.revealed.utf8.count) / 4 * 3 }
+}
+
+extension ListenerCertificate {
+  /// Tries the Secret with the TLS library of the gateways.
+  ///
+  /// - Throws: a reason that follows the name of the Secret.
+  init(_ secret: KubernetesObject) throws(ObjectProblem) {
+    let data = secret.json.member("data")
+    self.init(chain: data.text("tls.crt"), key: Secret(data.text("tls.key")))
+    guard !chain.isEmpty, let certificates = try? NIOSSLCertificate.fromPEMBytes(Base64.decode(chain).get()),
+      !certificates.isEmpty
+    else { throw ObjectProblem("has no PEM certificate in tls.crt") }
+    guard !key.revealed.isEmpty,
+      let parsed = try? NIOSSLPrivateKey(bytes: Base64.decode(key.revealed).get(), format: .pem)
+    else { throw ObjectProblem("has no unencrypted PEM key in tls.key") }
+    var configuration = TLSConfiguration.makeServerConfiguration(
+      certificateChain: certificates.map { .certificate($0) }, privateKey: .privateKey(parsed))
+    configuration.trustRoots = .certificates([])
+    guard (try? NIOSSLContext(configuration: configuration)) != nil else {
+      throw ObjectProblem("has a key in tls.key that does not belong to the certificate in tls.crt")
+    }
+  }
+}
