@@ -45,7 +45,8 @@ start etcd --data-dir /run/etcd --listen-client-urls http://127.0.0.1:2379 --adv
 while sleep 0.2; do
   [ -e pause ] || kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address $address --advertise-address $address \
     --tls-cert-file tls.crt --tls-private-key-file tls.key --token-auth-file tokens.csv --authorization-mode RBAC \
-    --service-cluster-ip-range 10.96.0.0/24 --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
+    --service-cluster-ip-range 10.96.0.0/24,fd00:96::/112 \
+    --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
     --service-account-issuer https://$address:6443 --kubelet-preferred-address-types InternalIP --enable-aggregator-routing || true
 done >> kube-apiserver.log 2>&1 &
 

@@ -8,14 +8,13 @@ from harness import PROJECT, Agent, wait_until, wait_until_passes
 from operations.pages import Shell
 
 from .cluster import CHART, PATIENCE
+from .gateways import api_object, install_definitions
 from .outside import CONSUL, GOSSIP_KEY, MACHINE, PEER, SERVER, surroundings
 from .traffic import call
 from .workloads import (
     PREFIX,
     SERVE,
     allow,
-    gateway_definitions,
-    gateway_object,
     pod,
     resource,
     service,
@@ -173,15 +172,16 @@ def test_further_clusters_touch_nothing_of_the_first(kubernetes, server):
     kubernetes.run("for name in west south; do helm uninstall $name -n $name; done")
 
 
+@pytest.mark.shared("the Gateway API's checks")
 def test_an_outside_client_reaches_a_pod_through_a_gateway(kubernetes, outside, shell):
-    kubernetes.apply(*gateway_definitions())
-    kubernetes.run("kubectl wait --for=condition=Established customresourcedefinitions --all")
+    install_definitions(kubernetes)
     shell.follow("docs/guides/kubernetes-gateways.md")
     address = kubernetes.get("gateway/front")["status"]["addresses"][0]["value"]
     assert [outside.fetch(f"http://{address}/greeting{rest}") for rest in ("", "/index.html")] == ["Hello", "Hello"]
     assert outside.fetch(f"--output /dev/null --write-out '%{{http_code}}' http://{address}/greetings") == "404"
 
 
+@pytest.mark.shared("the Gateway API's checks")
 def test_a_gateway_ends_tls_passes_tcp_and_tells_what_it_cannot_serve(kubernetes, outside, server):
     kubernetes.run("""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop.example \\
                         -addext subjectAltName=DNS:shop.example -keyout shop.key -out shop.crt
@@ -190,17 +190,16 @@ def test_a_gateway_ends_tls_passes_tcp_and_tells_what_it_cannot_serve(kubernetes
                  {"name": "raw", "protocol": "TCP", "port": 7000}, {"name": "udp", "protocol": "UDP", "port": 53}]
     parents = [{"name": "front"}]
     kubernetes.apply(
-        gateway_object("Gateway", "front", {"gatewayClassName": "consul", "listeners": listeners}),
-        gateway_object("TCPRoute", "api", {"parentRefs": parents, "rules": [{"backendRefs": [{"name": "api", "port": 80}]}]}),
-        gateway_object("HTTPRoute", "lost", {"parentRefs": parents, "rules": [
+        api_object("Gateway", "front", {"gatewayClassName": "consul", "listeners": listeners}),
+        api_object("TCPRoute", "api", {"parentRefs": parents, "rules": [{"backendRefs": [{"name": "api", "port": 80}]}]}),
+        api_object("HTTPRoute", "lost", {"parentRefs": parents, "rules": [
             {"matches": [{"path": {"value": "/greeting/lost"}}], "backendRefs": [{"name": "nobody", "port": 80}]}]}),
         allow("api", "shop", "billing", "front"))
     address = kubernetes.get("gateway/front")["status"]["addresses"][0]["value"]
     secure = f"--cacert {kubernetes.folder}/shop.crt --resolve shop.example:443:{address} https://shop.example"
     wait_until("a call with TLS", lambda: outside.fetch(f"{secure}/greeting") == "Hello", PATIENCE)
     wait_until("a call over TCP", lambda: outside.fetch(f"http://{address}:7000").startswith("api-"), PATIENCE)
-    # The former pod lacks the Secret, and gets connections until it has been replaced.
-    wait_until("a dead end", lambda: outside.fetch(f"{secure}/greeting/lost --output /dev/null --write-out '%{{http_code}}'") == "503")
+    wait_until("a dead end", lambda: outside.fetch(f"{secure}/greeting/lost --output /dev/null --write-out '%{{http_code}}'") == "500")
     assert conditions(kubernetes.get("httproute/lost")["status"]["parents"][0]) == {"Accepted": "Accepted", "ResolvedRefs": "BackendNotFound"}
     assert [(listener["attachedRoutes"], conditions(listener)["Accepted"]) for listener in kubernetes.get("gateway/front")["status"]["listeners"]] \
         == [(2, "Accepted"), (1, "Accepted"), (0, "UnsupportedProtocol")]

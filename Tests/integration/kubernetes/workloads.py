@@ -5,7 +5,6 @@ from .cluster import Object
 
 PREFIX = "consul.hashicorp.com/"
 GATEWAY_API = "gateway.networking.k8s.io"
-GATEWAY_KINDS = {"GatewayClass": "v1", "Gateway": "v1", "HTTPRoute": "v1", "TCPRoute": "v1alpha2", "ReferenceGrant": "v1beta1"}
 # It ends at once on SIGTERM, without finishing anything.
 SERVE = "trap exit TERM; mkdir /tmp/www; echo $HOSTNAME > /tmp/www/index.html; touch /tmp/www/healthy; httpd -f -p 8080 -h /tmp/www & wait"
 
@@ -55,19 +54,10 @@ def within(namespace: str, *objects: Object) -> list[Object]:
     return [{**it, "metadata": {**it["metadata"], "namespace": namespace}} for it in objects]
 
 
-def gateway_object(kind: str, name: str, spec: Object) -> Object:
-    return {"apiVersion": f"{GATEWAY_API}/{GATEWAY_KINDS[kind]}", "kind": kind, "metadata": {"name": name}, "spec": spec}
-
-
-def gateway_definitions() -> list[Object]:
-    """Stand-ins for the definitions of the Gateway API, which no package has. They neither validate nor fill in defaults."""
-    def definition(kind: str, version: str) -> Object:
-        plural = kind.lower() + ("es" if kind.endswith("s") else "s")
-        served = {"name": version, "served": True, "storage": True, "subresources": {"status": {}},
-                  "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
-        return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-                "metadata": {"name": f"{plural}.{GATEWAY_API}", "annotations": {"api-approved.kubernetes.io": "unapproved, for tests"}},
-                "spec": {"group": GATEWAY_API, "names": {"kind": kind, "plural": plural}, "versions": [served],
-                         "scope": "Cluster" if kind == "GatewayClass" else "Namespaced"}}
-
-    return [definition(kind, version) for kind, version in GATEWAY_KINDS.items()]
+def loose_definition(kind: str, plural: str, scope: str = "Namespaced") -> Object:
+    """Stands in for a definition of consul-k8s. It neither validates nor fills in defaults."""
+    group = PREFIX.rstrip("/")
+    version = {"name": "v1alpha1", "served": True, "storage": True,
+               "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
+    return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": f"{plural}.{group}"},
+            "spec": {"group": group, "names": {"kind": kind, "plural": plural}, "versions": [version], "scope": scope}}
