@@ -94,6 +94,7 @@ extension Invocation {
       configuration.tokenFile = nil
     }
     configuration.tokenFile = self[ClientFlags.tokenFile] ?? configuration.tokenFile
+    try pipedToken.resolve(in: &configuration)
     take(ClientFlags.authorityFile, into: &configuration.tls.authorityFile)
     take(ClientFlags.authorityDirectory, into: &configuration.tls.authorityDirectory)
     take(ClientFlags.certificate, into: &configuration.tls.certificateFile)

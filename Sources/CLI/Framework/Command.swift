@@ -89,6 +89,7 @@ struct Invocation: Sendable {
   let environment: Environment
   let console: Console
   let hiddenResults: HiddenResults
+  let pipedToken = PipedToken()
   /// Takes precedence over flags and environment; see `within(file:)` and `placing(service:)`.
   var fileScope = NamedScope()
 

@@ -1,7 +1,7 @@
 """The page that takes over from consul-k8s, with an installation of this chart in that one's place."""
 import pytest
 from harness import PROJECT, wait_until
-from operations.pages import Shell
+from operations.pages import Example, Shell
 
 from .cluster import CHART, PATIENCE, Servers
 from .gateways import (
@@ -76,6 +76,8 @@ def test_the_page_replaces_an_installation_without_a_failed_request(kubernetes):
                  "GATEWAY": "front", "NAMESPACE": "default"}
     with Shell(kubernetes.folder, variables) as shell:
         shell.follow("docs/guides/kubernetes-takeover.md")
+        # It makes two clients, and the page pipes the token.
+        shell.check(Example("consul connect proxies\n"))
     servers = Servers(kubernetes, "proconsul")
     assert len(servers.get("/v1/status/peers")) == 2
     assert [entry["Meta"]["k8s-cluster"] for entry in servers.get("/v1/config/service-intentions")] == ["main"]

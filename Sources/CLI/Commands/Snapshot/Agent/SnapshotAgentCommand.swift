@@ -138,9 +138,9 @@ enum SnapshotAgentCommand {
       text.isEmpty || invocation[flag] != nil ? nil : text
     }
     var it = try invocation.clientConfiguration(address: fromFile(settings.address, unless: ClientFlags.address))
-    if let token = fromFile(settings.token, unless: ClientFlags.token) {
+    if let token = fromFile(settings.token, unless: ClientFlags.token), invocation[ClientFlags.tokenFile] == nil {
       it.token = token
-      it.tokenFile = invocation[ClientFlags.tokenFile]
+      it.tokenFile = nil
     }
     it.datacenter = fromFile(settings.datacenter, unless: ClientFlags.datacenter) ?? it.datacenter
     it.tls.authorityFile = fromFile(settings.authorityFile, unless: ClientFlags.authorityFile) ?? it.tls.authorityFile

@@ -1,0 +1,19 @@
+import ConsulClient
+import Synchronization
+
+/// The token from `/dev/stdin` or from a shell's `<(…)`. A pipe can be read only once, but a command may make several clients.
+final class PipedToken: Sendable {
+  private let token = Mutex<String?>(nil)
+
+  /// Replaces such a token file with its content.
+  func resolve(in configuration: inout ClientConfiguration) throws(ClientError) {
+    guard let file = configuration.tokenFile,
+      ["/dev/stdin", "/dev/fd/", "/proc/self/fd/"].contains(where: file.hasPrefix)
+    else { return }
+    configuration.token = try token.withLock { [configuration] known throws(ClientError) in
+      if known == nil { known = try configuration.resolvedToken() }
+      return known
+    }
+    configuration.tokenFile = nil
+  }
+}
