@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulMeshRules
 
 /// The instances that the catalog should have for a Kubernetes cluster, and the writes that get it there.
 struct CatalogPlan {
@@ -64,12 +65,16 @@ struct CatalogPlan {
     var namesByClusterIP: [String: Set<ServiceName>] = [:]
     for pod in pods {
       let owner = "Pod \(pod.namespace)/\(pod.name)"
-      let instances: [CatalogInstance]
+      var instances: [CatalogInstance]
       var services = index.selecting(pod)
       switch pod.options {
       case .success(let options):
+        let selectedBy = SelectingServices.value(services.map(\.name))
         if let chosen = options.kubernetesService { services = services.filter { $0.name == chosen } }
         instances = pod.instances(options, behind: services, cluster: cluster)
+        for place in instances.indices where instances[place].isProxy {
+          instances[place].service.meta[SelectingServices.key] = selectedBy
+        }
       case .failure(let problem):
         problems[owner] = problem.description
         instances = pod.keeping(presentByPod[pod.uid])

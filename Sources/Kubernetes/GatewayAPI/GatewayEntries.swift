@@ -75,7 +75,11 @@ struct GatewayEntries {
     // Gateways serve HTTP routes whether or not the servers have bound them.
     guard let present, present.kind != .httpRoute, isCurrent(entry.wanted, present) else { return nil }
     let conditions = (present.record as? any StatusRecord)?.status.conditions
-    return conditions?.first { $0.type != "Conflicted" && $0.status == "False" }?.message
+    guard let failed = conditions?.first(where: { $0.type != "Conflicted" && $0.status == "False" }) else { return nil }
+    guard failed.reason == "InvalidDiscoveryChain", let service = present.as(TCPRoute.self)?.services.first else {
+      return failed.message
+    }
+    return "\(failed.message); set the protocol of \(service.name) to tcp, or use an HTTPRoute"
   }
 
   private func isCurrent(_ entry: ConfigEntry, _ present: ConfigEntry) -> Bool {

@@ -18,7 +18,7 @@ struct GatewayPlan {
     let object: KubernetesObject
     let kind: RouteKind
     var parents: [Parent] = []
-    var unresolved: Condition?
+    var resolvedRefs = Condition.met("ResolvedRefs")
     var partiallyInvalid: Condition?
   }
 
@@ -50,11 +50,11 @@ struct GatewayPlan {
     classes = inputs[.classes].filter { $0.spec.text("controllerName") == Self.controllerName }.map {
       PlannedClass($0, inputs)
     }
-    var names = Set(inputs.reservedNames)
+    var names = Dictionary(inputs.reservedNames.map { ($0, "a gateway of the chart") }) { first, _ in first }
     for object in inputs[.gateways].sorted(by: KubernetesObject.isOlder) where !object.isTerminating {
       guard let own = classes.first(where: { $0.object.name == object.spec.text("gatewayClassName") }) else { continue }
       let gateway = PlannedGateway(object, of: own, inputs, ownership, takenNames: names)
-      if gateway.isRunning { names.insert(gateway.definition.name) }
+      if gateway.isRunning { names[gateway.definition.name] = "the older Gateway \(object.key)" }
       positions[object.key] = gateways.count
       gateways.append(gateway)
     }
@@ -70,7 +70,7 @@ struct GatewayPlan {
     var route = Route(object: object, kind: kind)
     if references.isEmpty { return route }
     let translation = RouteTranslation(object, kind, backends)
-    route.unresolved = translation.unresolved
+    route.resolvedRefs = translation.resolvedRefs
     route.partiallyInvalid = translation.partiallyInvalid
     // The positions of listeners, by the position of their Gateway. Several references may lead to one listener.
     var attached: [Int: Set<Int>] = [:]

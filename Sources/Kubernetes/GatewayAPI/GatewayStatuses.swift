@@ -21,9 +21,10 @@ struct GatewayStatuses {
     let accepted =
       gateway.refusal
       ?? Condition(
-        type: "Accepted", isTrue: true, reason: problems.isEmpty ? "Accepted" : "ListenersNotValid", message: problems)
+        type: "Accepted", isTrue: true, reason: problems.isEmpty ? "Accepted" : "ListenersNotValid",
+        message: problems.isEmpty ? "intentions name it as the source \(gateway.definition.name)" : problems)
     let own = services.first { $0.namespace == object.namespace && $0.name == object.name }
-    let addresses = workloadProblems[object.key] == nil && gateway.refusal == nil ? own?.addresses ?? [] : []
+    let addresses = workloadProblems[object.key] == nil && gateway.isRunning ? own?.addresses ?? [] : []
     let running = programmed(gateway)
     let programmed =
       running.isTrue && addresses.isEmpty
@@ -92,7 +93,7 @@ struct GatewayStatuses {
             ?? .met("Accepted")
         }
       let conditions = [
-        accepted, route.unresolved ?? .met("ResolvedRefs"), accepted.isTrue ? route.partiallyInvalid : nil,
+        accepted, route.resolvedRefs, accepted.isTrue ? route.partiallyInvalid : nil,
       ]
       return [
         "parentRef": parent.reference, "controllerName": .string(GatewayPlan.controllerName),

@@ -19,10 +19,10 @@ struct PlannedGateway {
   private(set) var isRunning = false
   private let backendNode: String
 
-  /// - Parameter takenNames: those of older gateways in the catalog.
+  /// - Parameter takenNames: who has each name in the catalog.
   init(
     _ object: KubernetesObject, of ownClass: PlannedClass, _ inputs: GatewayInputs, _ ownership: ServiceOwnership,
-    takenNames: Set<String>
+    takenNames: [String: String]
   ) {
     self.object = object
     settings = ownClass.settings
@@ -74,15 +74,14 @@ struct PlannedGateway {
     }
   }
 
-  private func nameProblem(_ ownership: ServiceOwnership, _ takenNames: Set<String>) -> String? {
+  private func nameProblem(_ ownership: ServiceOwnership, _ takenNames: [String: String]) -> String? {
     if !ownership.namespaces.isEmpty, !ownership.namespaces.contains(object.namespace) {
       return "the namespace \(object.namespace) is not among the mesh's"
     }
     if !object.name.isServiceName || definition.name == "consul" {
-      return "its name becomes that of a Service, so it has no dots, begins with a letter, and is not consul"
+      return "its Service gets the same name, which must begin with a letter, have no dots, and not be consul"
     }
-    return takenNames.contains(definition.name)
-      ? "an older gateway has the name \(definition.name) in the catalog" : nil
+    return takenNames[definition.name].map { "\($0) already has the name \(definition.name) in the catalog" }
   }
 
   /// - Parameter account: nil if the Gateway has never been started.

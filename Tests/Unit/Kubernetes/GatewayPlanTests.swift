@@ -171,7 +171,9 @@ struct GatewayPlanTests {
     #expect(try RouteDetails(of: httpRoute(planned))?.listeners.count == 64)
   }
 
-  @Test(arguments: [("/", ["prefix /"]), ("/a.b/", ["exact /a.b", "prefix /a.b/"])])
+  @Test(arguments: [
+    ("/", ["prefix /"]), ("/a.b/", ["exact /a.b", "prefix /a.b/"]), ("/%7Ea%20", ["exact /~a%20", "prefix /~a%20/"]),
+  ])
   func aPrefixMatchesWholeSegments(prefix: String, expected: [String]) throws {
     let route = try httpRoute(plan(routes: [rule(#", "matches": [{"path": {"value": "\#(prefix)"}}]"#)]))
     #expect(route.rules.flatMap(\.matches).map { "\($0.path.match) \($0.path.value)" } == expected)
@@ -179,6 +181,7 @@ struct GatewayPlanTests {
 
   @Test(arguments: [
     #""filters": [{"type": "CORS"}]"#, #""retry": {"attempts": 2}"#, #""matches": [{"cookies": ["a"]}]"#,
+    #""filters": [{"type": "RequestHeaderModifier", "requestHeaderModifier": {"set": [{"name": "a", "value": "b\n"}]}}]"#,
     #""filters": [{"type": "RequestRedirect", "requestRedirect": {"statusCode": 200}}]"#,
     #""filters": [{"type": "URLRewrite", "urlRewrite": {"path": {"type": "ReplaceFullPath", "replaceFullPath": "a b"}}}]"#,
     #""matches": [{"headers": [{"type": "RegularExpression", "name": "a", "value": "("}]}]"#,

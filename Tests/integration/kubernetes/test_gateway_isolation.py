@@ -26,7 +26,7 @@ from .gateways import (
     tls_secret,
     to,
 )
-from .workloads import PREFIX, allow, loose_definition, resource, within
+from .workloads import PREFIX, allow, alone, loose_definition, pod, resource, within
 
 pytestmark = pytest.mark.shared("the Gateway API's checks")
 
@@ -69,6 +69,14 @@ def test_neither_an_annotation_nor_a_name_publishes_the_service_of_another_names
     api.apply(*within("team", *echo("bank", "imitation", sidecar=True)))
     api.expect("front", {"/named": "imitation", "bank.test/": "bank"})
     assert [{api.call("front", request).summary for _ in range(20)} for request in ("/named", "bank.test/")] == [{"imitation"}, {"bank"}]
+
+
+def test_a_route_reaches_only_the_pods_that_its_service_selects(api):
+    canary = echo("canary", sidecar=True)
+    canary[2]["spec"]["template"]["spec"]["serviceAccountName"] = "shop"
+    api.apply(*within("team", *canary), route("split", "front", to("shop", "/stable"), to("canary", "/canary"), namespace="team"))
+    api.expect("front", {"/stable": "shop", "/canary": "canary"})
+    assert [{api.call("front", request).summary for _ in range(20)} for request in ("/stable", "/canary")] == [{"shop"}, {"canary"}]
 
 
 def test_a_rule_that_cannot_be_carried_out_keeps_its_requests_from_wider_routes(api):
@@ -115,6 +123,7 @@ def test_secrets_come_change_and_go_without_a_new_pod_or_a_pause_of_other_listen
     # A mistake in the Gateway does not preserve what a grant has allowed.
     api.apply(secure({"name": "lent", "namespace": "team"}, addresses=[{"value": "10.96.0.200"}]))
     api.expect_status("gateway/secure", {"Accepted": "False UnsupportedAddress"})
+    assert [it["value"] for it in api.kubernetes.get("gateway/secure")["status"]["addresses"]] == [api.address("secure")]
     api.delete(permission)
     api.expect("secure", {"shop.test/": "shop", "bank.test/": 404}, trusted=general)
     assert len(api.kubernetes.get("secret/consul-gateway-secure")["data"]) == 2
@@ -129,6 +138,10 @@ def test_backends_without_a_sidecar_need_the_operators_consent_and_never_lead_in
     kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --force-conflicts --set gatewayAPI.backendsWithoutSidecar=true")
     api.expect("front", {"/blog": "blog"})
 
+    # A rollout that adds a sidecar is stuck, and the former pod keeps serving.
+    api.apply(*within("team", alone("blog-next", pod("blog", readinessProbe={"exec": {"command": ["false"]}}))))
+    wait_until("the new pod's registration", lambda: Servers(kubernetes).instances("blog"), SETTLING)
+
     for instance in ({"Service": "ledger", "Port": 7001},
                      {"Service": "ledger-proxy", "Kind": "connect-proxy", "Port": 7002, "Proxy": {"DestinationServiceName": "ledger"}}):
         Servers(kubernetes).call("PUT", "/v1/catalog/register", {"Node": "machine", "Address": NODE, "Service": instance})
@@ -142,8 +155,9 @@ def test_backends_without_a_sidecar_need_the_operators_consent_and_never_lead_in
     targets = detours | {"outside": (NODE, 7003)}
     api.apply(*within("team", *(it for name, target in targets.items() for it in (bare_service(name), endpoint_slice(name, *target)))),
               route("detours", "front", *(to(name, f"/{name}") for name in [*targets, "ignored", "shop"]), namespace="team"))
-    api.expect("front", {"/shop": "shop", "/outside": 503, **{f"/{name}": 500 for name in [*detours, "ignored"]}})
+    api.expect("front", {"/shop": "shop", "/blog": "blog", "/outside": 503, **{f"/{name}": 500 for name in [*detours, "ignored"]}})
 
+    kubernetes.run("kubectl --namespace=team delete pod blog-next --now")
     api.apply(allow("shop", "somebody"), api_object("BackendTLSPolicy", "blog", {
         "targetRefs": [{"group": "", "kind": "Service", "name": "blog"}],
         "validation": {"hostname": "blog.test", "wellKnownCACertificates": "System"}}, "team"))

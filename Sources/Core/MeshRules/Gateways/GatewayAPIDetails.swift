@@ -91,6 +91,8 @@ package struct RouteDetails: GatewayAPIDetails {
     package var kind = BackendKind.mesh
     /// For a service of the mesh: the Kubernetes namespace whose pods alone may be reached; "" for all instances.
     package var podNamespace = ""
+    /// The name of the Service, if it does not select all pods of the service; otherwise "".
+    package var selectedBy = ""
 
     package init() {}
 
@@ -99,6 +101,7 @@ package struct RouteDetails: GatewayAPIDetails {
     package static let schema = Schema<Backend>("RouteDetails.Backend") {
       $0.field("Kind", \.kind, .omitEmpty)
       $0.field("PodNamespace", \.podNamespace, .omitEmpty)
+      $0.field("SelectedBy", \.selectedBy, .omitEmpty)
     }
   }
 

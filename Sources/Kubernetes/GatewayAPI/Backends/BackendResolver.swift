@@ -11,6 +11,8 @@ struct ResolvedBackend {
   var details = RouteDetails.Backend()
   /// Nil unless it has no sidecar.
   var plain: PlainBackend?
+  /// For the status of the route: what the controller cannot check.
+  var advice: String?
 
   /// For the config entry.
   var namespace: String { service.scope.isDefaultNamespace ? "" : service.namespace }
@@ -19,13 +21,15 @@ struct ResolvedBackend {
 /// Finds what is behind a `backendRef`. Only the pods of a Service say which service of the mesh it stands for, because anybody can
 /// give a Service any name or annotation. Pure.
 struct BackendResolver {
+  private typealias ValidPod = (pod: MeshPod, options: PodOptions)
+
   private let inputs: GatewayInputs
   private let placement: Placement
   private let services: [String: KubernetesService]
   /// By the key of their Service.
   private let slices: [String: [ServiceEndpoints]]
   /// By namespace.
-  private let pods: [String: [(pod: MeshPod, options: PodOptions)]]
+  private let pods: [String: [ValidPod]]
   /// The Kubernetes namespaces that have pods of each service, by its folded name.
   private var owners: [ServiceName: Set<String>] = [:]
   /// Nil if backends without a sidecar are not allowed.
@@ -62,9 +66,20 @@ struct BackendResolver {
           "the Service \(key) has the annotation \(CatalogExport.annotation), which is honoured only in the namespace "
             + inputs.installation)
       }
-      return ResolvedBackend(service: ServiceName(exported, in: placement.home))
+      return ResolvedBackend(
+        service: ServiceName(exported, in: placement.home),
+        advice: "\(key) is called through the mesh, so \(exported) needs a sidecar or a terminating gateway")
     }
-    if let name = try meshService(behind: port, of: service) { return backend(name, in: service.namespace) }
+    let selected = (pods[service.namespace] ?? []).filter { service.selects($0.pod.labels) }
+    if !selected.isEmpty {
+      // While a rollout adds sidecars, the former pods serve until a new one is ready.
+      if !selected.contains(where: \.pod.readiness.isReady), let former = try? plainBackend(port, of: service, kind),
+        former.plain?.hasReadyEndpoint == true
+      {
+        return former
+      }
+      return backend(try meshService(of: selected, behind: port, of: service), behind: service)
+    }
     if service.type == "ExternalName" {
       throw .unresolved("InvalidKind", "the Service \(key) has the type ExternalName, which is not supported")
     }
@@ -72,19 +87,16 @@ struct BackendResolver {
       return try plainBackend(port, of: service, kind)
     }
     // A name that belongs to the Service's namespace may still have instances elsewhere, or a failover.
-    let usual = backend(service.name, in: service.namespace)
+    let usual = backend(service.name, behind: service)
     let isOwn = placement.mirror != nil || owners[usual.service.folded]?.contains(service.namespace) == true
     return isOwn ? usual : .empty
   }
 
-  /// Nil if the Service selects no pod of the mesh.
-  private func meshService(behind port: KubernetesService.Port, of service: KubernetesService) throws(Condition)
-    -> String?
+  private func meshService(of selected: [ValidPod], behind port: KubernetesService.Port, of service: KubernetesService)
+    throws(Condition) -> String
   {
-    let selected = (pods[service.namespace] ?? []).filter { service.selects($0.pod.labels) }
-    if selected.isEmpty { return nil }
     let names = Set(selected.compactMap(\.options.service))
-    guard names.count == 1 else {
+    guard names.count == 1, let name = names.first else {
       throw .unresolved("BackendNotFound", "the Service \(service.key) selects the pods of several services")
     }
     guard selected.contains(where: { $0.pod.number(of: port) == $0.options.port }) else {
@@ -93,13 +105,17 @@ struct BackendResolver {
         "a gateway reaches only the first port of a pod's service, and port \(port.port) of \(service.key) leads to another"
       )
     }
-    return names.first
+    return name
   }
 
-  /// Without mirroring, pods of several namespaces can be one service. A route then gets only those of its Service's namespace.
-  private func backend(_ name: String, in namespace: String) -> ResolvedBackend {
+  /// A service of the mesh can have more pods than a Service selects: those of a canary, and without mirroring those of other
+  /// namespaces. A route must not get these.
+  private func backend(_ name: String, behind service: KubernetesService) -> ResolvedBackend {
+    let namespace = service.namespace
     var backend = ResolvedBackend(service: ServiceName(name, in: placement.scope(of: namespace)))
     if owners[backend.service.folded]?.isSubset(of: [namespace]) == false { backend.details.podNamespace = namespace }
+    let omitsPods = (pods[namespace] ?? []).contains { $0.options.service == name && !service.selects($0.pod.labels) }
+    if omitsPods, !service.selector.isEmpty { backend.details.selectedBy = service.name }
     return backend
   }
 

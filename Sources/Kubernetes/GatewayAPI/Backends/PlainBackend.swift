@@ -40,6 +40,8 @@ struct PlainBackend: Sendable, Equatable {
     }
   }
 
+  var hasReadyEndpoint: Bool { endpoints.values.contains(true) }
+
   func instances(_ placement: Placement, cluster: String) -> [CatalogInstance] {
     endpoints.map { endpoint, isReady in
       var instance = NodeService()

@@ -11,7 +11,8 @@ struct RouteTranslation {
   private(set) var tcpBackend = ResolvedBackend.invalid
   private(set) var plainBackends: [PlainBackend] = []
   /// The first reference that leads nowhere.
-  private(set) var unresolved: Condition?
+  private var unresolved: Condition?
+  private var advice: String?
   /// Set if no rule is supported.
   private(set) var refusal: Condition?
   /// Set if only some rules are supported.
@@ -24,10 +25,13 @@ struct RouteTranslation {
     if kind == .http { addHTTP(route.spec.items("rules")) } else { addTCP(route.spec.items("rules")) }
   }
 
+  var resolvedRefs: Condition { unresolved ?? .met("ResolvedRefs", advice ?? "") }
+
   private mutating func resolve(_ reference: Dynamic) -> ResolvedBackend {
     do {
       let backend = try backends(reference)
       if let plain = backend.plain { plainBackends.append(plain) }
+      advice = advice ?? backend.advice
       return backend
     } catch {
       unresolved = unresolved ?? error
@@ -56,7 +60,7 @@ struct RouteTranslation {
         if error.type == "ResolvedRefs" {
           unresolved = unresolved ?? error
         } else {
-          unsupported.append("rules[\(index)] answers with status 500, because \(error.message)")
+          unsupported.append("the requests of rules[\(index)] get status 500, because \(error.message)")
         }
       }
     }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProconsulMeshRules
 
@@ -48,7 +49,7 @@ struct RuleMatches {
     func matching(_ kind: String, _ value: String) -> HTTPMatch {
       var match = match
       match.path.match = kind
-      match.path.value = value
+      match.path.value = kind == "regex" ? value : value.withoutNeedlessEscapes
       return match
     }
     let path = json.member("path")["value"]?.string ?? "/"
@@ -93,5 +94,14 @@ struct RuleMatches {
 }
 
 extension String {
+  /// Gateways decode these in a request's path before they compare it (RFC 3986 section 6.2.2.2).
+  fileprivate var withoutNeedlessEscapes: String {
+    guard contains("%") else { return self }
+    return replacing(#/%([0-9A-Fa-f]{2})/#) { escape in
+      guard let byte = UInt8(escape.1, radix: 16), PercentEncoding.isUnreserved(byte) else { return String(escape.0) }
+      return String(Unicode.Scalar(byte))
+    }
+  }
+
   fileprivate var withoutFinalSlash: String { hasSuffix("/") ? String(dropLast()) : self }
 }

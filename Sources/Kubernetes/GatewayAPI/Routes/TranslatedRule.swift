@@ -35,7 +35,7 @@ extension TranslatedRule {
     for filter in filters {
       switch filter.text("type") {
       case "RequestHeaderModifier":
-        var headers = HTTPHeaderFilter(filter.member("requestHeaderModifier"))
+        var headers = try HTTPHeaderFilter(filter.member("requestHeaderModifier"))
         // Proxies do not treat the host as a header.
         for header in headers.set where header.key == "host" {
           details.hostname = header.value
@@ -43,7 +43,7 @@ extension TranslatedRule {
         }
         entry.filters.headers.append(headers)
       case "ResponseHeaderModifier":
-        entry.responseFilters.headers.append(HTTPHeaderFilter(filter.member("responseHeaderModifier")))
+        entry.responseFilters.headers.append(try HTTPHeaderFilter(filter.member("responseHeaderModifier")))
       case "URLRewrite": try rewrite(filter.member("urlRewrite"))
       case "RequestRedirect": try redirect(filter.member("requestRedirect"))
       case "ExtensionRef":
@@ -90,8 +90,12 @@ extension TranslatedRule {
 
 extension HTTPHeaderFilter {
   /// Of several entries for one name, the first counts.
-  fileprivate init(_ json: Dynamic) {
+  fileprivate init(_ json: Dynamic) throws(Condition) {
     self.init()
+    for header in json.items("add") + json.items("set")
+    where header.text("value").utf8.contains(where: { $0 == 127 || ($0 < 32 && $0 != UInt8(ascii: "\t")) }) {
+      throw .unsupported("a line break or control character in the header \(header.text("name"))")
+    }
     for header in json.items("add").reversed() { add[header.text("name").lowercased()] = header.text("value") }
     for header in json.items("set").reversed() { set[header.text("name").lowercased()] = header.text("value") }
     remove = json.items("remove").compactMap(\.string)

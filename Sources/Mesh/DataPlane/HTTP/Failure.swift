@@ -11,7 +11,7 @@ enum Failure: String, Error {
   case rateLimited = "local_rate_limited"
   case injectedFault = "fault filter abort"
   case noRoute = "no route"
-  case invalidBackend = "the route has no valid backend"
+  case invalidBackend = "the route or its backend is invalid"
   case noHealthyUpstream = "no healthy upstream"
   case overflow = "upstream circuit breaker is open"
   case connectFailure = "upstream connect error"

@@ -12,7 +12,7 @@ extension ProxySnapshot {
   ) -> ProxyRoute {
     if backend.kind == .mesh,
       let parts = add(
-        service, context.limits.config(of: service), podNamespace: backend.podNamespace, of: context.gateway,
+        service, context.limits.config(of: service), as: backend, of: context.gateway,
         from: &inputs),
       let route = parts.routes.last, !route.clusters.isEmpty
     {
@@ -51,13 +51,20 @@ extension ProxyCluster {
 }
 
 extension ChainParts {
-  /// Restricts every target to the pods of one Kubernetes namespace, in clusters of their own.
-  mutating func restrict(toPodsOf namespace: String) {
-    let condition = "Service.Meta[\"k8s-namespace\"] == \(namespace.goQuoted)"
-    prefix = "\(namespace)~"
+  /// Restricts the targets to the pods that a backend stands for, in clusters of their own.
+  mutating func restrict(to backend: RouteDetails.Backend) {
+    if backend.podNamespace.isEmpty, backend.selectedBy.isEmpty { return }
+    prefix = "\(backend.podNamespace)/\(backend.selectedBy)~"
     for (id, target) in chain.targets {
-      let own = target.subset.filter
-      chain.targets[id]?.subset.filter = own.isEmpty ? condition : "(\(own)) and \(condition)"
+      var conditions = [target.subset.filter]
+      if !backend.podNamespace.isEmpty {
+        conditions.append("Service.Meta[\"k8s-namespace\"] == \(backend.podNamespace.goQuoted)")
+      }
+      // A subset, another service or another datacenter is the choice of a resolver or splitter, which outranks a selector.
+      let isUsual =
+        target.serviceName == chain.service && target.serviceSubset.isEmpty && target.datacenter == scope.datacenter
+      if isUsual, !backend.selectedBy.isEmpty { conditions.append(SelectingServices.filter(backend.selectedBy)) }
+      chain.targets[id]?.subset.filter = conditions.filter { !$0.isEmpty }.map { "(\($0))" }.joined(separator: " and ")
     }
   }
 }

@@ -221,7 +221,7 @@ extension ProxySnapshot {
       return chain
     }
     let config = context.limits.config(of: service)
-    let parts = add(service, config, podNamespace: backend.podNamespace, of: context.gateway, from: &inputs)
+    let parts = add(service, config, as: backend, of: context.gateway, from: &inputs)
     return parts.flatMap(context.gateway.tcpChain)
   }
 

@@ -8,10 +8,10 @@ import ProconsulProxySpec
 extension ProxySnapshot {
   /// Adds the clusters to which the chain of a service leads.
   ///
-  /// - Parameter podNamespace: see `RouteDetails.Backend`.
+  /// - Parameter backend: set for a route of the Kubernetes Gateway API.
   /// - Returns: the compiled chain; nil if it is unavailable or invalid.
   mutating func add(
-    _ service: ServiceName, _ config: UpstreamConfig = UpstreamConfig(), podNamespace: String = "",
+    _ service: ServiceName, _ config: UpstreamConfig = UpstreamConfig(), as backend: RouteDetails.Backend? = nil,
     of gateway: Gateway, from inputs: inout some ProxyInputs
   ) -> ChainParts? {
     var upstream = Upstream()
@@ -21,7 +21,7 @@ extension ProxySnapshot {
       guard var parts = try plan.parts(gateway.scope, from: &inputs) else { return nil }
       parts.config = config
       parts.checksAggregates = kind == ServiceKind.ingressGateway
-      if !podNamespace.isEmpty { parts.restrict(toPodsOf: podNamespace) }
+      if let backend { parts.restrict(to: backend) }
       add(parts)
       return parts
     } catch {

@@ -25,7 +25,7 @@ import Testing
 
   @Test(arguments: [
     (#"{"Backends": [{}]}"#, clusterName("admin")),
-    (#"{"Backends": [{"PodNamespace": "red"}]}"#, "red~" + clusterName("admin")),
+    (#"{"Backends": [{"PodNamespace": "red"}]}"#, "red/~" + clusterName("admin")),
     // The gateway's own entry does not allow it.
     (#"{"Backends": [{"Kind": "plain"}]}"#, "invalid-backend"),
     (#"{"Backends": [{}], "NeedsLogin": true}"#, "invalid-backend"), (#"{"Backends": []}"#, "invalid-backend"),

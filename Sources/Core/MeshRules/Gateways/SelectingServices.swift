@@ -1,0 +1,18 @@
+import Model
+
+/// The metadata by which an instance says which Kubernetes Services select its pod.
+package enum SelectingServices {
+  package static let key = "k8s-selected-by"
+
+  /// Digests stand for the names, so that 57 Services fit into the value.
+  package static func value(_ names: [String]) -> String {
+    String(names.map(digest).joined(separator: ",").prefix(MetadataRules.valueLimit))
+  }
+
+  /// A filter for the pods that a Service selects, and for the instances that are not pods.
+  package static func filter(_ name: String) -> String {
+    "\"\(key)\" not in Service.Meta or Service.Meta[\"\(key)\"] matches \"\(digest(name))\""
+  }
+
+  private static func digest(_ name: String) -> Substring { Identifier.derived(from: name).suffix(8) }
+}
