@@ -98,7 +98,9 @@ struct ServiceSync {
   func instances(of service: KubernetesService, _ options: SyncOptions, cluster: String) -> [CatalogInstance] {
     let isSystem = ["kube-system", "kube-public"].contains(service.namespace)
     guard service.exportedFrom == nil, options.isWanted ?? (settings.isDefault && !isSystem) else { return [] }
-    let name = options.name ?? (settings.addsNamespace ? "\(service.name)-\(service.namespace)" : service.name)
+    guard settings.admits(service) else { return [] }
+    let name =
+      options.name ?? settings.prefix + (settings.addsNamespace ? "\(service.name)-\(service.namespace)" : service.name)
     if name == "consul" { return [] }
     let own: [MetaKey: String] = [
       .externalSource: "kubernetes", .externalNamespace: service.namespace, .namespace: service.namespace,
@@ -114,7 +116,7 @@ struct ServiceSync {
         "\(name)-\(Identifier.derived(from: "\(cluster)/\(service.namespace)/\(service.name)/\(target.address)").suffix(12))"
       instance.address = target.address
       instance.port = options.fixedPort ?? target.ports[options.portName] ?? 0
-      instance.tags = ["k8s"] + options.tags
+      instance.tags = [settings.tag] + options.tags
       instance.weights = options.weights
       var meta = options.meta
       for (portName, port) in target.ports { meta["port-\(portName)"] = String(port) }
@@ -151,6 +153,19 @@ package struct SyncSettings: Sendable {
   package var isDefault = true
   /// Whether its name in the catalog ends in its namespace.
   package var addsNamespace = true
+  /// What precedes its name in the catalog, unless an annotation gives the name.
+  package var prefix = ""
+  package var tag = "k8s"
+  /// Empty for all.
+  package var namespaces: [String] = []
+  package var deniedNamespaces: [String] = []
+  package var includesClusterIPs = true
 
   package init() {}
+
+  /// No annotation overrides this.
+  func admits(_ service: KubernetesService) -> Bool {
+    (namespaces.isEmpty || namespaces.contains(service.namespace)) && !deniedNamespaces.contains(service.namespace)
+      && (includesClusterIPs || ["LoadBalancer", "NodePort"].contains(service.type))
+  }
 }

@@ -90,6 +90,18 @@ struct CatalogPlanTests {
     #expect(wanted([], [mistyped], sync: sync, after: synced).instances == synced.instances)
   }
 
+  @Test func syncingCanBeLimitedByNamespaceAndType() {
+    let balanced = sampleService("web", #"{"type": "LoadBalancer"}"#)
+    var settings = SyncSettings()
+    settings.includesClusterIPs = false
+    #expect(settings.admits(balanced) && !settings.admits(sampleService()))
+    settings.namespaces = ["other"]
+    #expect(!settings.admits(balanced))
+    settings.namespaces = ["default"]
+    settings.deniedNamespaces = ["default"]
+    #expect(!settings.admits(balanced))
+  }
+
   @Test(arguments: [
     (#"token created via login: {"pod":"a/b","pod-uid":"u"}"#, true), (#"x: {"pod":"a/b"}"#, false),
     (#"x: {"pod":"../secrets","pod-uid":"u"}"#, false), (#"x: {"pod":"a/b/log","pod-uid":"u"}"#, false),
