@@ -68,6 +68,10 @@ struct AuthMethodSetup: Sendable {
     if !namespaces.isEmpty {
       isService += " and (\(namespaces.map { "serviceaccount.namespace == \($0.goQuoted)" }.joined(separator: " or ")))"
     }
+    for denied in writer.placement.deniedNamespaces {
+      // No namespace has the empty name. The rule is still written then, because it has to replace a former one.
+      isService += " and serviceaccount.namespace " + (denied == "*" ? "== \"\"" : "!= \(denied.goQuoted)")
+    }
     // The identity of a service may not write its own intentions, which would keep the controller from writing those of `*`.
     isService += " and not (\(isController))"
     // A gateway cannot log in before it has its own rule, so it never gets a token that lacks its policy.

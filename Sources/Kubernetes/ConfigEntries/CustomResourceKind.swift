@@ -43,9 +43,11 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
 
   func entryName(of resource: KubernetesObject, _ placement: Placement) -> ServiceName {
     let own = entryKind.traits.isNamespaced ? placement.scope(of: resource.namespace) : placement.home
+    let gateways: [Self: [String]] = [
+      .terminatingGateway: placement.terminatingGateways, .ingressGateway: placement.ingressGateways,
+    ]
     let isOfChart =
-      self == .terminatingGateway && resource.namespace == placement.mirror?.installation
-      && placement.terminatingGateways.contains(resource.name)
+      resource.namespace == placement.mirror?.installation && gateways[self, default: []].contains(resource.name)
     if isOfChart { return ServiceName(resource.name, in: placement.home) }
     guard self == .serviceIntentions else { return ServiceName(resource.name, in: own) }
     let destination = resource.spec.member("destination")

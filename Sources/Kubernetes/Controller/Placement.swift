@@ -15,6 +15,10 @@ package struct Placement: Sendable {
   package var mirror: NamespaceMirror?
   /// The terminating gateways of the chart. They are in the default namespace, and so are their entries.
   package var terminatingGateways: [String] = []
+  /// The same holds for its ingress gateways.
+  package var ingressGateways: [String] = []
+  /// The Kubernetes namespaces whose pods have no place in the mesh. `*` stands for all.
+  package var deniedNamespaces: [String] = []
 
   package init() {}
 

@@ -49,6 +49,7 @@ struct GatewayAccess {
     switch gateway.kind {
     case ServiceKind.meshGateway: return common + "mesh = \"write\"\npeering = \"read\"\n"
     case ServiceKind.apiGateway: return common + "mesh = \"read\"\n"
+    case ServiceKind.ingressGateway: return common
     default: return try await common + linkedServices(of: gateway).map(rules(forLinked:)).joined()
     }
   }

@@ -17,6 +17,8 @@ package struct GatewayDefinition: Sendable, Equatable {
   let account: String
   /// `host:port` at which other networks reach a mesh gateway; "" for that of its Service.
   private var wanAddress = ""
+  /// Whether the servers of other datacenters reach this one's through this mesh gateway.
+  package var exposesServers = false
 
   /// - Parameter object: the name after `accountPrefix`, if it is not `name`.
   package init(kind: String, name: String, object: String? = nil, namespace: String, wanAddress: String = "") {
@@ -34,9 +36,9 @@ package struct GatewayDefinition: Sendable, Equatable {
     service.id = pod.name
     service.scope = pod.scope
     service.address = pod.address
-    service.port = kind == ServiceKind.apiGateway ? Self.adminPort : Self.port
+    service.port = [ServiceKind.apiGateway, ServiceKind.ingressGateway].contains(kind) ? Self.adminPort : Self.port
     service.weights = Weights(passing: 1, warning: 1)
-    service.meta = StringMap([:], adding: pod.meta(cluster: cluster))
+    service.meta = StringMap(exposesServers ? ["consul-wan-federation": "1"] : [:], adding: pod.meta(cluster: cluster))
     if kind == ServiceKind.meshGateway {
       service.taggedAddresses["lan"] = ServiceAddress(address: pod.address, port: Self.port)
       service.taggedAddresses["wan"] = wan(

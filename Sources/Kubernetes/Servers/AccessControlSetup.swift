@@ -6,6 +6,10 @@ struct ServerTokens: Sendable {
   var management = ""
   var agent = ""
   var dns = ""
+  /// For the client agents on the nodes; empty if there are none.
+  var client = ""
+  /// For secondary datacenters; empty unless it is asked for.
+  var replication = ""
 }
 
 /// Creates the policies and tokens of the servers and the controller, and the auth method.
@@ -21,9 +25,18 @@ struct AccessControlSetup: Sendable {
   func apply() async throws {
     let agent = try await policy(
       "server", "node_prefix \(nodePrefix.goQuoted) { policy = \"write\" }\n" + AccessWriter.readServices)
-    try await token(tokens.agent, "Agent token of the servers", agent)
+    try await token(tokens.agent, "Agent token of the servers", agent.id)
     let dns = try await policy("dns", writer.discovery + "query_prefix \"\" { policy = \"read\" }\n")
-    try await token(tokens.dns, "DNS token of the servers", dns)
+    try await token(tokens.dns, "DNS token of the servers", dns.id)
+    if !tokens.client.isEmpty {
+      // The agents have the names of the cluster's nodes, which share no prefix.
+      let nodes = try await policy("client", "node_prefix \"\" { policy = \"write\" }\n")
+      try await token(tokens.client, "Agent and DNS token of the client agents", nodes.id, dns.id)
+    }
+    if !tokens.replication.isEmpty {
+      // Replicating tokens takes `acl = "write"`, with which it could give itself every other permission anyway.
+      try await token(tokens.replication, "Token of the secondary datacenters", ACLPolicy.managementID)
+    }
     let controller = try await policy("controller", Self.controllerRules + writer.inAllNamespaces(Self.namespaceRules))
     try await method.apply(controllerPolicy: controller.name)
   }
@@ -58,14 +71,14 @@ struct AccessControlSetup: Sendable {
     try await writer.policy(named: "\(writer.placement.prefix)-k8s-\(purpose)", rules)
   }
 
-  private func token(_ secret: String, _ description: String, _ policy: ACLPolicy) async throws {
+  private func token(_ secret: String, _ description: String, _ policyIDs: String...) async throws {
     var probe = APIRequest("GET", "/v1/acl/token/self")
     probe.token = secret
     if try await client.perform(probe, orStatus: 403).status == 200 { return }
     var token = ACLToken()
     token.secretID = Secret(secret)
     token.description = description
-    token.policies = [ACLLink(id: policy.id)]
+    token.policies = policyIDs.map { ACLLink(id: $0) }
     _ = try await client.acl.create(token)
   }
 

@@ -18,7 +18,7 @@ struct ServerCertificate: Sendable {
     guard !isKnown || IssuedCertificate.isDue(present, lifetime: lifetime) else { return }
     let issued = try IssuedCertificate(
       names: Self.dnsNames(secrets.settings, namespace: secrets.api.namespace),
-      addresses: AlternativeNames.loopback.addresses,
+      addresses: AlternativeNames.loopback.addresses + secrets.settings.addresses,
       lifetime: lifetime, by: authority)
     try secrets.write(Secret(bundle + "\n"), secrets.path("ca.pem"))
     try secrets.write(Secret(issued.certificate + issued.key), secrets.path("server.pem"))
@@ -27,9 +27,11 @@ struct ServerCertificate: Sendable {
 
   /// The names by which agents verify a server, and those of its two Services.
   static func dnsNames(_ settings: ServerCompanion.Settings, namespace: String) -> [String] {
+    // With a server's name, a client agent could pose as one.
+    if settings.isOfNode { return ["client.\(settings.datacenter).\(settings.domain)", "localhost"] }
     let own = AlternativeNames.server(settings.nodeName, datacenter: settings.datacenter, domain: settings.domain)
     let services = ["\(settings.prefix)-server", "\(settings.prefix)-api"]
-    return own.dnsNames + services.flatMap { [$0, "\($0).\(namespace)", "\($0).\(namespace).svc"] }
+    return own.dnsNames + services.flatMap { [$0, "\($0).\(namespace)", "\($0).\(namespace).svc"] } + settings.dnsNames
   }
 
   /// Key and certificate are stored in one write. The copy without the key is for everybody else.
@@ -44,7 +46,7 @@ struct ServerCertificate: Sendable {
           ["tls.crt": $0]
         }
       }
-      try secrets.inUse.requireUnused(secrets.secret("ca-key").name)
+      try secrets.requireCreatable(secrets.secret("ca-key").name, key: keyName)
       let new = try IssuedCertificate.authority(Self.authorityName, lifetime: lifetime)
       return [keyName: new.key.pem, "tls.crt": new.certificate.pem]
     }

@@ -19,6 +19,17 @@ package final class ServerCompanion: Sendable {
     package var placement = Placement()
     /// Whether it runs beside a client agent, which needs only a certificate for its HTTP API.
     package var isOfClient = false
+    /// Whether it runs beside the client agent of a node, which also presents its certificate to the servers.
+    package var isOfNode = false
+    /// Whether the CA, the gossip key and the token come from a primary datacenter.
+    package var isSecondary = false
+    /// The mesh gateway whose addresses go into the Secret for secondary datacenters; "" if there is no such Secret.
+    package var federationGateway = ""
+    package var createsReplicationToken = false
+    package var createsClientToken = false
+    /// Further names and IP addresses for the certificate.
+    package var dnsNames: [String] = []
+    package var addresses: [String] = []
     package var authorityLifetime = Duration.seconds(10 * 365 * 86400)
     package var datacenter = "dc1"
     package var domain = "consul"
@@ -76,7 +87,7 @@ package final class ServerCompanion: Sendable {
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { [self] in
         _ = await RetryLoop("see this server among the voters", logger).untilSuccess {
-          if !settings.isOfClient { try await VoterCheck.require(node: settings.nodeName, client) }
+          if !settings.isOfClient, !settings.isOfNode { try await VoterCheck.require(node: settings.nodeName, client) }
         }
         probes.hasJoined.store(true, ordering: .relaxed)
       }
@@ -96,6 +107,12 @@ package final class ServerCompanion: Sendable {
         let rotation = GossipKeyRotation(secrets: secrets, client: client)
         tasks.addTask { [self] in
           await whileInCharge(client, "follow the gossip key's Secret", every: .seconds(5), rotation.advance)
+        }
+      }
+      if !settings.federationGateway.isEmpty {
+        let federation = FederationSecret(secrets: secrets, replicationToken: tokens.replication, client: client)
+        tasks.addTask { [self] in
+          await whileInCharge(client, "write the Secret for federation", every: .seconds(10), federation.publish)
         }
       }
       // The probes are needed even if nothing else is left to do.

@@ -25,10 +25,21 @@ struct ServerSecrets: Sendable {
   /// A value that is never made again once the server's data depends on it.
   private func lastingValue(_ name: String, _ key: String, orElse make: () -> String) async throws -> String {
     let secret = secret(name)
-    return try await secret.value(self.key(in: name, usually: key)) {
-      try inUse.requireUnused(secret.name)
+    let key = self.key(in: name, usually: key)
+    return try await secret.value(key) {
+      try requireCreatable(secret.name, key: key)
       return make()
     }
+  }
+
+  /// Throws unless this pod may generate a lasting value that is missing.
+  func requireCreatable(_ name: String, key: String) throws {
+    if settings.isSecondary {
+      throw ObjectProblem(
+        "the Secret \(name) has no key \(key); copy it from the primary datacenter, or turn off here what is off there")
+    }
+    if settings.isOfNode { throw ObjectProblem("the servers have not filled the Secret \(name) yet") }
+    try inUse.requireUnused(name)
   }
 
   func path(_ file: String) -> String { "\(settings.folder)/\(file)" }
@@ -44,7 +55,14 @@ struct ServerSecrets: Sendable {
       tokens.management = try await lastingValue("bootstrap-acl-token", "token", orElse: Identifier.random)
       tokens.agent = try await secret("server-acl-tokens").value("agent", orElse: Identifier.random)
       tokens.dns = try await secret("server-acl-tokens").value("dns", orElse: Identifier.random)
-      let named = ["initial_management": tokens.management, "agent": tokens.agent, "dns": tokens.dns]
+      if settings.createsClientToken {
+        tokens.client = try await secret("client-acl-token").value("token", orElse: Identifier.random)
+      }
+      if settings.createsReplicationToken {
+        tokens.replication = try await secret("acl-replication-acl-token").value("token", orElse: Identifier.random)
+      }
+      let purpose = settings.isSecondary ? "replication" : "initial_management"
+      let named = [purpose: tokens.management, "agent": tokens.agent, "dns": tokens.dns]
       configuration.set("acl", ["tokens": Dynamic(texts: named)])
     }
     if settings.usesTLS {

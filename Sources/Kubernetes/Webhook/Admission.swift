@@ -20,9 +20,9 @@ struct Admission: Sendable {
         _ = try kind.entry(of: object, settings.placement)
       } else if isGateway {
         propose(try GatewayInjection.patch(object, settings.current()))
-      } else if try SidecarInjection.isWanted(by: object) {
-        let name = try await fallbackName(of: object)
-        let injection = try SidecarInjection(object, fallbackName: name, settings.current())
+      } else if case let pod = settings.addingDefaults(to: object), try SidecarInjection.isWanted(by: pod) {
+        let name = try await fallbackName(of: pod)
+        let injection = try SidecarInjection(pod, fallbackName: name, settings.current())
         propose(injection.patch)
         response.set("warnings", Dynamic(texts: injection.warnings))
       }

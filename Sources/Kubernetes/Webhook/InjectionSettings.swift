@@ -21,6 +21,8 @@ package struct InjectionSettings: Sendable {
   package var namespaces: [String] = []
   package var placement = Placement()
   package var isTransparentByDefault = true
+  /// Annotations, without their prefix, for pods that do not have them.
+  package var defaultAnnotations: [String: String] = [:]
   /// The sidecar's `resources`.
   package var resources: Dynamic = [:]
 
@@ -34,6 +36,16 @@ package struct InjectionSettings: Sendable {
     var settings = self
     if let authorityFile { settings.authorities = try FileReader.readTrimmed(authorityFile) + "\n" }
     return settings
+  }
+
+  /// The patch stores these annotations in the pod, so that a later change of the defaults leaves running pods alone.
+  func addingDefaults(to pod: KubernetesObject) -> KubernetesObject {
+    let defaults = defaultAnnotations.map { (Annotations.prefix + $0.key, $0.value) }
+    var metadata = pod.json.member("metadata")
+    metadata.set("annotations", Dynamic(texts: pod.annotations.merging(defaults) { own, _ in own }))
+    var json = pod.json
+    json.set("metadata", metadata)
+    return KubernetesObject(json)
   }
 
   var ownership: ServiceOwnership {

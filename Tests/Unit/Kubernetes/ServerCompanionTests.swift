@@ -27,6 +27,21 @@ struct ServerCompanionTests {
       ])
   }
 
+  @Test func theAgentOfANodeGetsNoNameOfAServer() {
+    var settings = ServerCompanion.Settings()
+    settings.isOfNode = true
+    #expect(ServerCertificate.dnsNames(settings, namespace: "mesh") == ["client.dc1.consul", "localhost"])
+  }
+
+  @Test func secondariesLearnEachWANAddressOnce() {
+    let waiting = document(#"{"Service": {"Kind": "mesh-gateway"}}"#)
+    let ready = document(
+      #"{"Service": {"Kind": "mesh-gateway", "TaggedAddresses": {"wan": {"Address": "fd00::1", "Port": 443}}}}"#)
+    #expect(FederationSecret.serverConfiguration(primary: "dc1", gateways: .array([waiting]))?.json == nil)
+    let configuration = FederationSecret.serverConfiguration(primary: "dc1", gateways: .array([ready, waiting, ready]))
+    #expect(configuration?.member("primary_gateways").json == #"["[fd00::1]:443"]"#)
+  }
+
   @Test func aFeatureThatIsOffProtectsNoSecret() {
     var settings = ServerCompanion.Settings()
     #expect(settings.lastingSecrets == ["gossip-encryption-key", "bootstrap-acl-token", "ca-key"])

@@ -9,6 +9,22 @@ struct SidecarInjectionTests {
     return "accepted"
   }
 
+  @Test func aPodsOwnAnnotationWinsOverADefault() {
+    var settings = InjectionSettings()
+    settings.defaultAnnotations = ["connect-inject": "true", "enable-metrics": "true"]
+    let pod = settings.addingDefaults(to: SamplePod(annotations: ["connect-inject": "false"]).object)
+    #expect(pod.annotations[Annotations.prefix + "connect-inject"] == "false")
+    #expect(pod.annotations[Annotations.prefix + "enable-metrics"] == "true")
+  }
+
+  @Test(arguments: ["default", "*"]) func aDeniedNamespaceOwnsNoName(denied: String) throws {
+    var ownership = ServiceOwnership()
+    ownership.placement.deniedNamespaces = ["other"]
+    try ownership.check("web", of: SamplePod().object)
+    ownership.placement.deniedNamespaces.append(denied)
+    #expect(throws: ObjectProblem.self) { try ownership.check("web", of: SamplePod().object) }
+  }
+
   @Test(arguments: [
     ("connect-service", "api"), ("connect-service", "web,api"), ("connect-service-port", "https"),
     ("connect-service-port", "65536"), ("connect-service-upstreams", "db"), ("connect-service-upstreams", "db:8080"),

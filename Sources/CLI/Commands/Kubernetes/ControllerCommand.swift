@@ -19,11 +19,23 @@ enum ControllerCommand {
   private static let resources = Flag.string("sidecar-resources", default: "{}", "resources of the sidecars, as JSON.")
   private static let transparent = Flag.bool(
     "transparent-proxy", default: true, "Redirect the traffic of pods that do not say otherwise.")
+  private static let defaults = Flag.map(
+    "default-annotation", placeholder: "<name>=<value>",
+    "An annotation, without consul.hashicorp.com/, for pods that do not have it. May be repeated.")
   private static let syncs = Flag.bool("sync-services", "Register Services in the catalog.")
   private static let syncsAll = Flag.bool(
     "sync-by-default", default: true, "With -sync-services: also those without the annotation service-sync.")
   private static let addsNamespace = Flag.bool(
     "sync-namespace-suffix", default: true, "With -sync-services: append a Service's namespace to its name.")
+  private static let syncPrefix = Flag.string("sync-prefix", "With -sync-services: the start of their names.")
+  private static let syncTag = Flag.string(
+    "sync-tag", default: "k8s", "With -sync-services: the tag of their instances.")
+  private static let syncNamespaces = Flag.strings(
+    "sync-namespace", placeholder: "name", "A namespace whose Services may be synced; by default all. May be repeated.")
+  private static let syncDenied = Flag.strings(
+    "deny-sync-namespace", placeholder: "name", "A namespace whose Services are never synced. May be repeated.")
+  private static let syncsClusterIPs = Flag.bool(
+    "sync-cluster-ip-services", default: true, "With -sync-services: also those of the type ClusterIP.")
 
   private static let exports = Flag.bool("export-services", "Make Services for the services of the catalog.")
   private static let exportPrefix = Flag.string("export-prefix", "With -export-services: the start of their names.")
@@ -33,6 +45,8 @@ enum ControllerCommand {
     "kubernetes-url", placeholder: "url",
     "With -external-servers and ACLs: where they reach the API server. The auth method is then kept with this command's token."
   )
+  private static let podsLogIn = Flag.bool(
+    "pods-log-in", "Pods log in at the companions' auth method, although this command has a token of its own.")
   private static let entries = Flag.bool(
     "custom-resources", default: true, "Write config entries from custom resources.")
   private static let peerings = Flag.bool("peerings", "Make peerings from custom resources.")
@@ -40,6 +54,10 @@ enum ControllerCommand {
     "mesh-gateway", placeholder: "name", "Register the pods of this mesh gateway.")
   private static let wanAddress = Flag.string(
     "mesh-gateway-wan-address", placeholder: "host:port", "Where other networks reach it; by default at its Service.")
+  private static let exposesServers = Flag.bool(
+    "expose-servers", "Federated datacenters reach the servers through the mesh gateway.")
+  private static let ingress = Flag.strings(
+    "ingress-gateway", placeholder: "name", "Register the pods of this ingress gateway. May be repeated.")
   private static let terminating = Flag.strings(
     "terminating-gateway", placeholder: "name", "Register the pods of this terminating gateway. May be repeated.")
   private static let gatewayAPI = Flag.bool("gateway-api", "Run the Gateways of the Gateway API.")
@@ -63,6 +81,8 @@ enum ControllerCommand {
       clientFlags: ClientFlags.connection,
       flags: AgentlessFlags.all + [
         name.any, podName.any, cluster.any, lifetime.any, image.any, pullPolicy.any, resources.any, transparent.any,
+        defaults.any, syncPrefix.any, syncTag.any, syncNamespaces.any, syncDenied.any, syncsClusterIPs.any,
+        exposesServers.any, ingress.any, podsLogIn.any,
         syncs.any, syncsAll.any, addsNamespace.any, exports.any, exportPrefix.any, external.any, kubernetesURL.any,
         webhook.any, entries.any, peerings.any, meshGateway.any, wanAddress.any, terminating.any, gatewayAPI.any,
         gatewayService.any, gatewayReplicas.any, gatewayResources.any, plainBackends.any, ClientFlags.partition.any,
@@ -96,11 +116,15 @@ enum ControllerCommand {
     settings.gateways = invocation[terminating].map {
       GatewayDefinition(kind: ServiceKind.terminatingGateway, name: $0, namespace: installation)
     }
+    settings.gateways += invocation[ingress].map {
+      GatewayDefinition(kind: ServiceKind.ingressGateway, name: $0, namespace: installation)
+    }
     if !invocation[meshGateway].isEmpty {
-      settings.gateways.append(
-        GatewayDefinition(
-          kind: ServiceKind.meshGateway, name: invocation[meshGateway], namespace: installation,
-          wanAddress: invocation[wanAddress]))
+      var gateway = GatewayDefinition(
+        kind: ServiceKind.meshGateway, name: invocation[meshGateway], namespace: installation,
+        wanAddress: invocation[wanAddress])
+      gateway.exposesServers = invocation[exposesServers]
+      settings.gateways.append(gateway)
     }
     if invocation[gatewayAPI] {
       settings.gatewayAPI = GatewayWorkloadSettings()
@@ -113,6 +137,11 @@ enum ControllerCommand {
       settings.sync = SyncSettings()
       settings.sync?.isDefault = invocation[syncsAll]
       settings.sync?.addsNamespace = invocation[addsNamespace]
+      settings.sync?.prefix = invocation[syncPrefix]
+      settings.sync?.tag = invocation[syncTag]
+      settings.sync?.namespaces = invocation[syncNamespaces]
+      settings.sync?.deniedNamespaces = invocation[syncDenied]
+      settings.sync?.includesClusterIPs = invocation[syncsClusterIPs]
     }
     return settings
   }
@@ -132,16 +161,18 @@ enum ControllerCommand {
     settings.namespaces = invocation[KubernetesCommands.namespaces]
     settings.pullPolicy = invocation[pullPolicy]
     settings.isTransparentByDefault = invocation[transparent]
+    settings.defaultAnnotations = invocation[defaults]
     settings.resources = try object(resources, invocation)
     settings.servers = invocation[AgentlessFlags.servers]
     if settings.servers.isEmpty { throw CommandFailure("-server is required") }
     settings.apiAddress = connection.address.origin
-    let keepsMethod = !invocation[kubernetesURL].isEmpty
+    let usesOwnMethod = !invocation[kubernetesURL].isEmpty || invocation[podsLogIn]
     settings.placement = try KubernetesCommands.placement(
-      invocation, installation: installation, usesACLs: keepsMethod || !invocation[AgentlessFlags.method].isEmpty)
+      invocation, installation: installation, usesACLs: usesOwnMethod || !invocation[AgentlessFlags.method].isEmpty)
     settings.placement.partition = connection.partition
     settings.placement.terminatingGateways = invocation[terminating]
-    settings.authMethod = keepsMethod ? settings.placement.authMethod : invocation[AgentlessFlags.method]
+    settings.placement.ingressGateways = invocation[ingress]
+    settings.authMethod = usesOwnMethod ? settings.placement.authMethod : invocation[AgentlessFlags.method]
     settings.authorityFile = connection.tls.authorityFile
     settings.serverName = connection.tls.serverName ?? ""
     return settings

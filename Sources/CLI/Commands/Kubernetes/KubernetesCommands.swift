@@ -21,6 +21,9 @@ enum KubernetesCommands {
 
   static let namespaces = Flag.strings(
     "mesh-namespace", placeholder: "name", "A namespace whose pods may join the mesh; by default all. May be repeated.")
+  static let deniedNamespaces = Flag.strings(
+    "deny-mesh-namespace", placeholder: "name",
+    "A namespace whose pods may not join the mesh, or * for all. May be repeated.")
   static let mirrors = Flag.bool(
     "mirror-namespaces", "Give each Kubernetes namespace a namespace at the servers, which need tenancy.enabled.")
   static let mirrorPrefix = Flag.string("mirror-prefix", "With -mirror-namespaces: the start of their names.")
@@ -50,6 +53,7 @@ enum KubernetesCommands {
   {
     var placement = Placement()
     placement.prefix = try required(namePrefix, invocation)
+    placement.deniedNamespaces = invocation[deniedNamespaces]
     guard invocation[mirrors] else { return placement }
     if let problem = Scope.default.with(namespace: invocation[mirrorPrefix] + "a").nameProblem {
       throw CommandFailure("Invalid -mirror-prefix: \(problem)")
@@ -60,7 +64,9 @@ enum KubernetesCommands {
   }
 
   /// The flags of both commands.
-  static var common: [AnyFlag] { [namespaces.any, mirrors.any, mirrorPrefix.any, namePrefix.any, level.any, json.any] }
+  static var common: [AnyFlag] {
+    [namespaces.any, deniedNamespaces.any, mirrors.any, mirrorPrefix.any, namePrefix.any, level.any, json.any]
+  }
 
   static func required(_ flag: Flag<String>, _ invocation: Invocation) throws(CommandFailure) -> String {
     if invocation[flag].isEmpty { throw CommandFailure("-\(flag.name) is required") }

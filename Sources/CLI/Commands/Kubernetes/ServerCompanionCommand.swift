@@ -24,6 +24,19 @@ enum ServerCompanionCommand {
     "Another Secret for ca-cert, ca-key, gossip-encryption-key or bootstrap-acl-token. May be repeated.")
   private static let client = Flag.bool(
     "client-agent", "Run beside a client agent, whose certificate is only for its HTTP API.")
+  private static let nodeAgent = Flag.bool(
+    "node-agent", "Run beside the client agent of a node, and issue a client's certificate.")
+  private static let dnsNames = Flag.strings(
+    "additional-dnsname", placeholder: "name", "A further name for the server's certificate. May be repeated.")
+  private static let addresses = Flag.strings(
+    "additional-ipaddress", placeholder: "address", "A further IP address for the certificate. May be repeated.")
+  private static let clientToken = Flag.bool("client-token", "Create a token for the client agents of the nodes.")
+  private static let replicationToken = Flag.bool("replication-token", "Create a token for secondary datacenters.")
+  private static let federation = Flag.string(
+    "federation-secret", placeholder: "gateway",
+    "Keep the Secret for secondary datacenters, with the addresses of this mesh gateway.")
+  private static let secondary = Flag.bool(
+    "secondary", "The CA, the gossip key and the token are the primary datacenter's, and are never generated.")
 
   static var command: Command {
     Command(
@@ -36,7 +49,8 @@ enum ServerCompanionCommand {
       flags: [
         prefix.any, datacenter.any, domain.any, node.any, folder.any, data.any, tls.any, acls.any, gossip.any,
         lifetime.any,
-        authorityLifetime.any, secrets.any, client.any,
+        authorityLifetime.any, secrets.any, client.any, nodeAgent.any, dnsNames.any, addresses.any, clientToken.any,
+        replicationToken.any, federation.any, secondary.any,
       ] + KubernetesCommands.common
     ) { invocation in
       let logger = try KubernetesCommands.logger(invocation)
@@ -53,6 +67,13 @@ enum ServerCompanionCommand {
         invocation, installation: api.namespace, usesACLs: invocation[acls])
       settings.secrets = invocation[secrets]
       settings.isOfClient = invocation[client]
+      settings.isOfNode = invocation[nodeAgent]
+      settings.dnsNames = invocation[dnsNames]
+      settings.addresses = invocation[addresses]
+      settings.createsClientToken = invocation[clientToken]
+      settings.createsReplicationToken = invocation[replicationToken]
+      settings.federationGateway = invocation[federation]
+      settings.isSecondary = invocation[secondary]
       settings.authorityLifetime = try KubernetesCommands.lifetime(authorityLifetime, invocation)
       settings.usesTLS = invocation[tls]
       settings.usesACLs = invocation[acls]
