@@ -20,6 +20,11 @@ enum GatewayInjection {
       "/spec/containers": .array(containers), "/spec/volumes": .array(pod.spec.items("volumes") + proxy.volumes),
       "/metadata/annotations": Dynamic(texts: annotations),
     ]
-    return changes.map { ["op": "add", "path": .string($0), "value": $1] }
+    var patch: [Dynamic] = changes.map { ["op": "add", "path": .string($0), "value": $1] }
+    // With this field, the chart keeps Kubernetes from accepting a pod that has not come through here.
+    if pod.spec["overhead"] != nil, pod.spec.text("runtimeClassName").isEmpty {
+      patch.append(["op": "remove", "path": "/spec/overhead"])
+    }
+    return patch
   }
 }
