@@ -18,6 +18,8 @@ struct EntryWriter {
   let logger: Logger
   /// By the uid of the resource. Servers normalise entries, so their indexes tell of changes better than their contents.
   private var written: [String: Written] = [:]
+  /// Entries are read where they are written: a secondary datacenter gets them later, and with other indexes.
+  private var source = QueryOptions()
 
   init(
     _ kind: CustomResourceKind, cluster: String, placement: Placement, client: ConsulClient, api: KubernetesAPI,
@@ -36,8 +38,11 @@ struct EntryWriter {
     // Its entry needs no finalizer: it is deleted as one without a resource.
     for resource in all { try await resource.release?.carryOut(at: path(of: resource), api) }
     let resources = all.filter { $0.release == nil }
+    if placement.hasEntriesInPrimary, source.datacenter == nil {
+      source.datacenter = try await client.agent.describe().member("Config").text("PrimaryDatacenter")
+    }
     let stored = try await placement.client(client, in: placement.home.allNamespaces).configEntries.list(
-      kind.entryKind.rawValue)
+      kind.entryKind.rawValue, source)
     let plan = EntryPlan(resources: resources, stored: stored, cluster: cluster)
     let uids = Set(resources.map(\.uid))
     written = written.filter { uids.contains($0.key) }
@@ -74,7 +79,7 @@ struct EntryWriter {
     guard try await client.configEntries.write(entry, ifIndex: index) else {
       throw ObjectProblem("the entry of \(resource.key) was changed meanwhile")
     }
-    let stored = try await client.configEntries.read(entry.kind.rawValue, entry.name)
+    let stored = try await client.configEntries.read(entry.kind.rawValue, entry.name, source)
     written[resource.uid] = Written(generation: resource.generation, index: stored.modifyIndex)
     logger.info("wrote a config entry", metadata: ["entry": "\(entry.kind.rawValue)/\(entry.name)"])
   }

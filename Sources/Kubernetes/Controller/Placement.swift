@@ -17,6 +17,8 @@ package struct Placement: Sendable {
   package var terminatingGateways: [String] = []
   /// The same holds for its ingress gateways.
   package var ingressGateways: [String] = []
+  /// Whether the servers replicate their config entries from a primary datacenter.
+  package var hasEntriesInPrimary = false
   /// The Kubernetes namespaces whose pods have no place in the mesh. `*` stands for all.
   package var deniedNamespaces: [String] = []
 

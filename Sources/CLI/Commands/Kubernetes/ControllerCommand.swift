@@ -45,6 +45,7 @@ enum ControllerCommand {
     "kubernetes-url", placeholder: "url",
     "With -external-servers and ACLs: where they reach the API server. The auth method is then kept with this command's token."
   )
+  private static let secondary = Flag.bool("secondary", "Read config entries from the primary datacenter.")
   private static let podsLogIn = Flag.bool(
     "pods-log-in", "Pods log in at the companions' auth method, although this command has a token of its own.")
   private static let entries = Flag.bool(
@@ -82,7 +83,7 @@ enum ControllerCommand {
       flags: AgentlessFlags.all + [
         name.any, podName.any, cluster.any, lifetime.any, image.any, pullPolicy.any, resources.any, transparent.any,
         defaults.any, syncPrefix.any, syncTag.any, syncNamespaces.any, syncDenied.any, syncsClusterIPs.any,
-        exposesServers.any, ingress.any, podsLogIn.any,
+        exposesServers.any, ingress.any, podsLogIn.any, secondary.any,
         syncs.any, syncsAll.any, addsNamespace.any, exports.any, exportPrefix.any, external.any, kubernetesURL.any,
         webhook.any, entries.any, peerings.any, meshGateway.any, wanAddress.any, terminating.any, gatewayAPI.any,
         gatewayService.any, gatewayReplicas.any, gatewayResources.any, plainBackends.any, ClientFlags.partition.any,
@@ -172,6 +173,7 @@ enum ControllerCommand {
     settings.placement.partition = connection.partition
     settings.placement.terminatingGateways = invocation[terminating]
     settings.placement.ingressGateways = invocation[ingress]
+    settings.placement.hasEntriesInPrimary = invocation[secondary]
     settings.authMethod = usesOwnMethod ? settings.placement.authMethod : invocation[AgentlessFlags.method]
     settings.authorityFile = connection.tls.authorityFile
     settings.serverName = connection.tls.serverName ?? ""
