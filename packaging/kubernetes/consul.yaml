@@ -475,7 +475,12 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [consul-ca-cert, consul-ca-key, consul-gossip-encryption-key, consul-bootstrap-acl-token, consul-server-acl-tokens]
+    resourceNames:
+      - consul-ca-cert
+      - consul-ca-key
+      - consul-gossip-encryption-key
+      - consul-bootstrap-acl-token
+      - consul-server-acl-tokens
     verbs: [get, patch, create]
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-auth-method], verbs: [get]}
 ---
@@ -528,7 +533,9 @@ metadata:
   labels: {app: consul}
 spec:
   selector: {app: consul, component: server}
-  ports: [{name: https, port: 8501}, {name: grpc, port: 8502}]
+  ports:
+    - {name: https, port: 8501}
+    - {name: grpc, port: 8502}
 ---
 apiVersion: v1
 kind: Service
@@ -537,8 +544,17 @@ metadata:
   namespace: consul
   labels: {app: consul}
 spec:
-  selector: {app: consul, component: server}
-  ports: [{name: dns-tcp, port: 53, targetPort: 8600}, {name: dns-udp, port: 53, targetPort: 8600, protocol: UDP}]
+  ports:
+  - name: dns-tcp
+    port: 53
+    targetPort: 8600
+  - name: dns-udp
+    port: 53
+    protocol: UDP
+    targetPort: 8600
+  selector:
+    app: consul
+    component: server
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -556,10 +572,10 @@ spec:
   selector: {matchLabels: {app: consul, component: controller}}
   template:
     metadata:
-      labels: {app: consul, component: controller}
+      labels: {"app":"consul","component":"controller"}
     spec:
       enableServiceLinks: false
-      securityContext: {runAsUser: 100, runAsGroup: 1000, fsGroup: 1000, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      securityContext: {"fsGroup":1000,"runAsGroup":1000,"runAsNonRoot":true,"runAsUser":100,"seccompProfile":{"type":"RuntimeDefault"}}
       imagePullSecrets: []
       nodeSelector: {}
       tolerations: []
@@ -574,7 +590,7 @@ spec:
           image: "proconsul:0.4.2"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           command:
             - consul
             - kubernetes
@@ -622,6 +638,7 @@ metadata:
   annotations:
     consul.hashicorp.com/server.storage: "10Gi"
     consul.hashicorp.com/server.storageClass: ""
+    consul.hashicorp.com/datacenter: "dc1"
 spec:
   serviceName: consul-server
   replicas: 3
@@ -630,11 +647,11 @@ spec:
   selector: {matchLabels: {app: consul, component: server}}
   template:
     metadata:
-      labels: {app: consul, component: server}
-      annotations: {kubectl.kubernetes.io/default-container: consul, checksum/config: cba1fdbcacfaca42aa63c97dd6690380aad8bc89c365ae1355b4b99133e2093d}
+      labels: {"app":"consul","component":"server"}
+      annotations: {"checksum/config":"cba1fdbcacfaca42aa63c97dd6690380aad8bc89c365ae1355b4b99133e2093d","kubectl.kubernetes.io/default-container":"consul"}
     spec:
       enableServiceLinks: false
-      securityContext: {runAsUser: 100, runAsGroup: 1000, fsGroup: 1000, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      securityContext: {"fsGroup":1000,"runAsGroup":1000,"runAsNonRoot":true,"runAsUser":100,"seccompProfile":{"type":"RuntimeDefault"}}
       imagePullSecrets: []
       nodeSelector: {}
       tolerations: []
@@ -654,7 +671,7 @@ spec:
           image: "proconsul:0.4.2"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           restartPolicy: Always
           command:
             - consul
@@ -689,8 +706,13 @@ spec:
           image: "proconsul:0.4.2"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          args: [agent, -node=$(POD_NAME), -bind=$(POD_IP), "-client=127.0.0.1 $(POD_IP)", -config-file=/consul/secrets/secrets.json]
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
+          args:
+            - agent
+            - -node=$(POD_NAME)
+            - -bind=$(POD_IP)
+            - -client=127.0.0.1 $(POD_IP)
+            - -config-file=/consul/secrets/secrets.json
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
@@ -723,7 +745,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata: {name: consul-controller, labels: {app: consul}}
 webhooks:
-  # Only annotated pods depend on the controller, and they do not start without their sidecar.
+  # Only the pods of the mesh depend on the controller, and they do not start without their sidecar.
   - name: pods.consul.hashicorp.com
     admissionReviewVersions: [v1]
     sideEffects: None

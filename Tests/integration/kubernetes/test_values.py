@@ -1,8 +1,10 @@
 """What the chart makes of values. This needs no cluster."""
 import json
+import re
 import subprocess
 
 import pytest
+import yaml
 from harness import conda_program
 
 from .cluster import CHART
@@ -10,9 +12,34 @@ from .cluster import CHART
 EXTERNAL = {"enabled": True, "hosts": ["10.0.0.1"], "k8sAuthMethodHost": "https://10.0.0.2"}
 
 
-def render(values):
-    return subprocess.run([conda_program("helm"), "template", "consul", CHART, "--values=-"], input=json.dumps(values),
+def render(values, *options):
+    return subprocess.run([conda_program("helm"), "template", "consul", CHART, "--values=-", *options], input=json.dumps(values),
                           capture_output=True, text=True, check=False)
+
+
+def objects(values, *options):
+    """By kind and name, as in Service/consul-ui."""
+    done = render(values, *options)
+    assert done.returncode == 0, done.stderr
+    return {f"{it['kind']}/{it['metadata']['name']}": it for it in yaml.load_all(done.stdout, yaml.CSafeLoader) if it}
+
+
+def messages(text):
+    """The refusals or notes in Helm's output, by the paths of their values."""
+    return dict(re.findall(r"^(?:# )?- (\S+): (.+)", text, re.MULTILINE))
+
+
+def controller_flags(found):
+    return set(found["Deployment/consul-controller"]["spec"]["template"]["spec"]["containers"][0]["command"])
+
+
+def server_config(found):
+    return json.loads(found["ConfigMap/consul-server"]["data"]["server.json"])
+
+
+@pytest.fixture(scope="module")
+def usual():
+    return objects({})
 
 
 @pytest.mark.parametrize(("theirs", "ours"), [
@@ -25,21 +52,107 @@ def render(values):
      {"controller": {"replicas": 3}, "sidecar": {"namespaces": ["a"], "transparentProxy": False}}),
     ({"clusterName": "a", "externalServers": EXTERNAL, "global": {"enabled": False, "adminPartitions": {"enabled": True, "name": "p"}}},
      {"clusterName": "a", "externalServers": EXTERNAL, "partition": "p"}),
+    ({"externalServers": {**EXTERNAL, "hosts": "10.0.0.1", "httpsPort": "8501"}}, {"externalServers": EXTERNAL}),
+    ({"connectInject": {"sidecarProxy": {"resources": {"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {"cpu": None}}}}},
+     {"sidecar": {"resources": {"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {}}}}),
 ])
-def test_values_of_hashicorps_chart_do_what_ours_do(theirs, ours):
-    assert render(theirs).stdout == render(ours).stdout not in ("", render({}).stdout)
+def test_values_of_hashicorps_chart_do_what_ours_do(theirs, ours, usual):
+    assert objects(theirs) == objects(ours) != usual
 
 
-@pytest.mark.parametrize(("values", "named"), [
-    ({"global": {"secretsBackend": {"vault": {"enabled": True}}}}, "secretsBackend"),
-    ({"connectInject": {"cni": {"enabled": True}}}, "cni"),
-    ({"client": {"enabled": True}}, "client"),
-    ({"server": {"replica": 5}}, "replica"),
-    ({"server": {"enabled": False}}, "externalServers.enabled"),
-    ({"externalServers": EXTERNAL}, "clusterName"),
-    ({"partition": "p"}, "externalServers"),
-    ({"backups": {"enabled": True}}, "backups.config"),
+@pytest.mark.parametrize(("values", "advice"), [
+    ({"global": {"image": "hashicorp/consul:1.21", "datacentre": "fra", "secretsBackend": {"vault": {"enabled": True}}},
+      "connectInject": {"cni": {"enabled": True}}, "server": {"replica": 5, "image": "consul"}, "federation": {"enabled": True},
+      "meshGateway": {"enabeld": True}, "partition": "p", "backups": {"enabled": True}},
+     {"global.image": "Proconsul's image", "global.datacentre": "global.datacenter?", "global.secretsBackend.vault.enabled": "Copy them",
+      "connectInject.cni.enabled": "NET_ADMIN", "server.replica": "server.replicas?", "server.image": "Proconsul's image",
+      "federation": "global.federation?", "meshGateway.enabeld": "meshGateway.enabled?", "partition": "externalServers",
+      "backups.enabled": "backups.config"}),
+    ({"tls": "on", "dns": False, "ui": {"service": {"type": "Public", "port": {"https": 70000}}}, "client": {"enabled": "maybe"},
+      "server": {"replicas": 0, "affinity": "a: [", "extraVolumes": [{"type": "secret"}]}},
+     {"tls": "true or false", "dns": "a map", "ui.service.type": "NodePort", "ui.service.port.https": "65535", "client.enabled": "true",
+      "server.replicas": "at least 1", "server.affinity": "cannot be read", "server.extraVolumes[0].name": "missing"}),
+    ({"server": {"enabled": False, "connect": False, "bootstrapExpect": 1}, "global": {"federation": {"enabled": True}}},
+     {"server.enabled": "externalServers.enabled", "server.connect": "connectInject.enabled", "server.bootstrapExpect": "server.replicas",
+      "global.federation.enabled": "meshGateway.enabled"}),
+    ({"externalServers": {"enabled": True}, "client": {"enabled": True}},
+     {"clusterName": "Choose", "externalServers.hosts": "List", "externalServers.k8sAuthMethodHost": "URL", "client.enabled": "agents"}),
 ])
-def test_a_value_that_would_have_no_effect_is_refused_by_name(values, named):
+def test_all_refusals_come_at_once_with_their_paths_and_advice(values, advice):
     done = render(values)
-    assert done.returncode != 0 and named in done.stderr
+    refusals = messages(done.stderr)
+    assert done.returncode != 0 and refusals.keys() == advice.keys(), done.stderr
+    for path, words in advice.items():
+        assert words in refusals[path]
+
+
+def test_every_rule_answers_a_wrong_value_with_a_sentence():
+    def wrong(rules):
+        return {key: wrong(rule) for key, rule in rules.items() if key != "*"} if isinstance(rules, dict) else [[1]]
+
+    table = yaml.safe_load((CHART / "rules.yaml").read_text())
+    assert set(re.findall(r'"(?:ignored|refused) (\w+)', json.dumps(table["values"]))) == table["reasons"].keys()
+    done = render(wrong(table["values"]))
+    refusals = messages(done.stderr)
+    assert len(refusals) > 100 and all(message.endswith(".") for message in refusals.values()), done.stderr
+
+
+def test_a_value_without_a_meaning_changes_nothing_and_is_noted(usual):
+    values = {"global": {"imageK8S": "example/k8s", "team": "blue", "tls": {"enabled": True}}, "meshGateway": {"colour": "red"}}
+    assert objects(values) == usual
+    noted = {"global.imageK8S", "global.team", "meshGateway.colour", "global.acls.manageSystemACLs"}
+    assert messages(render(values).stdout).keys() == noted
+
+
+def test_defaults_of_hashicorps_chart_and_settings_of_disabled_features_ask_for_nothing(usual):
+    nothing = {"secretName": None, "secretKey": None}
+    assert usual == objects({
+        "global": {"name": None, "imagePullPolicy": "", "trustedCAs": [], "acls": {"partitionToken": nothing, "replicationToken": nothing},
+                   "secretsBackend": {"vault": {"enabled": False, "connectCA": {"authMethodPath": "kubernetes"}}},
+                   "federation": {"enabled": False, "createFederationSecret": True}, "metrics": {"datadog": {"enabled": True}}},
+        "server": {"enabled": "-", "extraConfig": "{}\n", "tolerations": "", "serverCert": {"secretName": None}, "updatePartition": 0,
+                   "exposeService": {"enabled": "-"}, "limits": {"requestLimits": {"mode": "disabled", "readRate": -1}}},
+        "connectInject": {"aclBindingRuleSelector": "serviceaccount.name!=default", "cni": {"enabled": False, "cniBinDir": "/opt/cni/bin"}},
+        "client": {"hostNetwork": True}, "meshGateway": {"wanAddress": {"source": "NodeName"}}, "controller": {"enabled": True}})
+
+
+def test_the_servers_pods_get_what_a_production_file_asks_for():
+    affinity = """
+podAntiAffinity:
+  requiredDuringSchedulingIgnoredDuringExecution:
+    - topologyKey: rack
+      labelSelector: {matchLabels: {app: {{ template "consul.name" . }}, release: "{{ .Release.Name }}", component: server}}"""
+    found = objects({"server": {
+        "affinity": affinity, "annotations": "backup: true", "priorityClassName": "high", "extraEnvironmentVars": {"LIMIT": 10000000},
+        "topologySpreadConstraints": "- {maxSkew: 2}", "disruptionBudget": {"maxUnavailable": 0},
+        "securityContext": {"runAsNonRoot": False, "runAsUser": 0}}})
+    template = found["StatefulSet/consul-server"]["spec"]["template"]
+    spec = template["spec"]
+    [term] = spec["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+    assert term["labelSelector"]["matchLabels"] == template["metadata"]["labels"]
+    assert template["metadata"]["annotations"]["backup"] == "true"
+    assert (spec["priorityClassName"], spec["topologySpreadConstraints"]) == ("high", [{"maxSkew": 2}])
+    assert {"runAsNonRoot": False, "runAsUser": 0, "fsGroup": 1000}.items() <= spec["securityContext"].items()
+    assert {"name": "LIMIT", "value": "10000000"} in spec["containers"][0]["env"]
+    assert found["PodDisruptionBudget/consul-server"]["spec"]["maxUnavailable"] == 0
+
+
+def test_servers_without_a_mesh_need_no_controller_and_give_no_pod_a_token():
+    found = objects({"connectInject": {"enabled": False}, "server": {"connect": False}, "dns": {"enabled": False}})
+    assert [name for name in found if re.search("controller|CustomResource|dns", name)] == []
+    assert server_config(found)["connect"] == {"enabled": False}
+    assert "-deny-mesh-namespace=*" in found["StatefulSet/consul-server"]["spec"]["template"]["spec"]["initContainers"][0]["command"]
+
+
+def test_an_ingress_leads_to_the_port_of_the_uis_service():
+    found = objects({"tls": False, "ui": {"service": {"port": {"http": 81}}, "ingress": {"enabled": True, "hosts": "ui.test"}}})
+    [rule] = found["Ingress/consul-ui"]["spec"]["rules"]
+    assert (rule["host"], rule["http"]["paths"][0]["backend"]["service"]["port"]) == ("ui.test", {"number": 81})
+    assert found["Service/consul-ui"]["spec"]["ports"] == [{"name": "http", "port": 81, "targetPort": 8500}]
+
+
+def test_the_api_gateway_runs_only_where_its_definitions_are():
+    values = {"apiGateway": {"enabled": True}}
+    without = render(values).stdout
+    assert "apiGateway.enabled" in messages(without) and "GatewayClass" not in without
+    assert "-gateway-api" in controller_flags(objects(values, "--api-versions=gateway.networking.k8s.io/v1"))

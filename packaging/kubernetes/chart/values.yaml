@@ -1,3 +1,6 @@
+# The values of HashiCorp's chart work too, such as server.affinity and ui.service. rules.yaml lists every value, and
+# docs/reference/kubernetes-values.md explains them.
+
 # The image of servers, controller and sidecars: packaging/docker/Dockerfile.
 image: proconsul:0.4.2
 imagePullPolicy: IfNotPresent

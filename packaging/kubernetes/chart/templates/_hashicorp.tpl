@@ -1,74 +1,74 @@
-{{/* Values of HashiCorp's chart that have another name here. values.schema.json refuses those without a counterpart. */}}
-{{- define "proconsul.renamed" -}}
-global.image: image
-global.imagePullPolicy: imagePullPolicy
-global.imagePullSecrets: imagePullSecrets
-global.datacenter: datacenter
-global.domain: domain
-global.logLevel: logLevel
-global.recursors: server.config.recursors
-global.peering.enabled: peering.enabled
-global.tls.enabled: tls
-global.tls.enableAutoEncrypt: externalServers.agents.autoEncrypt
-global.tls.caCert: secrets.caCert
-global.tls.caKey: secrets.caKey
-global.acls.manageSystemACLs: acls
-global.acls.bootstrapToken: secrets.token
-global.gossipEncryption.secretName: secrets.gossipKey.secretName
-global.gossipEncryption.secretKey: secrets.gossipKey.secretKey
-server.snapshotAgent.enabled: backups.enabled
-server.snapshotAgent.configSecret: backups.configSecret
-server.snapshotAgent.resources: backups.resources
-connectInject.replicas: controller.replicas
-connectInject.resources: controller.resources
-connectInject.nodeSelector: controller.nodeSelector
-connectInject.tolerations: controller.tolerations
-connectInject.namespaceSelector: sidecar.namespaceSelector
-connectInject.k8sAllowNamespaces: sidecar.namespaces
-connectInject.transparentProxy.defaultEnabled: sidecar.transparentProxy
-connectInject.sidecarProxy.resources: sidecar.resources
-connectInject.consulNamespaces.mirroringK8SPrefix: mirrorNamespaces.prefix
-connectInject.apiGateway.managedGatewayClass.serviceType: gatewayAPI.serviceType
-connectInject.apiGateway.managedGatewayClass.deployment.defaultInstances: gatewayAPI.replicas
-{{- end }}
-
-{{/* Changes a copy of the values, so that ours say what those of HashiCorp's chart say. */}}
+{{/* Changes the reviewed values, so that ours say what those of HashiCorp's chart say. Takes the review and the values. */}}
 {{- define "proconsul.translate" -}}
-{{- $v := . }}
-{{- range $theirs, $ours := include "proconsul.renamed" . | fromYaml }}
-  {{- $from := $v }}
-  {{- range splitList "." $theirs | initial }}{{ $from = get $from . | default dict }}{{ end }}
-  {{- $value := get $from (splitList "." $theirs | last) }}
-  {{- if or $value (kindIs "bool" $value) }}
-    {{- $to := $v }}
-    {{- range splitList "." $ours | initial }}{{ $to = get $to . }}{{ end }}
-    {{- $_ := set $to (splitList "." $ours | last) $value }}
-  {{- end }}
+{{- $review := first . }}{{ $v := last . }}{{ $global := $v.global }}{{ $inject := $v.connectInject }}
+{{- range $path, $value := $review.renamed }}
+  {{- $block := $v }}
+  {{- range splitList "." $path | initial }}{{ $block = get $block . }}{{ end }}
+  {{- $_ := set $block (splitList "." $path | last) $value }}
 {{- end }}
 
-{{- /* It has YAML and JSON in strings. */}}
-{{- range $place := list (list $v.server "nodeSelector") (list $v.controller "nodeSelector") (list $v.sidecar "namespaceSelector") (list $v.meshGateway.service "annotations") (list $v.server "tolerations") (list $v.controller "tolerations") (list $v.server "extraConfig") }}
-  {{- $text := get (first $place) (last $place) }}
-  {{- if and $text (kindIs "string" $text) }}
-    {{- $parsed := printf "value:%s" ($text | replace "\t" " " | nindent 2) | fromYaml }}
-    {{- if $parsed.Error }}{{ fail (printf "%s cannot be read: %s" (last $place) $parsed.Error) }}{{ end }}
-    {{- $_ := set (first $place) (last $place) $parsed.value }}
-  {{- end }}
-{{- end }}
-
-{{- $global := $v.global | default dict }}
-{{- $_ := set $v.server "config" (mergeOverwrite ($v.server.extraConfig | default dict) $v.server.config) }}
+{{- range list $v.server $v.client }}{{ $_ := set . "config" (mergeOverwrite (.extraConfig | default dict) (.config | default dict)) }}{{ end }}
+{{- with $global.recursors }}{{ $_ := set $v.server.config "recursors" . }}{{ $_ := set $v.client.config "recursors" . }}{{ end }}
 {{- if has "*" $v.sidecar.namespaces }}{{ $_ := set $v.sidecar "namespaces" list }}{{ end }}
-{{- if not (dig "connectInject" "k8sAllowNamespaces" true $v) }}{{ fail "connectInject.k8sAllowNamespaces is empty, which is not supported: name a namespace, or *" }}{{ end }}
-{{- with $global.gossipEncryption }}{{ $_ := set $v "gossipEncryption" (not (empty (or .autoGenerate .secretName))) }}{{ end }}
-{{- if dig "adminPartitions" "enabled" false $global }}{{ $_ := set $v "partition" (dig "adminPartitions" "name" "default" $global) }}{{ end }}
-{{- if $global.enableConsulNamespaces }}{{ $_ := set $v.mirrorNamespaces "enabled" (dig "connectInject" "consulNamespaces" "mirroringK8S" true $v) }}{{ end }}
-{{- with dig "snapshotAgent" "interval" "" $v.server }}{{ $_ := set $v.backups "schedule" (printf "@every %s" .) }}{{ end }}
-{{- if and $v.server.bootstrapExpect (ne (int $v.server.bootstrapExpect) (int $v.server.replicas)) }}
-  {{- fail "server.bootstrapExpect is always server.replicas: remove it, or set server.join" }}
+{{- with omit $global.gossipEncryption "logLevel" }}{{ $_ := set $v "gossipEncryption" (not (empty (or .autoGenerate .secretName))) }}{{ end }}
+{{- if $global.adminPartitions.enabled }}{{ $_ := set $v "partition" $global.adminPartitions.name }}{{ end }}
+{{- if $global.enableConsulNamespaces }}{{ $_ := set $v.mirrorNamespaces "enabled" $inject.consulNamespaces.mirroringK8S }}{{ end }}
+{{- with $v.server.snapshotAgent.interval }}{{ $_ := set $v.backups "schedule" (printf "@every %s" .) }}{{ end }}
+{{- with $v.syncCatalog.k8sSourceNamespace }}
+  {{- $_ := set $v.syncCatalog "k8sAllowNamespaces" (list .) }}
+  {{- $_ := unset $v.syncCatalog "k8sDenyNamespaces" }}
 {{- end }}
-{{- $hasServers := dig "enabled" "-" $v.server | toString | replace "-" (dig "enabled" (not $v.externalServers.enabled) $global | toString) }}
-{{- if eq $hasServers (toString $v.externalServers.enabled) }}
-  {{- fail "an installation has either its own servers or external ones: check server.enabled, global.enabled and externalServers.enabled" }}
+{{- if not $v.syncCatalog.k8sAllowNamespaces }}{{ $_ := set $v.syncCatalog "toConsul" false }}{{ end }}
+{{- if and $v.apiGateway.enabled ($review.root.Capabilities.APIVersions.Has "gateway.networking.k8s.io/v1") }}
+  {{- $_ := set $v.gatewayAPI "enabled" true }}
+{{- end }}
+{{- $_ := set $v "hasUIService" (and $review.root.Values.ui $v.ui.enabled $v.ui.service.enabled (not $v.externalServers.enabled)) }}
+{{- $_ := set $v "hasAgentMetrics" (and $global.metrics.enabled $global.metrics.enableAgentMetrics) }}
+
+{{- $defaults := dict }}
+{{- if $inject.default }}{{ $_ := set $defaults "connect-inject" true }}{{ end }}
+{{- if dig "defaultEnabled" $global.metrics.enabled $inject.metrics }}{{ $_ := set $defaults "enable-metrics" true }}{{ end }}
+{{- with $inject.metrics.defaultPrometheusScrapePort }}{{ if ne (int .) 20200 }}{{ $_ := set $defaults "prometheus-scrape-port" . }}{{ end }}{{ end }}
+{{- if not $inject.transparentProxy.defaultOverwriteProbes }}{{ $_ := set $defaults "transparent-proxy-overwrite-probes" false }}{{ end }}
+{{- with $inject.sidecarProxy.concurrency }}{{ $_ := set $defaults "consul-envoy-proxy-concurrency" . }}{{ end }}
+{{- $_ := set $v.sidecar "defaultAnnotations" $defaults }}
+
+{{- /* HashiCorp's chart has no name for a cluster. The URL of its API server usually tells it from the others. */}}
+{{- if and $v.externalServers.enabled (eq $v.clusterName "default") $v.externalServers.k8sAuthMethodHost }}
+  {{- $_ := set $v "clusterName" (sha256sum $v.externalServers.k8sAuthMethodHost | trunc 8 | printf "k8s-%s") }}
+  {{- $_ := set $review.notes "clusterName" (printf "It is %s, which was derived from externalServers.k8sAuthMethodHost. Put it into your values before that URL changes." $v.clusterName) }}
+{{- end }}
+{{- if and $global.federation.enabled (not $v.externalServers.enabled) }}{{ include "proconsul.translateFederation" $v }}{{ end }}
+
+{{- $features := dict "server" (not $v.externalServers.enabled) "global.tls" $v.tls "global.acls" $v.acls }}
+{{- $_ := set $features "connectInject.consulNamespaces" $global.enableConsulNamespaces }}
+{{- $_ := set $features "syncCatalog.consulNamespaces" $global.enableConsulNamespaces }}
+{{- $_ := set $features "connectInject.apiGateway.managedGatewayClass" $v.gatewayAPI.enabled }}
+{{- range list "externalServers" "client" "dns" "ui" "ui.service" "ui.ingress" "syncCatalog" "connectInject" "apiGateway" "meshGateway" "terminatingGateways" "ingressGateways" "global.federation" "global.metrics" "global.adminPartitions" "server.snapshotAgent" "server.exposeService" }}
+  {{- $block := $v }}
+  {{- range splitList "." . }}{{ $block = get $block . }}{{ end }}
+  {{- $_ := set $features . $block.enabled }}
+{{- end }}
+{{- range $path, $isOn := $features }}{{ if not $isOn }}{{ include "proconsul.excuse" (list $review $path) }}{{ end }}{{ end }}
+{{- end }}
+
+{{/* A datacenter is a secondary one if it names another as the primary, or loads the options from the primary's Secret. */}}
+{{- define "proconsul.translateFederation" -}}
+{{- $v := . }}
+{{- $primary := $v.global.federation.primaryDatacenter | default $v.server.config.primary_datacenter | default $v.datacenter }}
+{{- $_ := set $v "isSecondary" (ne (toString $primary) $v.datacenter) }}
+{{- $secret := $v.secrets.caKey.secretName | default "consul-federation" }}
+{{- range $v.server.extraVolumes }}
+  {{- if and .load (contains `"serverConfigJSON"` (toJson .items)) }}{{ $_ := set $v "isSecondary" true }}{{ $secret = .name }}{{ end }}
+{{- end }}
+{{- if $v.isSecondary }}
+  {{- if not $v.secrets.token.secretName }}{{ $_ := set $v.secrets "token" $v.global.acls.replicationToken }}{{ end }}
+  {{- range $purpose, $key := dict "caCert" "caCert" "caKey" "caKey" "gossipKey" "gossipEncryptionKey" "token" "replicationToken" }}
+    {{- if not (get $v.secrets $purpose).secretName }}{{ $_ := set $v.secrets $purpose (dict "secretName" $secret "secretKey" $key) }}{{ end }}
+  {{- end }}
+  {{- /* All datacenters share policies and config entries, and a controller deletes the entries with its cluster's name. */}}
+  {{- $name := lower $v.datacenter | replace "_" "-" | printf "consul-%s" }}
+  {{- if eq $v.clusterName "default" }}{{ $_ := set $v "clusterName" $name }}{{ end }}
+  {{- $_ := set $v "prefix" ($v.prefix | default $name) }}
 {{- end }}
 {{- end }}

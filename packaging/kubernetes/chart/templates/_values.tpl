@@ -1,7 +1,11 @@
 {{/* The values with everything that follows from them, as JSON. Every template begins with these. */}}
 {{- define "proconsul.values" -}}
 {{- $v := .Values | toJson | fromJson }}
-{{- $_ := include "proconsul.translate" $v }}
+{{- $table := .Files.Get "rules.yaml" | fromYaml }}
+{{- $review := dict "root" . "table" $table "refusals" dict "unknown" dict "notes" dict "renamed" dict }}
+{{- $_ := include "proconsul.reviewBlock" (list $review $table.values $v "") }}
+{{- $_ := include "proconsul.translate" (list $review $v) }}
+{{- $_ := include "proconsul.listGateways" $v }}
 {{- $external := $v.externalServers }}
 {{- $namespace := .Release.Namespace }}
 {{- $_ := set $v "namespace" $namespace }}
@@ -10,7 +14,19 @@
 {{- $_ := set $v "hasAgents" (and $external.enabled $external.agents.enabled) }}
 {{- $_ := set $v "scheme" (ternary "https" "http" $v.tls) }}
 {{- $_ := set $v "port" (ternary 8501 8500 $v.tls) }}
-{{- $_ := include "proconsul.check" $v }}
+{{- $_ := set $v "hasHTTP" (not (and $v.tls $v.global.tls.httpsOnly)) }}
+{{- $_ := set $v "apiPorts" (merge (dict $v.scheme $v.port) (ternary (dict "http" 8500) dict $v.hasHTTP)) }}
+{{- $_ := set $v "gossipAddress" (printf "consul-server.%s.svc:%v" $namespace $v.server.ports.serflan.port | trimSuffix ":8301") }}
+{{- $_ := set $v "release" .Release.Name }}
+{{- $_ := set $v "clientsAutoEncrypt" (and $v.client.enabled $v.tls $v.global.tls.enableAutoEncrypt) }}
+{{- $_ := set $v "hasController" (or $v.connectInject.enabled $v.controller.enabled $v.syncCatalog.enabled $v.gateways $v.gatewayAPI.enabled $v.peering.enabled | empty | not) }}
+
+{{- $_ := include "proconsul.check" (list $review $v) }}
+{{- with merge $review.refusals $review.unknown }}
+  {{- fail (printf "These values cannot be installed:%s" (include "proconsul.messages" .)) }}
+{{- end }}
+{{- $_ := include "proconsul.remark" (list $review $v) }}
+{{- $_ := set $v "notes" $review.notes }}
 
 {{- range $purpose, $usual := dict "caCert" "ca-cert/tls.crt" "caKey" "ca-key/tls.key" "gossipKey" "gossip-encryption-key/key" "token" "bootstrap-acl-token/token" }}
   {{- $given := get $v.secrets $purpose }}
@@ -33,37 +49,21 @@
 {{- if not $v.tls }}{{ $api = omit $api "ca" "serverName" }}{{ end }}
 {{- $_ := set $v "api" $api }}
 
-{{- $gateways := list }}
-{{- if $v.meshGateway.enabled }}{{ $gateways = append $gateways (merge (dict "name" $v.meshGateway.consulServiceName) $v.meshGateway) }}{{ end }}
-{{- if $v.terminatingGateways.enabled }}
-  {{- range $v.terminatingGateways.gateways }}{{ $gateways = append $gateways (mergeOverwrite (deepCopy $v.terminatingGateways.defaults) .) }}{{ end }}
-{{- end }}
-{{- $_ := set $v "gateways" $gateways }}
 {{- toJson $v }}
 {{- end }}
 
-{{/* Refuses values that do not go together. */}}
-{{- define "proconsul.check" -}}
-{{- $external := .externalServers }}
-{{- if $external.enabled }}
-  {{- if not $external.hosts }}{{ fail "externalServers.hosts is empty" }}{{ end }}
-  {{- if or (eq .clusterName "default") (eq .prefix "consul") (not (regexMatch "^[a-z0-9][a-z0-9-]{0,40}$" .clusterName)) }}
-    {{- fail "with external servers, clusterName tells this cluster from the others: choose lower-case letters, digits and dashes, other than default and consul" }}
+{{/* Sets `gateways` in the values: all gateways of the chart, each with its kind, its name and its complete settings. */}}
+{{- define "proconsul.listGateways" -}}
+{{- $gateways := list }}
+{{- with .meshGateway }}{{ if .enabled }}{{ $gateways = list (merge (dict "kind" "mesh" "name" .consulServiceName) .) }}{{ end }}{{ end }}
+{{- range $kind, $group := dict "terminating" .terminatingGateways "ingress" .ingressGateways }}
+  {{- if $group.enabled }}
+    {{- range dig "gateways" (list (dict "name" (print $kind "-gateway"))) $group }}
+      {{- $gateways = append $gateways (mergeOverwrite (dict "kind" $kind "replicas" 1) (deepCopy $group.defaults) .) }}
+    {{- end }}
   {{- end }}
-  {{- if and .acls (not $external.k8sAuthMethodHost) }}{{ fail "externalServers.k8sAuthMethodHost is needed: the servers ask this cluster's API server about each pod" }}{{ end }}
-  {{- if .backups.enabled }}{{ fail "backups.enabled is for the chart's own servers: run the snapshot agent beside external ones" }}{{ end }}
-  {{- if and .hasAgents (or .partition .mirrorNamespaces.enabled $external.useSystemRoots) }}
-    {{- fail "externalServers.agents work without partition, mirrorNamespaces and useSystemRoots" }}
-  {{- end }}
-{{- else if not (has .partition (list "" "default")) }}
-  {{- fail "the chart's own servers are in the partition default: another needs externalServers" }}
 {{- end }}
-{{- if and .meshGateway.enabled (eq .meshGateway.wanAddress.source "Static") (not .meshGateway.wanAddress.static) }}
-  {{- fail "meshGateway.wanAddress.static is empty" }}
-{{- end }}
-{{- if and .backups.enabled (not (or .backups.config .backups.configSecret.secretName .backups.volumeClaim)) }}
-  {{- fail "backups need a destination: set backups.config, backups.configSecret or backups.volumeClaim" }}
-{{- end }}
+{{- $_ := set . "gateways" $gateways }}
 {{- end }}
 
 {{/*

@@ -2,6 +2,9 @@
 datacenter: {{ quote .datacenter }}
 domain: {{ quote .domain }}
 log_level: {{ quote .logLevel }}
+{{- if .global.logJSON }}
+log_json: true
+{{- end }}
 retry_join: {{ toJson .externalServers.hosts }}
 retry_interval: 2s
 # A pod that has failed does not come back under its name.
@@ -51,10 +54,9 @@ spec:
   selector: {matchLabels: {app: consul, component: agent}}
   template:
     metadata:
-      labels: {app: consul, component: agent}
-      annotations: {kubectl.kubernetes.io/default-container: consul}
+      {{- include "proconsul.podMetadata" (list $v dict (dict "component" "agent") (dict "kubectl.kubernetes.io/default-container" "consul")) | nindent 6 }}
     spec:
-      {{- include "proconsul.pod" (list $v $v.controller) | nindent 6 }}
+      {{- include "proconsul.pod" (list $v (pick $v.controller "nodeSelector" "tolerations" "priorityClassName")) | nindent 6 }}
       {{- include "proconsul.spread" "agent" | nindent 6 }}
       serviceAccountName: consul-agent
       automountServiceAccountToken: false

@@ -29,7 +29,7 @@ spec:
       activeDeadlineSeconds: 3000
       template:
         metadata:
-          labels: {{ merge (dict "app" "consul" "component" "backups") .podLabels | toJson }}
+          labels: {{ merge (dict "app" "consul" "component" "backups") (.podLabels | default dict) ($v.global.extraLabels | default dict) | toJson }}
         spec:
           {{- include "proconsul.pod" (list $v .) | nindent 10 }}
           serviceAccountName: consul-backups
@@ -46,7 +46,7 @@ spec:
                 - -local-scratch-path=/tmp
                 - -config-file=/consul/backup-config/value
                 {{- if .configSecret.secretName }}
-                - -config-file=/consul/backup-secret/{{ required "backups.configSecret needs a secretKey" .configSecret.secretKey }}
+                - -config-file=/consul/backup-secret/{{ .configSecret.secretKey }}
                 {{- end }}
                 - -http-addr={{ $v.api.url }}
                 {{- if $v.tls }}

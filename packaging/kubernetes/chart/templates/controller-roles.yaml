@@ -1,9 +1,7 @@
 {{- $v := include "proconsul.values" . | fromJson }}
+{{- if $v.hasController }}
 {{- $manage := "[get, list, watch, create, patch, delete]" }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- include "proconsul.metadata" (list $v "controller") | nindent 2 }}
+{{ include "proconsul.account" (list $v "controller" $v.controller) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -54,3 +52,4 @@ metadata:
   {{- include "proconsul.metadata" (list $v "controller") | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: consul-controller}
 subjects: [{kind: ServiceAccount, name: consul-controller, namespace: {{ $v.namespace }}}]
+{{- end }}

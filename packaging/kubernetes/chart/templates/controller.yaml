@@ -1,5 +1,8 @@
 {{- $v := include "proconsul.values" . | fromJson }}
-{{- $hasToken := and $v.acls $v.externalServers.enabled }}
+{{- if $v.hasController }}
+{{- /* A token from a login in a secondary datacenter could not write config entries, which go to the primary. */}}
+{{- $hasToken := and $v.acls (or $v.externalServers.enabled $v.isSecondary) }}
+{{- $_ := set $v "logLevel" ($v.controller.logLevel | default $v.logLevel) }}
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:
@@ -29,11 +32,11 @@ spec:
   selector: {matchLabels: {app: consul, component: controller}}
   template:
     metadata:
-      labels: {app: consul, component: controller}
+      {{- include "proconsul.podMetadata" (list $v $v.controller (dict "component" "controller") dict) | nindent 6 }}
     spec:
       {{- include "proconsul.pod" (list $v $v.controller) | nindent 6 }}
       serviceAccountName: consul-controller
-      {{- include "proconsul.spread" "controller" | nindent 6 }}
+      {{- if not $v.controller.topologySpreadConstraints }}{{ include "proconsul.spread" "controller" | nindent 6 }}{{ end }}
       containers:
         - name: controller
           {{- include "proconsul.container" $v | nindent 10 }}
@@ -60,9 +63,16 @@ spec:
             {{- if $v.externalServers.enabled }}
             - -external-servers
             {{- end }}
+            {{- if $v.isSecondary }}
+            - -secondary
+            {{- end }}
             {{- if $hasToken }}
             - -token-file=/consul/token/value
+            {{- if $v.isSecondary }}
+            - -pods-log-in
+            {{- else }}
             - -kubernetes-url={{ $v.externalServers.k8sAuthMethodHost }}
+            {{- end }}
             {{- else if $v.acls }}
             - -login-method={{ $v.prefix }}-k8s-auth-method
             - -login-meta=pod={{ $v.namespace }}/$(POD_NAME)
@@ -72,9 +82,29 @@ spec:
             - -sidecar-pull-policy={{ $v.imagePullPolicy }}
             - {{ printf "-sidecar-resources=%s" (toJson $v.sidecar.resources) | squote }}
             - -transparent-proxy={{ $v.sidecar.transparentProxy }}
+            {{- range $name, $value := $v.sidecar.defaultAnnotations }}
+            - -default-annotation={{ $name }}={{ $value }}
+            {{- end }}
             - -sync-services={{ and $v.syncCatalog.enabled $v.syncCatalog.toConsul }}
             - -sync-by-default={{ $v.syncCatalog.default }}
             - -sync-namespace-suffix={{ $v.syncCatalog.addK8SNamespaceSuffix }}
+            {{- with and $v.syncCatalog.enabled $v.syncCatalog }}
+            {{- range has "*" .k8sAllowNamespaces | ternary list .k8sAllowNamespaces }}
+            - -sync-namespace={{ . }}
+            {{- end }}
+            {{- range .k8sDenyNamespaces }}
+            - -deny-sync-namespace={{ . }}
+            {{- end }}
+            {{- with .consulPrefix }}
+            - {{ printf "-sync-prefix=%s" . | quote }}
+            {{- end }}
+            {{- with .k8sTag }}
+            - {{ printf "-sync-tag=%s" . | quote }}
+            {{- end }}
+            {{- if not .syncClusterIPServices }}
+            - -sync-cluster-ip-services=false
+            {{- end }}
+            {{- end }}
             - -certificate-lifetime={{ $v.controller.certificateLifetime }}
             - -custom-resources={{ $v.customResources }}
             - -peerings={{ $v.peering.enabled }}
@@ -82,16 +112,14 @@ spec:
             - -export-services
             - -export-prefix={{ $v.syncCatalog.k8sPrefix | default "" }}
             {{- end }}
-            {{- with $v.meshGateway }}
-            {{- if .enabled }}
-            - -mesh-gateway={{ .consulServiceName }}
-            {{- if eq .wanAddress.source "Static" }}
+            {{- range $v.gateways }}
+            - -{{ .kind }}-gateway={{ .name }}
+            {{- if eq (dig "wanAddress" "source" "" .) "Static" }}
             - "-mesh-gateway-wan-address=[{{ .wanAddress.static }}]:{{ .wanAddress.port }}"
             {{- end }}
             {{- end }}
-            {{- end }}
-            {{- range ternary $v.terminatingGateways.gateways list $v.terminatingGateways.enabled }}
-            - -terminating-gateway={{ .name }}
+            {{- if $v.global.federation.enabled }}
+            - -expose-servers
             {{- end }}
             {{- if $v.gatewayAPI.enabled }}{{ include "proconsul.gatewayFlags" $v | nindent 12 }}{{ end }}
             {{- include "proconsul.commonFlags" $v | nindent 12 }}
@@ -116,3 +144,4 @@ spec:
         {{- if $hasToken }}
         - {{ include "proconsul.secretVolume" (list "token" $v.secrets.token) }}
         {{- end }}
+{{- end }}

@@ -3,7 +3,7 @@
 {{- $_ := merge $kinds (dict "ServiceResolver" "serviceresolvers" "ServiceSplitter" "servicesplitters" "ServiceRouter" "servicerouters") }}
 {{- $_ := merge $kinds (dict "JWTProvider" "jwtproviders" "ServiceIntentions" "serviceintentions" "IngressGateway" "ingressgateways") }}
 {{- $_ := merge $kinds (dict "TerminatingGateway" "terminatinggateways" "ExportedServices" "exportedservices" "SamenessGroup" "samenessgroups") }}
-{{- if not $v.customResources }}{{ $kinds = dict }}{{ end }}
+{{- if not (and $v.customResources $v.hasController) }}{{ $kinds = dict }}{{ end }}
 {{- if $v.peering.enabled }}{{ $_ := merge $kinds (dict "PeeringAcceptor" "peeringacceptors" "PeeringDialer" "peeringdialers") }}{{ end }}
 {{- /* They outlast the release: deleting them would delete all resources, and with them the config entries. */}}
 {{- range $kind, $plural := $kinds }}

@@ -1,38 +1,9 @@
-{{- define "proconsul.serverConfig" -}}
-{{- $v := . -}}
-server: true
-datacenter: {{ quote $v.datacenter }}
-domain: {{ quote $v.domain }}
-log_level: {{ quote $v.logLevel }}
-data_dir: /consul/data
-{{- if not $v.server.join }}
-bootstrap_expect: {{ $v.server.replicas }}
-{{- end }}
-retry_join: {{ concat $v.api.servers $v.server.join | toJson }}
-retry_interval: 2s
-# A pod that restarts stays a voter, and autopilot never shrinks the cluster below its size.
-leave_on_terminate: false
-autopilot: {min_quorum: {{ $v.server.replicas }}}
-auto_reload_config: true
-connect: {enabled: true}
-ui_config: {enabled: true}
-{{- if or $v.mirrorNamespaces.enabled $v.partition }}
-tenancy: {enabled: true}
-{{- end }}
-{{- if $v.tls }}
-ports: {http: -1, https: 8501, grpc: -1, grpc_tls: 8502}
-tls:
-  internal_rpc: {verify_incoming: true, verify_outgoing: true, verify_server_hostname: true}
-{{- else }}
-ports: {grpc: 8502, grpc_tls: -1}
-{{- end }}
-{{- if $v.acls }}
-acl: {enabled: true, default_policy: deny, down_policy: extend-cache}
-{{- end }}
-{{- end -}}
 {{- $v := include "proconsul.values" . | fromJson }}
 {{- if not $v.externalServers.enabled }}
 {{- $config := mergeOverwrite (include "proconsul.serverConfig" $v | fromYaml) $v.server.config | toPrettyJson }}
+{{- $container := dict "image" ($v.server.image | default $v.image) "imagePullPolicy" $v.imagePullPolicy "securityContext" $v.server.containerSecurityContext.server }}
+{{- $publishes := and $v.global.federation.enabled $v.global.federation.createFederationSecret }}
+{{- $replicates := and $v.acls (or $publishes $v.global.acls.createReplicationToken) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -41,10 +12,7 @@ data:
   server.json: |
     {{- $config | nindent 4 }}
 ---
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
+{{ include "proconsul.account" (list $v "server" $v.server) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -53,7 +21,16 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ range $v.secrets }}{{ .name }}, {{ end }}consul-server-acl-tokens]
+    resourceNames:
+      {{- range $v.secrets }}
+      - {{ .name }}
+      {{- end }}
+      - consul-server-acl-tokens
+      {{- range $name, $isNeeded := dict "federation" $publishes "acl-replication-acl-token" $replicates "client-acl-token" $v.client.enabled }}
+      {{- if $isNeeded }}
+      - consul-{{ $name }}
+      {{- end }}
+      {{- end }}
     verbs: [get, patch{{ if $v.createSecrets }}, create{{ end }}]
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-auth-method], verbs: [get]}
 ---
@@ -67,31 +44,40 @@ subjects: [{kind: ServiceAccount, name: consul-server, namespace: {{ $v.namespac
 {{- $node := printf "%s$(POD_NAME)" (ternary "" (printf "%s-" $v.prefix) (eq $v.prefix "consul")) }}
 {{- $storage := list "server.storage" $v.server.storage "Kubernetes does not resize the volumes of a StatefulSet. Enlarge each claim, run `kubectl delete statefulset consul-server --cascade=orphan`, and upgrade again" }}
 {{- $class := list "server.storageClass" $v.server.storageClass "the servers' data is on volumes of the former class. Restore a snapshot into a new installation instead" }}
+{{- $datacenter := list "datacenter" $v.datacenter "it is part of the servers' data and of every certificate" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
   annotations:
-    {{- include "proconsul.lasting" (list $v "StatefulSet" "consul-server" $storage $class) | trim | nindent 4 }}
+    {{- include "proconsul.lasting" (list $v "StatefulSet" "consul-server" $storage $class $datacenter) | trim | nindent 4 }}
 spec:
   serviceName: consul-server
   replicas: {{ $v.server.replicas }}
   # No server is ready before there is a quorum. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
+  {{- with $v.server.updatePartition }}
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: {{ . }}}}
+  {{- end }}
+  {{- with $v.server.persistentVolumeClaimRetentionPolicy }}
+  persistentVolumeClaimRetentionPolicy: {{ toJson . }}
+  {{- end }}
   selector: {matchLabels: {app: consul, component: server}}
   template:
     metadata:
-      labels: {app: consul, component: server}
-      annotations: {kubectl.kubernetes.io/default-container: consul, checksum/config: {{ sha256sum $config }}}
+      {{- include "proconsul.podMetadata" (list $v $v.server (dict "component" "server") (include "proconsul.agentAnnotations" (list $v $config) | fromYaml)) | nindent 6 }}
     spec:
       {{- include "proconsul.pod" (list $v $v.server) | nindent 6 }}
       serviceAccountName: consul-server
       automountServiceAccountToken: false
+      {{- if not $v.server.topologySpreadConstraints }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {app: consul, component: server}}
+      {{- end }}
+      {{- if not $v.server.affinity }}
       affinity:
         podAntiAffinity:
           {{- $term := "{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: consul, component: server}}}" }}
@@ -101,9 +87,10 @@ spec:
           preferredDuringSchedulingIgnoredDuringExecution:
             - {weight: 100, podAffinityTerm: {{ $term }}}
           {{- end }}
+      {{- end }}
       initContainers:
         - name: companion
-          {{- include "proconsul.container" $v | nindent 10 }}
+          {{- include "proconsul.container" $container | nindent 10 }}
           restartPolicy: Always
           command:
             - consul
@@ -122,6 +109,20 @@ spec:
             {{- range $v.secrets }}
             - -secret={{ .usual }}={{ .name }}/{{ .key }}
             {{- end }}
+            {{- range $v.global.tls.serverAdditionalDNSSANs }}
+            - {{ trimAll "'" . | printf "-additional-dnsname=%s" | quote }}
+            {{- end }}
+            {{- range $v.global.tls.serverAdditionalIPSANs }}
+            - {{ printf "-additional-ipaddress=%s" . | quote }}
+            {{- end }}
+            {{- range $flag, $isSet := dict "client-token" $v.client.enabled "replication-token" $replicates "secondary" $v.isSecondary }}
+            {{- if $isSet }}
+            - -{{ $flag }}
+            {{- end }}
+            {{- end }}
+            {{- if $publishes }}
+            - -federation-secret={{ $v.meshGateway.consulServiceName }}
+            {{- end }}
             {{- include "proconsul.commonFlags" $v | nindent 12 }}
           env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           resources: {requests: {cpu: 10m, memory: 32Mi}}
@@ -133,8 +134,26 @@ spec:
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:
         - name: consul
-          {{- include "proconsul.container" $v | nindent 10 }}
-          args: [agent, -node={{ $node }}, -bind=$(POD_IP), "-client=127.0.0.1 $(POD_IP)", -config-file=/consul/secrets/secrets.json]
+          {{- include "proconsul.container" $container | nindent 10 }}
+          args:
+            - agent
+            - -node={{ $node }}
+            - -bind=$(POD_IP)
+            - -client=127.0.0.1 $(POD_IP)
+            - -config-file=/consul/secrets/secrets.json
+            {{- include "proconsul.extraArguments" $v.server | indent 12 }}
+          {{- if $v.server.exposeGossipAndRPCPorts }}
+            - -advertise=$(HOST_IP)
+          ports:
+            - {containerPort: 8300, hostPort: 8300}
+            {{- range list $v.server.ports.serflan.port 8302 }}
+            - {containerPort: {{ . }}, hostPort: {{ . }}}
+            - {containerPort: {{ . }}, hostPort: {{ . }}, protocol: UDP}
+            {{- end }}
+            {{- if not (and $v.client.enabled $v.client.grpc) }}
+            - {containerPort: 8502, hostPort: 8502}
+            {{- end }}
+          {{- end }}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
@@ -142,6 +161,10 @@ spec:
             {{- if $v.tls }}
             - {name: CONSUL_CACERT, value: /consul/secrets/ca.pem}
             {{- end }}
+            {{- if $v.server.exposeGossipAndRPCPorts }}
+            - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+            {{- end }}
+            {{- include "proconsul.extraVariables" $v.server | indent 12 }}
           resources: {{ toJson $v.server.resources }}
           readinessProbe: {httpGet: {path: /v1/status/leader, port: {{ $v.port }}, scheme: {{ $v.scheme | upper }}}, periodSeconds: 2, timeoutSeconds: 5}
           # Until the Services no longer lead here.
@@ -150,10 +173,21 @@ spec:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: secrets, mountPath: /consul/secrets, readOnly: true}
+            {{- if $v.server.auditLogs.enabled }}
+            - {name: scratch, mountPath: /tmp}
+            {{- end }}
+            {{- include "proconsul.extraMounts" $v.server | indent 12 }}
+        {{- range $v.server.extraContainers }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
         - {name: config, configMap: {name: consul-server}}
         - {name: secrets, emptyDir: {medium: Memory}}
         - {{ include "proconsul.accountVolume" . | nindent 10 | trim }}
+        {{- if $v.server.auditLogs.enabled }}
+        - {name: scratch, emptyDir: {}}
+        {{- end }}
+        {{- include "proconsul.extraVolumes" $v.server | indent 8 }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
