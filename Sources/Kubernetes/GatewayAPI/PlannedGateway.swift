@@ -78,6 +78,10 @@ struct PlannedGateway {
     if !ownership.namespaces.isEmpty, !ownership.namespaces.contains(object.namespace) {
       return "the namespace \(object.namespace) is not among the mesh's"
     }
+    // `*` only turns sidecars off, and Gateways are useful without them.
+    if ownership.placement.deniedNamespaces.contains(object.namespace) {
+      return "the namespace \(object.namespace) is excluded from the mesh"
+    }
     if !object.name.isServiceName || definition.name == "consul" {
       return "its Service gets the same name, which must begin with a letter, have no dots, and not be consul"
     }

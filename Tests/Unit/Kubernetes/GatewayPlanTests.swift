@@ -20,7 +20,8 @@ struct GatewayPlanTests {
   /// - Parameter routes: the members of each spec besides its parent.
   private func plan(
     _ listeners: String = plain, more: String = "", routes: [String] = [], _ kind: RouteKind = .http,
-    in namespace: String = "default", change: (inout GatewayInputs) -> Void = { _ in }
+    in namespace: String = "default", ownership: ServiceOwnership = ServiceOwnership(),
+    change: (inout GatewayInputs) -> Void = { _ in }
   ) -> GatewayPlan {
     var inputs = GatewayInputs()
     inputs.services = [sampleService("web", #"{"ports": [{"port": 80, "targetPort": "http"}]}"#)]
@@ -36,7 +37,7 @@ struct GatewayPlanTests {
     }
     inputs.namespaces = ["red": ["team": "red"]]
     change(&inputs)
-    return GatewayPlan(inputs, ServiceOwnership())
+    return GatewayPlan(inputs, ownership)
   }
 
   private func rule(_ more: String = "") -> String {
@@ -84,6 +85,13 @@ struct GatewayPlanTests {
     let planned = plan("\(listener), \(Self.plain)")
     #expect(planned.gateways.flatMap(\.listeners).map(\.problem?.reason) == [reason, nil])
     #expect(try entries(planned).first?.as(APIGateway.self)?.listeners.map(\.port) == [80])
+  }
+
+  @Test(arguments: [("default", false), ("red", true), ("*", true)])
+  func aNamespaceThatIsExcludedFromTheMeshRunsNoGateway(denied: String, runs: Bool) {
+    var ownership = ServiceOwnership()
+    ownership.placement.deniedNamespaces = [denied]
+    #expect(plan(ownership: ownership).gateways.map(\.isRunning) == [runs])
   }
 
   @Test func oneUsableCertificateIsEnough() throws {
