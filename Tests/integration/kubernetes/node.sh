@@ -53,7 +53,8 @@ done >> kube-apiserver.log 2>&1 &
 mkdir cni
 cat > cni/10.conflist << END
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "bridge", "bridge": "pods", "hairpinMode": true,
- "ipam": {"type": "host-local", "subnet": "10.88.0.0/24", "gateway": "$address", "routes": [{"dst": "0.0.0.0/0"}]}}]}
+ "ipam": {"type": "host-local", "subnet": "10.88.0.0/24", "gateway": "$address", "routes": [{"dst": "0.0.0.0/0"}]}},
+ {"type": "portmap", "capabilities": {"portMappings": true}}]}
 END
 cat > containerd.toml << END
 version = 2

@@ -252,7 +252,7 @@ def test_resources_make_peerings_and_the_peer_calls_through_the_mesh_gateway(kub
 def test_pods_form_a_mesh_with_a_server_of_consul(kubernetes, outside, consul):
     with outside.server(consul, CONSUL, {"verify_incoming_rpc": True, "auto_encrypt": {"allow_tls": True}}) as theirs:
         join_another(kubernetes, theirs, "north",
-                     "--set externalServers.agents.enabled=true,externalServers.agents.replicas=1,global.tls.enableAutoEncrypt=true")
+                     "--set client.enabled=true,externalServers.useSystemRoots=true,externalServers.agents.replicas=1,global.tls.enableAutoEncrypt=true")
         theirs.call("POST", "/v1/connect/intentions", {"SourceName": "shop", "DestinationName": "api", "Action": "allow"})
         # This release of Consul has no transparent mode.
         for name, other in ("api", "shop"), ("shop", "api"):
@@ -262,3 +262,4 @@ def test_pods_form_a_mesh_with_a_server_of_consul(kubernetes, outside, consul):
         wait_until("the other's readiness", lambda: instances(theirs, "shop-sidecar-proxy"))
         assert call(kubernetes, "api", "localhost:9000", "north") == ""
         assert set(instances(theirs, "api")) == {"node-north-virtual"}
+        wait_until("the agent of the node", lambda: [node for node in theirs.get("/v1/catalog/nodes") if "host-ip" in (node["Meta"] or {})], PATIENCE)

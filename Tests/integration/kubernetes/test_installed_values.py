@@ -74,9 +74,14 @@ def test_a_file_in_the_style_of_the_tutorials_installs_and_does_what_it_says(kub
     assert "<html" in fetch("https://10.88.0.1:30443/ui/")
     assert "consul_raft" in fetch("https://10.88.0.1:30443/v1/agent/metrics?format=prometheus")
     kubernetes.await_rollout("daemonset/consul-client", "consul")
-    # This cluster's network has no plugin for host ports.
-    client = kubernetes.get("--namespace=consul pods --selector=component=client")["items"][0]["status"]["podIP"]
-    wait_until("the node's agent has registered", lambda: "host-ip" in fetch(f"https://{client}:8501/v1/catalog/node/node"))
+    wait_until("the node's agent has registered", lambda: "host-ip" in fetch("https://10.88.0.1:8501/v1/catalog/node/node"))
+
+    def warnings(settings):
+        preview = kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --dry-run=server {settings}")
+        return "- acls: WARNING" in preview, "- tls: WARNING" in preview
+
+    assert warnings("--set global.acls.manageSystemACLs=false") == (True, False)
+    assert warnings("--set global.tls.enabled=false,global.federation.enabled=false") == (False, True)
 
 
 def test_a_secondary_datacenter_joins_with_the_primarys_secret(kubernetes):

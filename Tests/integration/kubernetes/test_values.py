@@ -52,6 +52,8 @@ def usual():
      {"controller": {"replicas": 3}, "sidecar": {"namespaces": ["a"], "transparentProxy": False}}),
     ({"clusterName": "a", "externalServers": EXTERNAL, "global": {"enabled": False, "adminPartitions": {"enabled": True, "name": "p"}}},
      {"clusterName": "a", "externalServers": EXTERNAL, "partition": "p"}),
+    ({"enabled": True, "image": "consul:dev", "server": {"annotations": "dc: {{ .Values.global.datacenter }}"}},
+     {"image": "consul:dev", "server": {"annotations": {"dc": "dc1"}}}),
     ({"externalServers": {**EXTERNAL, "hosts": "10.0.0.1", "httpsPort": "8501"}}, {"externalServers": EXTERNAL}),
     ({"connectInject": {"sidecarProxy": {"resources": {"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {"cpu": None}}}}},
      {"sidecar": {"resources": {"requests": {"cpu": "1", "memory": "1Gi"}, "limits": {}}}}),
@@ -75,6 +77,10 @@ def test_values_of_hashicorps_chart_do_what_ours_do(theirs, ours, usual):
     ({"server": {"enabled": False, "connect": False, "bootstrapExpect": 1}, "global": {"federation": {"enabled": True}}},
      {"server.enabled": "externalServers.enabled", "server.connect": "connectInject.enabled", "server.bootstrapExpect": "server.replicas",
       "global.federation.enabled": "meshGateway.enabled"}),
+    ({"meshGateway": {"enabled": "enabled", "log_level": "debug"},
+      "server": {"annotations": "a: {{ .Values.ui.service.type }}", "extraLabels": 'a: {{ template "consul.chart" . }}'}},
+     {"meshGateway.enabled": "true", "meshGateway.log_level": "logLevel", "server.annotations": ".Values.ui.service.type",
+      "server.extraLabels": "consul.chart"}),
     ({"externalServers": {"enabled": True}, "client": {"enabled": True}},
      {"clusterName": "Choose", "externalServers.hosts": "List", "externalServers.k8sAuthMethodHost": "URL", "client.enabled": "agents"}),
 ])
@@ -102,6 +108,34 @@ def test_a_value_without_a_meaning_changes_nothing_and_is_noted(usual):
     assert objects(values) == usual
     noted = {"global.imageK8S", "global.team", "meshGateway.colour", "global.acls.manageSystemACLs"}
     assert messages(render(values).stdout).keys() == noted
+
+
+def test_values_that_do_less_than_they_seem_to_are_noted():
+    done = render({"global": {"gossipEncryption": {"secretKey": "key"}}, "connectInject": {"aclBindingRuleSelector": ""},
+                   "dns": {"enableRedirection": "-"}, "ui": {"service": {"port": {"http": 8500}}}, "server": {"extraLabels": {"app": "a"}},
+                   "syncCatalog": {"enabled": True, "k8sDenyNamespaces": []}})
+    assert messages(done.stdout).keys() >= {"global.gossipEncryption", "connectInject.aclBindingRuleSelector", "dns.enableRedirection",
+                                            "ui.service.port.http", "server.extraLabels", "syncCatalog.k8sDenyNamespaces"}, done.stderr
+
+
+@pytest.mark.parametrize("more", [{}, {"backups": {"enabled": True, "volumeClaim": "a", "schedule": "@daily"}},
+                                  {"clusterName": "a", "externalServers": {**EXTERNAL, "agents": {"enabled": True}}}])
+def test_a_key_without_a_value_has_its_default(more):
+    def emptied(defaults, given):
+        # Without a value, these ask for no resources, no list, or no feature.
+        kept = {"image", "resources", "createSecrets", "customResources"}
+        return given | {key: emptied(value, given.get(key, {})) if isinstance(value, dict) else given.get(key)
+                        for key, value in defaults.items() if key not in kept and not isinstance(value, list)}
+
+    given = more and more | {name: {"enabled": True} for name in ("syncCatalog", "meshGateway", "terminatingGateways", "gatewayAPI")}
+    assert objects(emptied(yaml.safe_load((CHART / "values.yaml").read_text()), given)) == objects(given)
+
+
+def test_a_block_without_keys_leaves_no_flag_empty(usual):
+    blocks = {key: None for key, value in yaml.safe_load((CHART / "values.yaml").read_text()).items() if isinstance(value, dict)}
+    found = objects(blocks)
+    assert controller_flags(found) - controller_flags(usual) == {"-sidecar-resources={}"}
+    assert server_config(found) == server_config(usual)
 
 
 def test_defaults_of_hashicorps_chart_and_settings_of_disabled_features_ask_for_nothing(usual):

@@ -8,7 +8,8 @@
 #   unused                           The value belongs to a feature whose switch has one of the two rules above.
 #
 # A TYPE is one of `types`, or a list of choices such as A|B. The defaults of values that values.yaml lacks are here,
-# because `helm upgrade --reuse-values` does not read a newer values.yaml.
+# because `helm upgrade --reuse-values` does not read a newer values.yaml. Those that the templates cannot do without are
+# repeated here, because Helm drops a default when a file has its key, or its block, without a value.
 
 types:
   bool: true or false
@@ -32,6 +33,7 @@ reasons:
   cloud: Proconsul cannot be linked to HashiCorp's cloud. Remove this value.
   cni: There is no CNI plugin. Remove this value if pods may have an init container with NET_ADMIN. If they may not, also set connectInject.transparentProxy.defaultEnabled to false.
   collector: There is no telemetry collector. Set global.metrics.enabled, and have your own collector scrape the pods.
+  condition: It has an effect only as the condition of a dependency in a parent chart. Remove this value, or add that condition.
   controller: The controller does this work, and connectInject has the settings of its pods.
   datadog: The chart does not set up Datadog. Set telemetry.dogstatsd_addr in server.extraConfig, and its checks in server.annotations.
   definitions: The chart never installs the definitions of the Gateway API. Apply them yourself if you use Gateways.
@@ -68,6 +70,8 @@ reasons:
   serverLink: Pods use only the HTTP API at externalServers.hosts.
   shared: This chart does not know this value, and assumes that it is meant for another chart. Check its spelling.
   syncAddress: The addresses of synced Services cannot be chosen. Remove this value if those in docs/reference/kubernetes.md suit you.
+  syncCleanup: Uninstalling leaves synced Services in the catalog. Turn syncCatalog off first, and the controller removes them.
+  syncMetrics: The controller has no metrics about syncing. It logs each change.
   syncNode: Synced Services are on the node k8s-sync. Remove this value, and set prefix to keep several clusters apart.
   trustedCAs: Pods trust the CAs of their image. Add yours to the image, and remove this value.
   vault: Secrets are not read from Vault. Copy them into Secrets of Kubernetes, name those in the same values, and remove this one.
@@ -131,41 +135,44 @@ shared:
     metrics: ignored gatewayMetadata
     useHostPorts: ignored gatewayPorts
     mapPrivilegedContainerPorts: ignored missingPart
+    resourceJob: ignored missingPart
     openshiftSCCName: unused
 
 values:
   image: text
-  imagePullPolicy: Always|IfNotPresent|Never
+  imagePullPolicy: Always|IfNotPresent|Never default IfNotPresent
   imagePullSecrets: list
-  datacenter: text
-  domain: text
-  clusterName: text
-  logLevel: text
+  datacenter: text default dc1
+  domain: text default consul
+  clusterName: text default default
+  logLevel: text default info
   prefix: name
   acls: bool default true
   tls: bool default true
   gossipEncryption: bool default true
   createSecrets: bool
   secrets: {caCert: *secret, caKey: *secret, gossipKey: *secret, token: *secret}
-  partition: text
-  mirrorNamespaces: {enabled: bool, prefix: name}
-  customResources: bool
-  peering: {enabled: bool}
-  sidecar: {namespaces: texts, namespaceSelector: map, transparentProxy: bool, resources: resources}
+  partition: text default ""
+  mirrorNamespaces: {enabled: bool, prefix: 'name default ""'}
+  customResources: bool default false
+  peering: {enabled: bool default false}
+  sidecar: {namespaces: texts, namespaceSelector: map, transparentProxy: bool default true, resources: "resources default {}"}
+  # The usual condition by which a parent chart includes this one.
+  enabled: refused condition unless true
   fullnameOverride: ignored name unless consul
   nameOverride: ignored name unless consul
 
   gatewayAPI:
     enabled: bool
-    className: text
+    className: text default consul
     backendsWithoutSidecar: bool
-    serviceType: *serviceType
-    replicas: count
-    resources: resources
+    serviceType: &loadBalancer ClusterIP|NodePort|LoadBalancer default LoadBalancer
+    replicas: count default 1
+    resources: resources default {}
 
   backups:
     enabled: bool
-    schedule: text
+    schedule: text default "@hourly"
     config: map default {}
     configSecret: *secret
     volumeClaim: text
@@ -177,8 +184,8 @@ values:
   controller:
     <<: *pod
     enabled: bool
-    replicas: count
-    certificateLifetime: text
+    replicas: count default 2
+    certificateLifetime: text default 720h
     logLevel: text
     disruptionBudget: *budget
     aclToken: refused ownToken
@@ -204,6 +211,7 @@ values:
     enableConsulNamespaces: bool
     adminPartitions: {enabled: bool, name: text default default, service: ignored headless}
     gossipEncryption:
+      enabled: bool
       autoGenerate: bool
       secretName: text as secrets.gossipKey.secretName
       secretKey: text as secrets.gossipKey.secretKey
@@ -266,14 +274,14 @@ values:
   server:
     <<: *agent
     enabled: bool
-    replicas: count
+    replicas: count default 3
     bootstrapExpect: number
-    storage: text
+    storage: text default 10Gi
     storageClass: text
     persistentVolumeClaimRetentionPolicy: map
     separateNodes: bool
-    certificateLifetime: text
-    caLifetime: text
+    certificateLifetime: text default 8760h
+    caLifetime: text default 87600h
     connect: bool default true
     updatePartition: number
     disruptionBudget: *budget
@@ -283,7 +291,7 @@ values:
     ports: {serflan: {port: port default 8301}}
     exposeService:
       enabled: bool
-      type: ClusterIP|NodePort|LoadBalancer default LoadBalancer
+      type: *loadBalancer
       annotations: labels
       nodePort: {http: port, https: port, serf: port, rpc: port, grpc: port}
     enableAgentDebug: ignored profiling
@@ -302,13 +310,13 @@ values:
   externalServers:
     enabled: bool default false
     hosts: texts
-    httpsPort: port
+    httpsPort: port default 8501
     tlsServerName: text
     useSystemRoots: bool
     k8sAuthMethodHost: text
     grpcPort: ignored serverLink unless 8502
     skipServerWatch: ignored serverLink
-    agents: {enabled: bool, replicas: count, autoEncrypt: bool, resources: resources, config: map}
+    agents: {enabled: bool default false, replicas: count default 2, autoEncrypt: bool default false, resources: resources, config: "map default {}"}
 
   client:
     <<: *agent
@@ -327,7 +335,7 @@ values:
     <<: *service
     enabled: bool default true
     clusterIP: text
-    enableRedirection: ignored dnsRedirection
+    enableRedirection: ignored dnsRedirection unless false
     proxy: {enabled: refused dnsProxy, "*": unused}
 
   ui:
@@ -349,13 +357,13 @@ values:
 
   syncCatalog:
     enabled: switch default false
-    default: bool
-    toConsul: bool
+    default: bool default true
+    toConsul: bool default true
     toK8S: bool
     k8sPrefix: text
     consulPrefix: text
     k8sTag: text
-    addK8SNamespaceSuffix: bool
+    addK8SNamespaceSuffix: bool default true
     k8sAllowNamespaces: texts default ["*"]
     k8sDenyNamespaces: texts
     k8sSourceNamespace: text
@@ -366,6 +374,8 @@ values:
     syncLoadBalancerEndpoints: refused syncAddress
     ingress: {enabled: refused syncAddress, "*": unused}
     aclSyncToken: refused ownToken
+    cleanupNodeOnRemoval: ignored syncCleanup
+    metrics: {enabled: ignored syncMetrics, "*": unused}
     consulWriteInterval: ignored missingPart
     image: ignored image
     logLevel: ignored controller
@@ -451,16 +461,17 @@ values:
   meshGateway:
     <<: *gateway
     enabled: bool
+    replicas: count default 1
     consulServiceName: name default mesh-gateway
     globalMode: local|remote|none
     wanAddress:
       source: Service|Static
       static: text
-      port: port
+      port: port default 443
       useNodeIP: ignored wanAddress
       useNodeName: refused wanAddress
       host: refused wanAddress
-    service: {<<: *service, enabled: refused wanAddress unless true, port: port, nodePort: port}
+    service: {<<: *service, type: *loadBalancer, enabled: refused wanAddress unless true, port: port default 443, nodePort: port}
     dnsPolicy: text
     hostPort: port
     hostNetwork: refused hostNetwork

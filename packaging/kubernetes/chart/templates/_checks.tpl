@@ -5,15 +5,18 @@
 {{- if not $external.enabled }}{{ $_ := set $images "server.image" $v.server.image }}{{ end }}
 {{- if $v.client.enabled }}{{ $_ := set $images "client.image" $v.client.image }}{{ end }}
 {{- range $path, $image := $images }}
-  {{- if regexMatch `((^|/)hashicorp[a-z]*/|^(docker\.io/)?(library/)?)consul(-enterprise)?([:@]|$)` (toString $image) }}
+  {{- /* In our own value, a plain `consul` may be a local build of Proconsul. */}}
+  {{- $origin := eq $path "image" | ternary "" `|^(docker\.io/)?(library/)?` }}
+  {{- if regexMatch (printf `((^|/)hashicorp[a-z]*/%s)consul(-enterprise)?([:@]|$)` $origin) (toString $image) }}
     {{- $_ := set $refusals $path (printf "%s is HashiCorp's image, which lacks the commands that this chart runs. Name Proconsul's image, or remove this value." $image) }}
   {{- else if and $image (ne $path "image") (not (contains "proconsul" $image)) }}
     {{- $_ := set (first $).notes $path (printf "Make sure that %s is an image of Proconsul. The pods do not start with one of Consul." $image) }}
   {{- end }}
 {{- end }}
+{{- if not $v.image }}{{ $_ := set $refusals "image" "It is empty. Name Proconsul's image, or remove this value." }}{{ end }}
 
 {{- if eq (dig "enabled" (dig "enabled" (not $external.enabled) $global) $v.server) $external.enabled }}
-  {{- $_ := set $refusals "server.enabled" "An installation has either its own servers or external ones. Set exactly one of server.enabled, which follows global.enabled, and externalServers.enabled." }}
+  {{- $_ := set $refusals "server.enabled" "An installation has either its own servers or external ones. Set one of server.enabled and externalServers.enabled to true, and the other to false." }}
 {{- end }}
 {{- if $external.enabled }}
   {{- if not $external.hosts }}{{ $_ := set $refusals "externalServers.hosts" "List the addresses or names of the servers." }}{{ end }}
@@ -25,11 +28,14 @@
     {{- $_ := set $refusals "externalServers.k8sAuthMethodHost" "The servers ask this cluster's API server about each pod. Give the URL at which they reach it." }}
   {{- end }}
   {{- if $v.backups.enabled }}{{ $_ := set $refusals "backups.enabled" "It is for the chart's own servers. Run the snapshot agent beside external ones." }}{{ end }}
-  {{- if and $v.hasAgents (or $v.partition $v.mirrorNamespaces.enabled $external.useSystemRoots) }}
-    {{- $_ := set $refusals "externalServers.agents.enabled" "These agents work only without partition, mirrorNamespaces and externalServers.useSystemRoots. Remove those, or the agents." }}
+  {{- if and (or $v.hasAgents $v.client.enabled) (or $v.partition $v.mirrorNamespaces.enabled) }}
+    {{- $_ := set $refusals (empty $v.client.enabled | ternary "externalServers.agents.enabled" "client.enabled") "Agents cannot join external servers with a partition or mirrored namespaces. Set this to false, which needs servers of Proconsul." }}
   {{- end }}
-  {{- if $v.client.enabled }}
-    {{- $_ := set $refusals "client.enabled" "Agents on each node need the chart's own servers. Remove this value, and set externalServers.agents.enabled if the servers run Consul." }}
+  {{- if and $v.hasAgents $v.tls $external.useSystemRoots (not $v.secrets.caCert.secretName) }}
+    {{- $_ := set $refusals "externalServers.useSystemRoots" "Agents verify the servers by their own CA. Name it in global.tls.caCert." }}
+  {{- end }}
+  {{- if and $v.client.enabled $v.tls (not (or $v.clientsAutoEncrypt $v.secrets.caKey.secretName)) }}
+    {{- $_ := merge $refusals (dict "client.enabled" "The agents need certificates. Set global.tls.enableAutoEncrypt, or name the CA's key in global.tls.caKey.") }}
   {{- end }}
 {{- else }}
   {{- if not (has $v.partition (list "" "default")) }}
@@ -42,7 +48,7 @@
     {{- $_ := set $refusals "server.separateNodes" "server.affinity replaces the rule that this value adds. Put a podAntiAffinity there, and remove this value." }}
   {{- end }}
   {{- if and (not $v.server.connect) (or $v.connectInject.enabled $v.gateways $v.gatewayAPI.enabled $v.clientsAutoEncrypt) }}
-    {{- $_ := set $refusals "server.connect" "Sidecars, gateways and auto-encrypt need the mesh. Remove this value, or turn those off, beginning with connectInject.enabled." }}
+    {{- $_ := set $refusals "server.connect" "Sidecars, gateways and auto-encrypt need the mesh. Remove this value, or set connectInject.enabled to false and disable all gateways and auto-encrypt." }}
   {{- end }}
   {{- if and $v.client.enabled $v.client.exposeGossipPorts $v.server.exposeGossipAndRPCPorts (eq (int $v.server.ports.serflan.port) 8301) }}
     {{- $_ := set $refusals "server.ports.serflan.port" "The client agents take port 8301 of each node. Choose another for the servers, such as 9301." }}
@@ -82,64 +88,9 @@
   {{- $names = append $names .name }}
 {{- end }}
 {{- if and $v.backups.enabled (not (or $v.backups.config $v.backups.configSecret.secretName $v.backups.volumeClaim)) }}
-  {{- $_ := set $refusals "backups.enabled" "Backups need a destination. Set backups.config, backups.configSecret or backups.volumeClaim." }}
+  {{- $_ := set $refusals (empty $v.server.snapshotAgent.enabled | ternary "backups.enabled" "server.snapshotAgent.enabled") "Backups need a destination. Set backups.config, backups.configSecret or backups.volumeClaim." }}
 {{- end }}
 {{- if and $v.backups.enabled $v.backups.configSecret.secretName (not $v.backups.configSecret.secretKey) }}
   {{- $_ := set $refusals "backups.configSecret.secretKey" "It is missing. Name the key that holds the configuration." }}
-{{- end }}
-{{- end }}
-
-{{/* Adds notes where the result may surprise somebody who knows HashiCorp's chart. Takes the review and the values. */}}
-{{- define "proconsul.remark" -}}
-{{- $review := first . }}{{ $notes := $review.notes }}{{ $v := last . }}{{ $global := $v.global }}{{ $given := $review.root.Values }}
-{{- if or $given.global $given.connectInject $given.ui $given.client }}
-  {{- if and $v.tls (not $global.tls.enabled) }}
-    {{- $_ := set $notes "global.tls.enabled" "TLS is on, unlike in HashiCorp's chart, so the API and the UI use HTTPS. Set this to false for programs that expect HTTP on port 8500." }}
-  {{- end }}
-  {{- if and $v.acls (not $global.acls.manageSystemACLs) }}
-    {{- $_ := set $notes "global.acls.manageSystemACLs" "ACLs are on, unlike in HashiCorp's chart, so requests need a token and each service its own service account. Set this to false to do without." }}
-  {{- end }}
-  {{- if and $v.syncCatalog.enabled (not $v.syncCatalog.toK8S) }}
-    {{- $_ := set $notes "syncCatalog.toK8S" "It is off, while HashiCorp's chart has it on by default. Set it to get Services for the services of the catalog." }}
-  {{- end }}
-{{- end }}
-{{- if and $given.client (not (hasKey $v.client "enabled")) }}
-  {{- $_ := set $notes "client" "No agents run on the nodes. Older versions of HashiCorp's chart ran them by default, so set client.enabled if a program calls one." }}
-{{- end }}
-{{- if and $v.hasUIService $v.ui.service.nodePort.http (not $v.hasHTTP) }}
-  {{- $_ := set $notes "ui.service.nodePort.http" "The UI has only HTTPS. Set ui.service.nodePort.https instead, or set global.tls.httpsOnly to false." }}
-{{- end }}
-{{- if not $v.gatewayAPI.enabled }}
-  {{- if $v.apiGateway.enabled }}
-    {{- $_ := set $notes "apiGateway.enabled" "No Gateways are run, because Helm did not find the definitions of the Gateway API. Apply them, and upgrade with gatewayAPI.enabled." }}
-  {{- else if values $v.connectInject.apiGateway.managedGatewayClass | compact }}
-    {{- $_ := set $notes "connectInject.apiGateway" "No Gateways are run until you apply the definitions of the Gateway API and set gatewayAPI.enabled." }}
-  {{- end }}
-{{- end }}
-{{- if and $v.hasController $v.customResources (not (dig "enabled" true $v.controller)) }}
-  {{- $_ := set $notes "controller.enabled" "The controller runs, because other features need it. Set customResources to false to keep it from writing config entries." }}
-{{- end }}
-{{- if and $v.tls $global.tls.enableAutoEncrypt (not (or $v.client.enabled $v.hasAgents)) }}
-  {{- $_ := set $notes "global.tls.enableAutoEncrypt" "The chart runs no client agents. For agents elsewhere, set auto_encrypt.allow_tls in the servers' configuration." }}
-{{- end }}
-{{- if and $v.hasAgentMetrics $v.externalServers.enabled }}
-  {{- $_ := set $notes "global.metrics.enableAgentMetrics" "External servers have their own configuration. Set telemetry.prometheus_retention_time there." }}
-{{- else if and $v.hasAgentMetrics (or $v.acls (not $v.hasHTTP)) }}
-  {{- $_ := set $notes "global.metrics.enableAgentMetrics" "To scrape the agents, Prometheus needs their CA if TLS is on, and a token with agent:read if ACLs are on." }}
-{{- end }}
-{{- if and $v.externalServers.enabled $given.ui $v.ui.enabled }}{{ $_ := set $notes "ui" "The external servers serve the UI, so the chart makes no Service for it." }}{{ end }}
-{{- if and $v.externalServers.enabled $given.dns $v.dns.enabled (not $v.hasAgents) }}{{ $_ := set $notes "dns" "The external servers answer DNS queries, so the chart makes no Service for that." }}{{ end }}
-{{- if and $v.connectInject.enabled (or $v.connectInject.centralConfig.proxyDefaults $v.connectInject.centralConfig.defaultProtocol) }}
-  {{- $_ := set $notes "connectInject.centralConfig" "The chart's own servers write this into the entry proxy-defaults, once. The built-in proxy does not use Envoy's options for StatsD." }}
-{{- end }}
-{{- if and $global.federation.enabled $v.acls }}
-  {{- $_ := set $notes "global.federation.enabled" "The token of a pod is valid only in its own datacenter. For upstreams in another, let the anonymous token read services and nodes." }}
-{{- end }}
-{{- end }}
-
-{{/* A line for each message in a map by path. */}}
-{{- define "proconsul.messages" -}}
-{{- range $path, $message := . }}
-- {{ printf "%s: %s" $path $message | replace "\n" " " }}
 {{- end }}
 {{- end }}

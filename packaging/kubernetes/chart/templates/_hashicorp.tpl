@@ -10,7 +10,12 @@
 {{- range list $v.server $v.client }}{{ $_ := set . "config" (mergeOverwrite (.extraConfig | default dict) (.config | default dict)) }}{{ end }}
 {{- with $global.recursors }}{{ $_ := set $v.server.config "recursors" . }}{{ $_ := set $v.client.config "recursors" . }}{{ end }}
 {{- if has "*" $v.sidecar.namespaces }}{{ $_ := set $v.sidecar "namespaces" list }}{{ end }}
-{{- with omit $global.gossipEncryption "logLevel" }}{{ $_ := set $v "gossipEncryption" (not (empty (or .autoGenerate .secretName))) }}{{ end }}
+{{- with omit $global.gossipEncryption "logLevel" }}
+  {{- $_ := set $v "gossipEncryption" (not (empty (or .enabled .autoGenerate .secretName))) }}
+  {{- if not $v.gossipEncryption }}
+    {{- $_ := set $review.notes "global.gossipEncryption" "Gossip is not encrypted, because neither autoGenerate nor secretName is set. Set one before the first installation." }}
+  {{- end }}
+{{- end }}
 {{- if $global.adminPartitions.enabled }}{{ $_ := set $v "partition" $global.adminPartitions.name }}{{ end }}
 {{- if $global.enableConsulNamespaces }}{{ $_ := set $v.mirrorNamespaces "enabled" $inject.consulNamespaces.mirroringK8S }}{{ end }}
 {{- with $v.server.snapshotAgent.interval }}{{ $_ := set $v.backups "schedule" (printf "@every %s" .) }}{{ end }}
@@ -38,6 +43,11 @@
   {{- $_ := set $v "clusterName" (sha256sum $v.externalServers.k8sAuthMethodHost | trunc 8 | printf "k8s-%s") }}
   {{- $_ := set $review.notes "clusterName" (printf "It is %s, which was derived from externalServers.k8sAuthMethodHost. Put it into your values before that URL changes." $v.clusterName) }}
 {{- end }}
+{{- /* A file with client agents has all that these agents need, and its servers may run Consul. */}}
+{{- if and $v.externalServers.enabled $v.client.enabled (not (or $v.partition $v.mirrorNamespaces.enabled)) }}
+  {{- $_ := set $v.externalServers.agents "enabled" true }}
+  {{- with $v.client.join }}{{ $_ := merge $v.externalServers.agents.config (dict "retry_join" .) }}{{ end }}
+{{- end }}
 {{- if and $global.federation.enabled (not $v.externalServers.enabled) }}{{ include "proconsul.translateFederation" $v }}{{ end }}
 
 {{- $features := dict "server" (not $v.externalServers.enabled) "global.tls" $v.tls "global.acls" $v.acls }}
@@ -49,7 +59,7 @@
   {{- range splitList "." . }}{{ $block = get $block . }}{{ end }}
   {{- $_ := set $features . $block.enabled }}
 {{- end }}
-{{- range $path, $isOn := $features }}{{ if not $isOn }}{{ include "proconsul.excuse" (list $review $path) }}{{ end }}{{ end }}
+{{- range $path, $isOn := $features }}{{ if not (or $isOn (hasKey $review.refusals (print $path ".enabled"))) }}{{ include "proconsul.excuse" (list $review $path) }}{{ end }}{{ end }}
 {{- end }}
 
 {{/* A datacenter is a secondary one if it names another as the primary, or loads the options from the primary's Secret. */}}

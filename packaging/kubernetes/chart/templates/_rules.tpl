@@ -70,7 +70,9 @@ The review has the chart's context as `root` and rules.yaml as `table`. It colle
   {{- $result := dict }}
   {{- if and $isGiven (not (and (eq $type "bool") (eq (toString $value) "-"))) }}
     {{- include "proconsul.convert" (list $review.root $type $value $result) }}
-    {{- if not (hasKey $result "value") }}
+    {{- if $result.missing }}
+      {{- $_ := set $review.refusals $path (printf "It refers to %s, which is not defined here. Write the text in its place." $result.missing) }}
+    {{- else if not (hasKey $result "value") }}
       {{- $expected := get $review.table.types $type | default (printf "one of %s" (replace "|" ", " $type)) }}
       {{- $_ := set $review.refusals $path (printf "It has to be %s.%s" $expected ($result.error | default "")) }}
     {{- else if and $options.as (not (has (toJson $result.value) (list "[]" "{}"))) }}
@@ -126,7 +128,16 @@ The review has the chart's context as `root` and rules.yaml as `table`. It colle
 {{- $fits := false }}
 {{- /* HashiCorp's chart expands templates in strings. Other braces, such as those of a dashboard's URL, have to stay. */}}
 {{- if and $isString (regexMatch "\\{\\{[^}]*(\\.Release\\.|\\.Values\\.|\"consul\\.|\"\\{\\{|`)" $text) }}
-  {{- $text = tpl (regexReplaceAll `(template|include) "consul\.(full)?name" [.$]` $text `"consul"`) $root }}
+  {{- $text = regexReplaceAll `(template|include) "consul\.(full)?name" [.$]` $text `"consul"` }}
+  {{- $known := merge (toJson $root.Values | fromJson) (dict "global" (pick $root.Values "datacenter" "domain" "logLevel" | merge (dict "name" "consul"))) }}
+  {{- $missing := regexFind `(template|include) "consul\.[^"]*"` $text }}
+  {{- range $reference := regexFindAll `\.Values(\.\w+)+` $text -1 }}
+    {{- $part := $known }}
+    {{- range splitList "." $reference | rest | rest }}
+      {{- if and (kindIs "map" $part) (hasKey $part .) }}{{ $part = get $part . }}{{ else }}{{ $missing = $reference }}{{ end }}
+    {{- end }}
+  {{- end }}
+  {{- if $missing }}{{ $_ := set $result "missing" $missing }}{{ else }}{{ $text = tpl $text (set (omit $root "Values") "Values" $known) }}{{ end }}
 {{- end }}
 {{- if has $type (list "bool" "switch") }}
   {{- if eq $text "-" }}{{ $text = dig "enabled" true ($root.Values.global | default dict) | toString }}{{ end }}

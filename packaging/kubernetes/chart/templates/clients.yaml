@@ -1,6 +1,6 @@
 {{- define "proconsul.clientConfig" -}}
 {{ include "proconsul.sharedConfig" (list . .client) }}
-retry_join: {{ .client.join | default (list .gossipAddress) | toJson }}
+retry_join: {{ .client.join | default (.externalServers.enabled | ternary .externalServers.hosts (list .gossipAddress)) | toJson }}
 {{- $grpc := ternary 8502 -1 .client.grpc }}
 {{- if .tls }}
 ports: {http: {{ ternary 8500 -1 .hasHTTP }}, https: 8501, grpc: -1, grpc_tls: {{ $grpc }}}
@@ -118,7 +118,8 @@ spec:
             - {name: GOSSIP_KEY, valueFrom: {secretKeyRef: {name: {{ $v.secrets.gossipKey.name }}, key: {{ quote $v.secrets.gossipKey.key }}}}}
             {{- end }}
             {{- if $v.acls }}
-            - {name: TOKEN, valueFrom: {secretKeyRef: {name: consul-client-acl-token, key: token}}}
+            {{- $token := $v.externalServers.enabled | ternary $v.secrets.token (dict "name" "consul-client-acl-token" "key" "token") }}
+            - {name: TOKEN, valueFrom: {secretKeyRef: {{ pick $token "name" "key" | toJson }}}}
             {{- end }}
             - {name: CONSUL_LOCAL_CONFIG, value: {{ quote $config }}}
             {{- include "proconsul.extraVariables" $client | indent 12 }}

@@ -1,4 +1,4 @@
-{{- /* `helm template` does not print NOTES.txt, so the manifests repeat it as a comment. */}}
-{{- with include (print .Template.BasePath "/NOTES.txt") . | trim }}
+{{- /* `helm template` does not print NOTES.txt, so the manifests repeat the notes as a comment. */}}
+{{- with include "proconsul.values" . | fromJson | include "proconsul.notes" }}
 # {{ replace "\n" "\n# " . }}
 {{- end }}

@@ -18,7 +18,7 @@ webhooks:
     matchConditions:
       {{- if $v.connectInject.default }}
       {{- /* The cluster's own pods, and those that provide the servers' volumes, have to start while the controller is away. */}}
-      {{- $spared := concat (list "kube-system" "kube-public" "local-path-storage" "openebs") ($v.connectInject.k8sDenyNamespaces | default list) }}
+      {{- $spared := concat (list "kube-system" "kube-public" "local-path-storage" "openebs" "gmp-system" "gke-managed-cim") ($v.connectInject.k8sDenyNamespaces | default list) }}
       - name: annotated-or-by-default
         expression: >-
           has(object.metadata.annotations) && 'consul.hashicorp.com/connect-inject' in object.metadata.annotations ?
