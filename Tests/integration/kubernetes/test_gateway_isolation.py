@@ -79,6 +79,19 @@ def test_a_route_reaches_only_the_pods_that_its_service_selects(api):
     assert [{api.call("front", request).summary for _ in range(20)} for request in ("/stable", "/canary")] == [{"shop"}, {"canary"}]
 
 
+def test_a_route_that_the_servers_refuse_fails_instead_of_keeping_its_former_rules(api):
+    api.apply(route("all", "front", to("bank")), route("large", "front", to("bank", "/0")))
+    api.expect("front", {"/0": "bank"})
+    # The entry's metadata repeats this name for each backend, because the Service omits a pod of its service.
+    name = "a" * 63
+    rules = [to(None, f"/{number}", backendRefs=[{"name": name, "port": 80}] * 16) for number in range(16)]
+    other = pod("bank")
+    other["metadata"]["labels"] = {"app": "other"}
+    api.apply(alone("other", other), bare_service(name, selector={"app": "bank"}), route("large", "front", *rules))
+    api.expect("front", {"/": "bank", "/0": 500, "/15": 500})
+    api.expect_status("httproute/large", {"front.Accepted": "False ConsulAgentError"})
+
+
 def test_a_rule_that_cannot_be_carried_out_keeps_its_requests_from_wider_routes(api):
     guard = {"type": "ExtensionRef", "extensionRef": {"group": "consul.hashicorp.com", "kind": "RouteAuthFilter", "name": "login"}}
     mirror = {"type": "RequestMirror", "requestMirror": {"backendRef": {"name": "bank", "port": 80}}}
