@@ -1,7 +1,7 @@
 apiVersion: v2
 name: proconsul
 description: Proconsul's servers, and a service mesh for annotated pods
-version: 0.4.2
-appVersion: 0.4.2
+version: 0.4.3
+appVersion: 0.4.3
 # Native sidecars, conditions for webhooks, and the hook `sleep`.
 kubeVersion: ">= 1.30.0-0"

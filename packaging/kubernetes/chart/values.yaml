@@ -2,7 +2,7 @@
 # docs/reference/kubernetes-values.md explains them.
 
 # The image of servers, controller and sidecars: packaging/docker/Dockerfile.
-image: proconsul:0.4.2
+image: proconsul:0.4.3
 imagePullPolicy: IfNotPresent
 # For the pods of this chart. Pods with a sidecar need their own.
 imagePullSecrets: []
