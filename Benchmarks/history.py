@@ -1,4 +1,5 @@
-"""What the history of keys costs writers, readers and servers."""
+"""What the history of keys costs writers, readers and servers, and how long the commands for folders of config entries take."""
+import json
 import time
 
 from .agents import single_agent
@@ -59,3 +60,32 @@ def when_full(run: Run) -> Figures:
     """With the default limit, and with ten times as much."""
     usual = max(run.size(USUAL_BYTES), 1 << 20)
     return _when_full(run, usual) | {f"tenfold_{name}": figure for name, figure in _when_full(run, 10 * usual).items()}
+
+
+def config_folder(run: Run) -> Figures:
+    """Each service has four entries. The second version changes all of them."""
+    with single_agent(run, "server", {"connect": {"enabled": True}}) as agent:
+        folder = agent.folder / "mesh"
+        folder.mkdir()
+
+        def write(version: int) -> None:
+            subsets = {name: {"Filter": f"Service.Meta.version == {name}{version}"} for name in ("old", "new")}
+            for number in range(run.size(500)):
+                entries: dict[str, dict[str, object]] = {
+                    "service-defaults": {"Protocol": ["http", "grpc"][version]},
+                    "service-resolver": {"Subsets": subsets},
+                    "service-splitter": {"Splits": [{"Weight": 90 - version, "ServiceSubset": "old"}, {"Weight": 10 + version, "ServiceSubset": "new"}]},
+                    "service-intentions": {"Sources": [{"Name": f"service-{number + version + step}", "Action": "allow"} for step in range(3)]},
+                }
+                for kind, fields in entries.items():
+                    (folder / f"{kind}-{number}.json").write_text(json.dumps({"Kind": kind, "Name": f"service-{number}", **fields}))
+
+        def seconds(command: str, code: int = 0) -> float:
+            began = time.monotonic()
+            assert agent.cli("config", command, "mesh", check=False).returncode == code
+            return time.monotonic() - began
+
+        write(0)
+        figures = {"validate_s": seconds("validate"), "diff_all_new_s": seconds("diff", 2), "apply_s": seconds("apply"), "diff_equal_s": seconds("diff")}
+        write(1)
+        return figures | {"diff_all_changed_s": seconds("diff", 2)}

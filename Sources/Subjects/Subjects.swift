@@ -26,6 +26,7 @@ package enum Subjects {
     OperatorSubject.self,
     CASubject.self,
     ConfigEntrySubject.self,
+    ConfigHistorySubject.self,
     FederationSubject.self,
     SystemMetadataSubject.self,
     PeeringSubject.self,

@@ -4,8 +4,8 @@ package import Model
 ///
 /// The semantics of config entries: validation of single entries (`Entries`) and of their dependencies (`EntryGraph`),
 /// discovery chains (`DiscoveryChain`), the binding of routes to API gateways (`Gateways`), intentions (`Intentions`),
-/// and the names that proxies use (`MeshNames`). Pure functions over the records of `Model`. This module does not know
-/// the state store, requests, sockets or clocks.
+/// the effects of a change (`Preview`), and the names that proxies use (`MeshNames`). Pure functions over the records
+/// of `Model`. This module does not know the state store, requests, sockets or clocks.
 
 /// The config entries of one namespace, and those that hold in all.
 package protocol ConfigEntrySource {

@@ -48,23 +48,30 @@ public struct ACLTokenBatchDeleteRequest: Record {
 
 public struct ACLPolicyBatchSetRequest: Record {
   public var policies: [ACLPolicy] = []
+  /// The author is the only key, and its value is empty, because earlier releases skip an unknown field only if its values are
+  /// empty (wire/raft.md, "The author of a command").
+  package var author = StringMap()
 
   public init() {}
   public init(_ policies: [ACLPolicy]) { self.policies = policies }
 
   public static let schema = Schema<ACLPolicyBatchSetRequest>("structs.ACLPolicyBatchSetRequest") {
     $0.field("Policies", \.policies)
+    $0.field("Author", \.author, [.onlyOnWire, .omitEmptyOnWire])
   }
 }
 
 public struct ACLPolicyBatchDeleteRequest: Record {
   public var policyIDs: [String] = []
+  /// See `ACLPolicyBatchSetRequest.author`.
+  package var author = StringMap()
 
   public init() {}
   public init(_ ids: [String]) { policyIDs = ids }
 
   public static let schema = Schema<ACLPolicyBatchDeleteRequest>("structs.ACLPolicyBatchDeleteRequest") {
     $0.field("PolicyIDs", \.policyIDs)
+    $0.field("Author", \.author, [.onlyOnWire, .omitEmptyOnWire])
   }
 }
 

@@ -204,3 +204,35 @@ extension ConfigEntry {
 extension ConfigEntry {
   public func encodeJSON(_ writer: inout JSONWriter) { record.encodeJSON(&writer, []) }
 }
+
+// MARK: As a field of another record
+
+/// In MessagePack, such a field is a list of the kind and the entry's fields.
+extension ConfigEntry: FieldValue {
+  public var isEmptyValue: Bool { false }
+  public var selected: Selected { .record(record) }
+  public static var shape: Shape { .hidden }
+
+  public func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions) { encodeJSON(&writer) }
+
+  public func encode(_ writer: inout MessagePackWriter) {
+    writer.arrayHeader(2)
+    writer.string(kind.rawValue)
+    record.encode(&writer)
+  }
+
+  public init(from reader: inout MessagePackReader) throws(MessagePackError) {
+    guard try reader.arrayHeader() == 2, let kind = ConfigEntryKind(rawValue: try reader.string()) else {
+      throw reader.mismatch("kind of a config entry")
+    }
+    self.init(try kind.type.init(from: &reader))
+  }
+
+  public init(from value: Dynamic, _ context: DecodingContext) throws(DecodingError) {
+    let name = value["Kind"]?.string ?? ""
+    guard let kind = ConfigEntryKind(rawValue: name) else {
+      throw .invalid(path: "Kind", reason: "invalid config entry kind: \(name)")
+    }
+    self.init(try kind.type.init(from: value, context))
+  }
+}

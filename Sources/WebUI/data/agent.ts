@@ -58,6 +58,8 @@ export interface Call {
   body?: unknown;
   /** The same on the command line: the command, then its flags and arguments. */
   cli?: string[];
+  /** The config entry that the call writes or deletes, for a preview of its effects. */
+  proposal?(): Promise<{ written?: object; deleted?: object }>;
 }
 
 export class Failure extends Error {
@@ -215,10 +217,10 @@ export async function send<Value>(call: Call, signal?: AbortSignal, secret = tok
 /** Reads once. Null for what does not exist. */
 export const read = async <Value>(path: string): Promise<Value | null> => (await send<Value>({ path })).value;
 
-const keepManagement = "?keep-management";
+const keepManagement = "keep-management";
 
 /** The same call, which the servers refuse if it takes away the last management token. */
-export const keepingManagement = (call: Call): Call => ({ ...call, path: call.path + keepManagement });
+export const keepingManagement = (call: Call): Call => ({ ...call, path: withQuery(call.path, keepManagement) });
 
 /** Repeats such a refused call without its condition, if the user insists in writing. */
 async function sendOrInsist<Value>(call: Call): Promise<Answer<Value>> {
@@ -229,7 +231,7 @@ async function sendOrInsist<Value>(call: Call): Promise<Answer<Value>> {
     const reason = "No lasting management token would be left, and only a reset of the ACL bootstrap could make one.";
     if (prompt(`${reason} To do it anyway, type: allow lockout`)?.trim() !== "allow lockout")
       throw new Failure(409, `${reason} Create another one first.`);
-    return send<Value>({ ...call, path: call.path.slice(0, -keepManagement.length) });
+    return send<Value>({ ...call, path: call.path.slice(0, -keepManagement.length - 1) });
   }
 }
 

@@ -173,6 +173,16 @@ export interface AuditedCall {
   Requests?: Request[];
 }
 
+export interface CallChange {
+  Source: ServiceName;
+  SourcePeer?: string;
+  Destination: ServiceName;
+  Upstream?: ServiceName;
+  Before: string;
+  After: string;
+  Registered: boolean;
+}
+
 export interface CatalogChange {
   Index: number;
   Time?: string;
@@ -257,6 +267,33 @@ export interface CompiledDiscoveryChain {
   AutoVirtualIPs: string[];
   ManualVirtualIPs: string[];
   PortVirtualIPs?: Record<string, string[]>;
+}
+
+export interface ConfigChange {
+  Index?: number;
+  Time?: string;
+  Kind: string;
+  Name: string;
+  Namespace?: string;
+  Partition?: string;
+  Before?: unknown;
+  After?: unknown;
+  PolicyBefore?: ACLPolicy;
+  PolicyAfter?: ACLPolicy;
+  BatchSize: number;
+  AccessorID?: string;
+  Cause?: string;
+}
+
+export interface ConfigReport {
+  Index: number;
+  Datacenter: string;
+  Changes: ConfigChange[];
+  Calls: CallChange[];
+  OmittedCalls?: number;
+  Traffic: StrandedTraffic[];
+  Warnings: string[];
+  Problems: Problem[];
 }
 
 export interface ConnectProxyConfig {
@@ -754,6 +791,12 @@ export interface PermissionMatch {
   Position: number | null;
 }
 
+export interface Problem {
+  Position?: number;
+  Entry?: string;
+  Text: string;
+}
+
 export interface RaftPeer {
   ID: string;
   Node: string;
@@ -842,6 +885,12 @@ export interface ServiceDefinition {
   Proxy?: ConnectProxyConfig;
   Connect?: ServiceConnect;
   Locality?: Locality;
+  Namespace?: string;
+  Partition?: string;
+}
+
+export interface ServiceName {
+  Name: string;
   Namespace?: string;
   Partition?: string;
 }
@@ -998,6 +1047,16 @@ export interface Session {
 export interface SessionServiceCheck {
   ID: string;
   Namespace: string;
+}
+
+export interface StrandedTraffic {
+  Service: ServiceName;
+  Route?: number;
+  Percent: number;
+  Target: ServiceName;
+  Subset?: string;
+  Datacenter: string;
+  Failover?: string;
 }
 
 export interface TapFailure {

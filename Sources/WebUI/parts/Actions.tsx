@@ -3,6 +3,7 @@ import { Call, reasonOf, write } from "../data/agent";
 import { Right, useMayWrite } from "../data/rights";
 import { CommandDetails } from "./Commands";
 import { Dialog } from "./Dialog";
+import { Effects, Preview, previewOf } from "./Effects";
 import { Problem, useAttempt, Warnings } from "./Form";
 
 /** Buttons for a token that has the right, and the name of the right for others. */
@@ -47,11 +48,11 @@ interface RemovalProps {
 
 export function Removal({ verb = "Delete", subject, call, done, review, children }: RemovalProps): JSX.Element {
   // The call as it was when the user asked: its compare-and-set must not follow later changes.
-  const [asked, setAsked] = useState<{ call: Call; warnings?: string[]; refusal?: string }>();
+  const [asked, setAsked] = useState<{ call: Call; warnings?: string[]; preview?: Preview; refusal?: string }>();
   const attempt = useAttempt();
   const ask = async () => {
     try {
-      setAsked({ call, warnings: await review?.() });
+      setAsked({ call, warnings: await review?.(), preview: await previewOf([call]) });
     } catch (error) {
       setAsked({ call, refusal: reasonOf(error) });
     }
@@ -71,6 +72,7 @@ export function Removal({ verb = "Delete", subject, call, done, review, children
           ) : (
             <>
               <Warnings texts={asked.warnings} />
+              <Effects preview={asked.preview} />
               <div>{children}</div>
               <CommandDetails call={asked.call} />
               <Problem text={attempt.problem} />

@@ -7,6 +7,7 @@ import { IfAllowed, Removal } from "./Actions";
 import { CommandDetails, Commands } from "./Commands";
 import { Dialog } from "./Dialog";
 import { Diff } from "./Diff";
+import { Effects, Preview, previewOf } from "./Effects";
 import { Problem, useAttempt, Warnings } from "./Form";
 import { Loaded, Notice } from "./Loaded";
 
@@ -42,6 +43,8 @@ export interface Kind<Stored, Draft> {
   /** The page of a new one, given the answer to saving it. */
   page(draft: Draft, answer: Stored | null): string;
   remove(stored: Stored): Call;
+  /** The page with its versions. */
+  historyPage?(stored: Stored): string;
   View(props: { stored: Stored }): JSX.Element;
   Form(props: FormProps<Draft>): JSX.Element;
   /** More buttons for a token that may write. */
@@ -83,7 +86,7 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
   // The version that the draft began with, and the newest one that is known.
   const [base, setBase] = useState(current);
   const [latest, setLatest] = useState(current);
-  const [reviewed, setReviewed] = useState<{ draft: Draft; call: Call; warnings: string[] }>();
+  const [reviewed, setReviewed] = useState<{ draft: Draft; call: Call; warnings: string[]; preview?: Preview }>();
   const [isSaved, setSaved] = useState(false);
   const attempt = useAttempt();
   const hasConflict = !attempt.isBusy && textOf(latest) !== textOf(base);
@@ -101,7 +104,8 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
   const review = async () => {
     const converted = (await kind.convert?.(draft)) ?? draft;
     const call = kind.save(converted, latest);
-    setReviewed({ draft: converted, call, warnings: (await kind.review?.(converted, latest)) ?? [] });
+    const warnings = (await kind.review?.(converted, latest)) ?? [];
+    setReviewed({ draft: converted, call, warnings, preview: await previewOf([call]) });
   };
   const create = async (draft: Draft) => {
     if (kind.occupied && (await send({ path: kind.occupied(draft) })).value)
@@ -165,6 +169,7 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
       {reviewed && (
         <Dialog title={`Save this ${kind.noun}?`} close={() => setReviewed(undefined)}>
           <Warnings texts={reviewed.warnings} />
+          <Effects preview={reviewed.preview} />
           <Diff before={textOf(base) ?? ""} after={kind.text(reviewed.draft)} />
           <CommandDetails call={reviewed.call} />
           <div className="bar">
@@ -236,6 +241,11 @@ function Opened<Stored, Draft>({ kind, read, absence }: EditableProps<Stored, Dr
             </Heading>
             <kind.View stored={stored} />
             <div className="bar">
+              {kind.historyPage && (
+                <a className="button" href={kind.historyPage(stored)}>
+                  Versions
+                </a>
+              )}
               <IfAllowed right={kind.right(stored)}>
                 {draft && !protection && (
                   <button className="primary" onClick={() => setEdited({ stored, draft })}>

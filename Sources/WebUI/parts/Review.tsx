@@ -3,6 +3,7 @@ import { Call, Failure, reasonOf, write } from "../data/agent";
 import { CommandDetails } from "./Commands";
 import { Dialog } from "./Dialog";
 import { Diff } from "./Diff";
+import { Effects, Preview, previewOf } from "./Effects";
 import { Problem, useAttempt, Warnings } from "./Form";
 
 /** One of the writes that a change takes. */
@@ -18,6 +19,8 @@ export interface Step {
 export interface Plan {
   steps: Step[];
   warnings?: string[];
+  /** By default, that of the steps. */
+  preview?: Preview;
 }
 
 /** Returns the answers. The error of a failed step says what remains of the earlier ones. */
@@ -69,7 +72,7 @@ export function PlannedForm({ title, plan, done, action, reset, children }: Plan
   const review = async () => {
     const made = await plan();
     if (!made.steps.length) throw new Error("This changes nothing.");
-    setReviewed(made);
+    setReviewed({ ...made, preview: made.preview ?? (await previewOf(made.steps.map(({ call }) => call))) });
   };
   const save = (steps: Step[]) =>
     attempt.run(async () => done(await perform(steps))).then(() => setReviewed(undefined));
@@ -98,6 +101,7 @@ export function PlannedForm({ title, plan, done, action, reset, children }: Plan
       {reviewed && (
         <Dialog title={title} close={() => setReviewed(undefined)}>
           <Warnings texts={reviewed.warnings} />
+          <Effects preview={reviewed.preview} />
           {reviewed.steps.map((step, place) => (
             <div key={place} className="section">
               <strong>{step.title}</strong>

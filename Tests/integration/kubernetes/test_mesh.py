@@ -180,6 +180,8 @@ class TestMesh:
         kubernetes.apply(resource("ServiceDefaults", "spare", {"protocol": "http"}))
         wait_until("the router", lambda: synced(kubernetes, "servicerouter/spare") == ("True", ""))
         assert servers.get("/v1/config/service-router/spare")["Routes"][0]["Destination"]["RequestTimeout"] == "5s"
+        preview = servers.call("PUT", "/v1/config-apply?dry-run", {"Deletions": [{"Kind": "service-router", "Name": "spare"}]})
+        assert "the Kubernetes controller maintains" in preview["Problems"][0]["Text"]
 
         wrong = kubernetes.attempt("kubectl apply -f -", json.dumps(resource("ServiceDefaults", "spare", {"protocl": "http"})))
         assert "denied the request" in wrong.stderr and "protocl" in wrong.stderr

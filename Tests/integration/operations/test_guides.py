@@ -35,7 +35,7 @@ def test_the_tutorial_leads_from_one_agent_to_a_secured_mesh(shell, programs):
     shell.follow("docs/start/tutorial.md")
 
 
-@pytest.mark.parametrize("guide", ["services", "keys", "key-history", "catalog-history", "sessions-and-locks", "watches", "prepared-queries"])
+@pytest.mark.parametrize("guide", ["services", "keys", "key-history", "catalog-history", "mesh-changes", "sessions-and-locks", "watches", "prepared-queries"])
 def test_the_examples_of_a_guide_print_what_it_shows(shell, binary, guide):
     page = f"docs/guides/{guide}.md"
     fragments = [f"-hcl={block}" for block in blocks(page, "hcl")]

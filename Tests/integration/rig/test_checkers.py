@@ -79,6 +79,12 @@ RECORDS = {
         [op("enrollment", "expel", 1, node="a"), op("enrollment", "final-machines", 9, [{"Node": "a", "EnrolledAt": "2026"}])], "an expulsion lasts"),
     "a rotation that hangs": (
         [op("enrollment", "final-status", 9, {"Changes": ["rotate-ca"], "CACertificates": ["a", "b"], "WaitingFor": ["c"]})], "a rotation ends"),
+    "a part of an apply": ([op("applies", "read", 1, ["c.1", "c.2", "c.2"], mode="stale")], "an apply writes all entries or none"),
+    "a lost apply": ([op("applies", "apply", 1, {"index": 7}, mark="c.1"), op("applies", "read", 2, [], mode="consistent")],
+                     "an apply writes all entries or none"),
+    "a rollback to other entries": (
+        [op("applies", "apply", 1, {"index": 7}, mark="c.1"), op("applies", "rollback", 2, {"marks": ["c.0"] * 3}, to=7)],
+        "a rollback restores the entries of its index"),
     "another team's value": ([op("namespaces", "read", 1, ["blue c.1"], namespace="red", mode="stale")], "namespaces stay apart"),
     "a write after a deletion": (
         [op("namespaces", "delete", 1, namespace="n"), op("namespaces", "write", 2, namespace="n")], "a deleted namespace stays empty"),

@@ -30,6 +30,7 @@ READS = [
     Call("acl token list"), Call("acl token read", "-accessor-id={token}"), Call("acl token least-policy", "-accessor-id={token}"),
     Call("catalog history"), Call("catalog service", "web"), Call("catalog services"),
     Call("catalog nodes", "-detailed", is_of_partition=True), Call("members", is_of_partition=True),
+    Call("config history"), Call("config diff", "-", 'Kind = "service-defaults"\nName = "web"'), Call("acl policy history", "-diff"),
     Call("config list", "-kind=service-defaults"), Call("config read", "-kind=service-defaults -name=web"),
     Call("intention audit"), Call("intention get", "gate web"), Call("intention list"), Call("intention match", "web"),
     Call("kv diff", "-recurse -from={index} app/"), Call("kv export"), Call("kv get", "app/config"), Call("kv history", "-recurse app/"),
@@ -44,6 +45,7 @@ WRITES = [
     Call("acl binding-rule create", "-method=same -bind-type=service -bind-name=new"), Call("acl binding-rule update", "-id={rule} -description=new"),
     Call("acl binding-rule delete", "-id={rule}"), Call("acl auth-method delete", "-name=same"),
     Call("acl policy create", "-name=new"), Call("acl policy update", "-name=same -description=new"), Call("acl policy delete", "-name=same"),
+    Call("acl policy rollback", "-name=new -to={index}"),
     Call("acl role create", "-name=new -service-identity=web"), Call("acl role update", "-id={role} -description=new"),
     Call("acl role delete", "-name=same"),
     Call("acl token create", "-service-identity=web"),
@@ -51,6 +53,7 @@ WRITES = [
         ("clone", ""), ("update", "-description=new"), ("record", "-stop"), ("disable", ""), ("enable", ""), ("delete", "")]),
     Call("catalog maint", "-enable -node=shared -service=web"), Call("maint", "-enable -service=local"),
     Call("config write", "-", 'Kind = "service-resolver"\nName = "web"'), Call("config delete", "-kind=service-defaults -name=web"),
+    Call("config apply", "-", 'Kind = "service-resolver"\nName = "applied"'), Call("config rollback", "-to={index} -kind=service-resolver -name=applied"),
     Call("connect expose", "-service=other -ingress-gateway=gate -port=82", needs_operator=True),
     Call("intention create", "-deny a db"), Call("intention delete", "gate web"),
     Call("kv put", "app/config new"), Call("kv rollback", "-to={index} app/config"), Call("kv import", "-", '[{"key": "app/new"}]'),
@@ -64,7 +67,7 @@ WRITES = [
 ]
 
 # These may run before their namespace exists, after its deletion, or without a token.
-UNCHECKED = {"connect certificates", "connect envoy", "connect proxy", "connect redirect-traffic", "kubernetes controller",
+UNCHECKED = {"config validate", "connect certificates", "connect envoy", "connect proxy", "connect redirect-traffic", "kubernetes controller",
              "login", "logout", "services deregister"}
 # These print nothing of a team, or need proxies, peers or failed agents. Only their refusal of an unknown name is generated.
 WITHOUT_CALL = UNCHECKED | {

@@ -16,6 +16,7 @@ LOCAL_IDS = {"agent/check": "beat", "agent/connect/proxy": "local-sidecar-proxy"
 PAIR = "source=gate&destination=web"
 QUERIES = {
     "/v1/kv/:key": "recurse", "/v1/kv-rollback/:key": "to={first}",
+    "/v1/config-rollback": "to={first}&kind=service-defaults&name=web", "/v1/acl/policy-rollback": "to={first}&name=another",
     "/v1/kv-changes/:prefix": "index={first}&wait=1ms", "/v1/catalog/changes": "index={first}&wait=1ms",
     "/v1/kv-ttl/:key": "ttl=1h", "/v1/health/services": "service=web", "/v1/internal/ui/instances": "search=web",
     "/v1/connect/intentions/match": "by=destination&name=web", "/v1/connect/intentions/check": PAIR, "/v1/connect/intentions/exact": PAIR,
@@ -87,6 +88,9 @@ BODIES: dict[str, Callable[[Team], object]] = {
     "/v1/acl/oidc/auth-url": lambda _: {"AuthMethod": "same", "RedirectURI": "http://localhost/"},
     "/v1/acl/oidc/callback": lambda _: {"AuthMethod": "same", "State": "s", "Code": "c"},
     "/v1/config": lambda team: {"Kind": "service-defaults", "Name": "web", "Meta": {"again": team.name}},
+    "/v1/config-apply": lambda team: {"Entries": [{"Kind": "service-defaults", "Name": "web", "Meta": {"applied": team.name}}]},
+    "/v1/config-rollback": nothing,
+    "/v1/acl/policy-rollback": nothing,
     "/v1/discovery-chain/:service": lambda _: {},
     "/v1/connect/intentions": intention,
     "/v1/connect/intentions/exact": lambda team: {"Action": "deny", "Description": team.name},

@@ -22,7 +22,8 @@ LEAF = "/v1/agent/connect/ca/leaf/:service"
 # Looking at it changes it, seconds later.
 TOKEN_USES = "/v1/acl/token-uses"
 # Their index is a position in the log, which all namespaces share: docs/reference/limits.md.
-FEEDS = {"/v1/kv-changes/:prefix", "/v1/kv-list/:prefix", "/v1/kv-history/:key", "/v1/catalog/changes", "/v1/catalog/contents", "/v1/catalog/history"}
+FEEDS = {"/v1/kv-changes/:prefix", "/v1/kv-list/:prefix", "/v1/kv-history/:key", "/v1/catalog/changes", "/v1/catalog/contents", "/v1/catalog/history",
+         "/v1/config-history", "/v1/acl/policy-history"}
 
 
 @pytest.fixture(params=["namespace", "partition"])

@@ -15,8 +15,10 @@ enum ACLPolicyCommands {
     entries: [
       .command("create", "Creates a policy") { create },
       .command("delete", "Deletes a policy") { delete },
+      .command("history", "Lists the changes of policies") { history },
       .command("list", "Lists the policies") { list },
       .command("read", "Shows a policy") { read },
+      .command("rollback", "Returns a policy to an earlier version, even a deleted one") { rollback },
       .command("update", "Updates a policy") { update },
     ])
 

@@ -13,17 +13,29 @@ enum ConfigCommands {
           $ consul config read -kind service-defaults -name web
           $ consul config list -kind service-defaults
           $ consul config delete -kind service-defaults -name web
+
+      To preview, write and undo the entries of a whole folder:
+
+          $ consul config diff mesh/
+          $ consul config apply mesh/
+          $ consul config history
+          $ consul config rollback -undo 844
       """,
     entries: [
+      .command("apply", "Writes the config entries in files and folders, all or none") { apply },
       .command("delete", "Deletes a config entry") { delete },
+      .command("diff", "Shows what an apply would change, and its effects on the mesh") { diff },
+      .command("history", "Lists the changes of config entries") { history },
       .command("list", "Lists the config entries of a kind") { list },
       .command("read", "Shows a config entry") { read },
+      .command("rollback", "Returns config entries to an earlier version") { rollback },
+      .command("validate", "Checks files of config entries without an agent") { validate },
       .command("write", "Creates or updates a config entry") { write },
     ])
 
-  private static let kind = Flag.string("kind", "Kind of the entry, such as service-defaults.").offering(
+  static let kind = Flag.string("kind", "Kind of the entry, such as service-defaults.").offering(
     .fixed(ConfigEntryKind.allCases.map(\.rawValue)))
-  private static let name = Flag.string("name", "Name of the entry.").offering(
+  static let name = Flag.string("name", "Name of the entry.").offering(
     ValueSource { _, invocation in try await ValueSource.names("Name", "/v1/config/\(invocation[kind])", invocation) })
   private static let cas = Flag.bool("cas", "Apply only if the entry's modify index is still -modify-index.")
   private static let modifyIndex = Flag<UInt64>.uint(
@@ -71,7 +83,7 @@ enum ConfigCommands {
   }
 
   /// The entry in a form that servers accept, and what the user should know about the change.
-  private static func storable(_ entry: ConfigEntry) -> (entry: ConfigEntry, notes: [String]) {
+  static func storable(_ entry: ConfigEntry) -> (entry: ConfigEntry, notes: [String]) {
     guard var intentions = entry.as(ServiceIntentions.self) else { return (entry, []) }
     let notes = intentions.moveActionsIntoPermissions()
     return (ConfigEntry(intentions), notes)

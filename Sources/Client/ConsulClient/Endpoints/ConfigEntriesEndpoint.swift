@@ -54,10 +54,7 @@ public struct ConfigEntriesEndpoint: Sendable {
 extension ConfigEntry {
   /// Decodes an entry with its create and modify index.
   fileprivate init(answer: Dynamic) throws {
-    guard let kind = ConfigEntryKind(rawValue: answer["Kind"]?.string ?? "") else {
-      throw DecodingError.invalid(path: "Kind", reason: "invalid config entry kind: \(answer["Kind"]?.string ?? "")")
-    }
-    self.init(try kind.type.init(from: answer, DecodingContext(.api)))
+    try self.init(from: answer, DecodingContext(.api))
     record.common.hash = try answer.number("Hash")
     record.common.createIndex = try answer.number("CreateIndex")
     record.common.modifyIndex = try answer.number("ModifyIndex")

@@ -1,19 +1,20 @@
 import Model
 
 /// The rules for discovery chains and the entries that depend on them.
-struct ChainRules<Base: ConfigEntrySource> {
-  private let before: Base
-  private let source: ChangedEntries<Base>
-  private let change: ConfigEntryChange
-  private let references: ChainReferences<ChangedEntries<Base>>
+struct ChainRules<Before: ConfigEntrySource, After: ConfigEntrySource> {
+  private let before: Before
+  private let source: After
+  /// One of the changes that lead from `before` to `source`.
+  var change: ConfigEntryChange
+  private let references: ChainReferences<After>
   private let compiler: DiscoveryChainCompiler
   private let gateways: [IngressGateway]
   private let exports: PeerExports
 
-  init(_ change: ConfigEntryChange, in before: Base, datacenter: String) {
+  init(_ change: ConfigEntryChange, from before: Before, to after: After, datacenter: String) {
     self.before = before
     self.change = change
-    source = ChangedEntries(base: before, change: change)
+    source = after
     references = ChainReferences(source: source)
     // Target names are irrelevant here.
     compiler = DiscoveryChainCompiler(datacenter: datacenter, trustDomain: "")
@@ -41,7 +42,7 @@ struct ChainRules<Base: ConfigEntrySource> {
     }
   }
 
-  private func compile(_ service: String, in source: ChangedEntries<Base>) throws(ConfigEntryError)
+  private func compile(_ service: String, in source: After) throws(ConfigEntryError)
     -> CompiledDiscoveryChain
   {
     do { return try compiler.compile(service, in: source) } catch { throw ConfigEntryError(error.description) }

@@ -13,6 +13,55 @@ package enum EntryGraph {
   package static func check(
     _ change: ConfigEntryChange, in source: some ConfigEntrySource, datacenter: String
   ) throws(ConfigEntryError) {
+    try checkReferences(change, in: source)
+    guard concernsChains(change) else { return }
+    let after = ChangedEntries(base: source, change: change)
+    try ChainRules(change, from: source, to: after, datacenter: datacenter).check()
+    try checkOtherNamespaces(change, from: source, to: after, datacenter: datacenter)
+  }
+
+  /// Judges changes that take effect together, by the entries that result from all of them.
+  ///
+  /// - Parameter includesOtherNamespaces: whether a change must also leave the chains of other namespaces valid.
+  /// - Returns: each violation once, with the position of the change that is most likely to blame.
+  package static func violations<Source: ConfigEntrySource>(
+    of changes: [ConfigEntryChange], from before: Source, to after: Source, datacenter: String,
+    includesOtherNamespaces: Bool = true
+  ) -> [RuleViolation] {
+    var violations: [RuleViolation] = []
+    // By text and namespace, the place in `violations`.
+    var reported: [ServiceName: Int] = [:]
+    // Building the rules reads all gateways and exports, so the changes of a namespace share them.
+    var rules: [Scope: ChainRules<Source, Source>] = [:]
+    for (position, change) in changes.enumerated() {
+      let scope = ConfigEntryID(change).home
+      let before = before.in(scope)
+      let after = after.in(scope)
+      do throws(ConfigEntryError) {
+        try checkReferences(change, in: after)
+        guard concernsChains(change) else { continue }
+        if rules[scope] == nil { rules[scope] = ChainRules(change, from: before, to: after, datacenter: datacenter) }
+        rules[scope]?.change = change
+        try rules[scope]?.check()
+        if includesOtherNamespaces { try checkOtherNamespaces(change, from: before, to: after, datacenter: datacenter) }
+      } catch {
+        let text = error.description
+        if let place = reported[ServiceName(text, in: scope)] {
+          let blamed = changes[violations[place].position]
+          if change.relevance(to: text) > blamed.relevance(to: text) { violations[place].position = position }
+        } else {
+          reported[ServiceName(text, in: scope)] = violations.count
+          violations.append(RuleViolation(position: position, text: text))
+        }
+      }
+    }
+    return violations
+  }
+
+  /// The rules that need no discovery chain. None of them reads the changed entry from `source`.
+  private static func checkReferences(_ change: ConfigEntryChange, in source: some ConfigEntrySource)
+    throws(ConfigEntryError)
+  {
     switch change {
     case .put(let entry):
       try checkPermissiveMode(entry, in: source)
@@ -26,31 +75,28 @@ package enum EntryGraph {
       for scope in source.scopes { try checkUnused(group: name, in: source.in(scope)) }
     case .delete: break
     }
-    guard concernsChains(change) else { return }
-    try ChainRules(change, in: source, datacenter: datacenter).check()
-    if case .put(let entry) = change, entry.as(ExportedServices.self)?.exportsNamespacesToPeers == true {
-      for scope in source.scopes where scope != source.scope {
-        try ChainRules(change, in: source.in(scope), datacenter: datacenter).check()
-      }
-    }
-    guard change.kind == .proxyDefaults else { return }
-    for scope in source.scopes where scope != source.scope {
-      try checkProxyDefaults(change, in: source.in(scope), datacenter: datacenter)
-    }
   }
 
-  /// A namespace whose chains a change in another has already broken holds nothing up.
-  private static func checkProxyDefaults(
-    _ change: ConfigEntryChange, in source: some ConfigEntrySource, datacenter: String
+  /// Two kinds of entry affect the chains of all namespaces.
+  private static func checkOtherNamespaces(
+    _ change: ConfigEntryChange, from before: some ConfigEntrySource, to after: some ConfigEntrySource,
+    datacenter: String
   ) throws(ConfigEntryError) {
-    do throws(ConfigEntryError) {
-      try ChainRules(change, in: source, datacenter: datacenter).check()
-    } catch {
-      let unchanged =
-        source.globalProxyDefaults.map { ConfigEntryChange.put(ConfigEntry($0)) }
-        ?? .delete(.proxyDefaults, name: change.name, in: change.scope)
-      guard (try? ChainRules(unchanged, in: source, datacenter: datacenter).check()) != nil else { return }
-      throw ConfigEntryError("in namespace \(source.scope): \(error)")
+    var isExport = false
+    if case .put(let entry) = change { isExport = entry.as(ExportedServices.self)?.exportsNamespacesToPeers == true }
+    guard isExport || change.kind == .proxyDefaults else { return }
+    for scope in before.scopes where scope != before.scope {
+      let before = before.in(scope)
+      do throws(ConfigEntryError) {
+        try ChainRules(change, from: before, to: after.in(scope), datacenter: datacenter).check()
+      } catch {
+        if isExport { throw error }
+        // A namespace whose chains a change in another has already broken holds nothing up.
+        guard (try? ChainRules(change, from: before, to: before, datacenter: datacenter).check()) != nil else {
+          continue
+        }
+        throw ConfigEntryError("in namespace \(scope): \(error)")
+      }
     }
   }
 
@@ -94,10 +140,12 @@ package enum EntryGraph {
     if let missing = entry.groupNames.first(where: { source.entry(SamenessGroup.self, $0) == nil }) {
       throw ConfigEntryError("there is no sameness-group named \(missing); write that entry first")
     }
-    guard entry.as(SamenessGroup.self)?.defaultForFailover == true, let other = source.defaultGroup else { return }
-    try require(
-      other.name.isSameName(as: entry.name),
-      "the sameness-group \(other.name) is the default for failover; first remove its DefaultForFailover")
+    guard entry.as(SamenessGroup.self)?.defaultForFailover == true else { return }
+    for other in source.entries(SamenessGroup.self) where other.defaultForFailover {
+      try require(
+        other.name.isSameName(as: entry.name),
+        "the sameness-group \(other.name) is the default for failover; first remove its DefaultForFailover")
+    }
   }
 
   /// Without its group, a denial would allow.
@@ -128,5 +176,25 @@ package enum EntryGraph {
     let place = user.kind == .serviceIntentions ? "intentions of" : user.kind.rawValue
     throw ConfigEntryError(
       "the jwt-provider \(provider) is in use; first remove it from the \(place) \(user.record.service.label)")
+  }
+}
+
+/// Why one of several changes cannot be made.
+package struct RuleViolation: Sendable, Equatable {
+  /// The position of the change in its list.
+  package var position: Int
+  package var text: String
+}
+
+extension ConfigEntryChange {
+  /// Higher if the entry has more of the names that a message quotes. In a tie, an entry that refers to services comes before defaults.
+  fileprivate func relevance(to message: String) -> Int {
+    guard case .put(let entry) = self else { return 0 }
+    func quoted(in text: String) -> Set<Substring> {
+      let parts = text.split(separator: "\"", omittingEmptySubsequences: false)
+      return Set(stride(from: 1, to: parts.count, by: 2).map { parts[$0] })
+    }
+    let isDefaults = kind == .serviceDefaults || kind == .proxyDefaults
+    return 2 * quoted(in: message).intersection(quoted(in: entry.record.json)).count + (isDefaults ? 0 : 1)
   }
 }

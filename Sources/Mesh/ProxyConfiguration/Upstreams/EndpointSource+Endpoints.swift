@@ -94,12 +94,9 @@ extension ProxyEndpoint {
   ///   - isInLocalDatacenter: whether the instance is in the caller's datacenter.
   init(_ instance: ServiceInstance, onlyPassing: Bool, isInLocalDatacenter: Bool) {
     let address = isInLocalDatacenter ? instance.address : instance.wanAddress
-    let status = CheckStatus.aggregate(instance.checks.map(\.value))
-    let warns = instance.checks.contains { $0.value.status == CheckStatus.warning.rawValue }
-    let weight = instance.service.value.weight(for: warns ? .warning : .passing)
-    // Proxies do not accept a weight of 0, so such an instance is marked unhealthy instead.
-    let isHealthy = weight > 0 && (status == .passing || (status == .warning && !onlyPassing))
-    self.init(address.address, address.port, isHealthy: isHealthy, weight: max(weight, 1))
+    self.init(
+      address.address, address.port, isHealthy: instance.receivesTraffic(onlyPassing: onlyPassing),
+      weight: max(instance.currentWeight, 1))
   }
 }
 

@@ -137,11 +137,28 @@ package struct PolicySet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
     if policy.isTemplate, let problem = TemplateRules.problem(ofTemplate: policy) {
       throw .invalid("Invalid Policy: \(problem)")
     }
-    try context.requireAllAgents(toSupport: policy.features + (rules.hasWideRuleInBlock ? [.wideRulesInBlocks] : []))
     policy.hash = policy.contentHash
-    let write = PreparedWrite.committing(
-      .setPolicies(ACLPolicyBatchSetRequest([policy])), orFailWith: "the policy was not saved"
-    ) { [policy] in
+    return try commit(policy, rules, because: .write, context)
+  }
+
+  /// Stores `policy` exactly as it once was, under its id, even if it has been deleted since.
+  package func restore(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLPolicy> {
+    if let other = context.state.aclPolicy(name: policy.name).value?.value, other.id != policy.id {
+      throw .invalid("another policy is now named \(policy.name.goQuoted): rename or delete policy \(other.id) first")
+    }
+    let rules = try? PolicyRules(
+      policy.rules, readsBlocks: policy.appliesNamespaceBlocks, readsGlobs: policy.appliesGlobs)
+    return try commit(policy, rules, because: .rollback, context)
+  }
+
+  private func commit(_ policy: ACLPolicy, _ rules: PolicyRules?, because cause: ChangeCause, _ context: WriteContext)
+    throws(ServerError) -> PreparedWrite<ACLPolicy>
+  {
+    try context.requireAllAgents(
+      toSupport: policy.features + (rules?.hasWideRuleInBlock == true ? [.wideRulesInBlocks] : []))
+    var request = ACLPolicyBatchSetRequest([policy])
+    request.author = try context.authorField(cause)
+    let write = PreparedWrite.committing(.setPolicies(request), orFailWith: "the policy was not saved") {
       context.current().aclPolicy(id: policy.id).value?.value ?? policy
     }
     return self.policy.id.isEmpty ? write : try checkingLockout(write, context)
@@ -195,15 +212,20 @@ package struct PolicyDelete: DescribedWrite, NamespacedWrite {
   package init(id: String) { self.id = id }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<String> {
+    try prepare(context, because: .write)
+  }
+
+  package func prepare(_ context: WriteContext, because cause: ChangeCause) throws(ServerError) -> PreparedWrite<String>
+  {
     try context.require(.aclWrite)
     if let problem = ACLIdentifiers.problem(id, table: "policy") { throw .invalid(problem) }
     guard let policy = context.state.aclPolicy(id: id).value?.value else { return .immediate("") }
     if policy.isBuiltin {
       throw .invalid("\(policy.name) is built in and cannot be deleted: unlink it from tokens and roles instead")
     }
-    return .committing(
-      .deletePolicies(ACLPolicyBatchDeleteRequest([policy.id])), orFailWith: "the policy was not deleted"
-    ) { policy.name }
+    var request = ACLPolicyBatchDeleteRequest([policy.id])
+    request.author = try context.authorField(cause)
+    return .committing(.deletePolicies(request), orFailWith: "the policy was not deleted") { policy.name }
   }
 
   package static let arguments = describe("structs.ACLPolicyDeleteRequest") { $0.field("PolicyID", \.write.id) }

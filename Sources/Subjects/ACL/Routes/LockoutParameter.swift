@@ -1,14 +1,14 @@
 import Model
 import ProconsulHTTPServer
-import ProconsulKernel
-import ProconsulRoutes
+package import ProconsulKernel
+package import ProconsulRoutes
 
 extension ACL {
   /// Asks for status 409 instead of a change that takes away the last management token.
-  static let keepManagement = "keep-management"
+  package static let keepManagement = "keep-management"
 
   /// Like `Exchange.write`, with the parameter `keepManagement`.
-  static func write<Write: WriteRequest>(
+  package static func write<Write: WriteRequest>(
     _ write: Write, _ request: borrowing Request, _ exchange: Exchange,
     _ answer: @escaping @Sendable (Write.Reply) -> Void
   ) {

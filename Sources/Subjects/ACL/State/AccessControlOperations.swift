@@ -9,8 +9,8 @@ extension StateTransaction {
     case .bootstrap(let request): try bootstrap(request.token, resetIndex: request.resetIndex)
     case .setTokens(let request): try setTokens(request)
     case .deleteTokens(let request): for id in request.tokenIDs { deleteToken(id) }
-    case .setPolicies(let request): try setPolicies(request.policies)
-    case .deletePolicies(let request): for id in request.policyIDs { deletePolicy(id) }
+    case .setPolicies(let request): try setPolicies(request.policies, by: request.author)
+    case .deletePolicies(let request): for id in request.policyIDs { deletePolicy(id, by: request.author) }
     case .setRoles(let request): try setRoles(request)
     case .deleteRoles(let request): for id in request.roleIDs { deleteRole(id) }
     case .setBindingRules(let request):
@@ -153,13 +153,13 @@ extension StateTransaction {
     throw .nameTaken(kind: kind, name: name)
   }
 
-  private mutating func setPolicies(_ policies: [ACLPolicy]) throws(ACLStateError) {
+  private mutating func setPolicies(_ policies: [ACLPolicy], by author: StringMap) throws(ACLStateError) {
     let ids = policies.map(\.id)
     for policy in policies {
       let holder = tables.aclPolicies.index(Schemas.ACLNameIndex.name).value(.of(policy.name))
       try requireFree(policy.name, of: "policy", holder: holder?.value.id, written: ids)
     }
-    for policy in policies { setPolicy(policy) }
+    for policy in policies { setPolicy(policy, by: author) }
   }
 
   private mutating func setRoles(_ request: ACLRoleBatchSetRequest) throws(ACLStateError) {
@@ -173,12 +173,14 @@ extension StateTransaction {
     }
   }
 
-  private mutating func setPolicy(_ policy: ACLPolicy) {
+  private mutating func setPolicy(_ policy: ACLPolicy, by author: StringMap) {
+    let old = tables.aclPolicies[.of(policy.id)]?.value
     var policy = policy
-    policy.createIndex = tables.aclPolicies[.of(policy.id)]?.value.createIndex ?? index
+    policy.createIndex = old?.createIndex ?? index
     policy.modifyIndex = index
     policy.scope = scope
     store(policy)
+    policyChanged(from: old, to: tables.aclPolicies[.of(policy.id)]?.value, by: author)
   }
 
   mutating func store(_ policy: ACLPolicy) {
@@ -189,8 +191,10 @@ extension StateTransaction {
     accessChanged(IndexName.aclPolicies, .aclPolicy(policy.id))
   }
 
-  private mutating func deletePolicy(_ id: String) {
-    if tables.aclPolicies.remove(.of(id), owner: owner) != nil { accessChanged(IndexName.aclPolicies, .aclPolicy(id)) }
+  private mutating func deletePolicy(_ id: String, by author: StringMap) {
+    guard let old = tables.aclPolicies.remove(.of(id), owner: owner) else { return }
+    accessChanged(IndexName.aclPolicies, .aclPolicy(id))
+    policyChanged(from: old.value, to: nil, by: author)
   }
 
   private mutating func setRole(_ role: ACLRole, allowsMissingLinks: Bool) throws(ACLStateError) {

@@ -106,7 +106,7 @@ extension Schemas {
 
 extension IndexName {
   static let aclTokens = "acl-tokens"
-  static let aclPolicies = "acl-policies"
+  package static let aclPolicies = "acl-policies"
   static let aclRoles = "acl-roles"
   static let aclBindingRules = "acl-binding-rules"
   static let aclAuthMethods = "acl-auth-methods"

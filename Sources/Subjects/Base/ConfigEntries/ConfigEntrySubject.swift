@@ -8,7 +8,9 @@ import ProconsulSubjectAPI
 
 /// Config entries, and what follows from them: intentions, discovery chains, gateways and the topology of the mesh.
 package enum ConfigEntrySubject: Subject {
-  package static let commands: [any LogCommand.Type] = [ConfigEntryRequest.self, IntentionRequest.self]
+  package static let commands: [any LogCommand.Type] = [
+    ConfigEntryRequest.self, ConfigEntryBatch.self, IntentionRequest.self,
+  ]
   package static let queries: [any ReadQuery.Type] = [
     ConfigEntryGet.self, ConfigEntryList.self, ConfigEntryListAll.self, ServiceConfigurationGet.self,
     DiscoveryChainGet.self, IntentionList.self, IntentionGet.self, IntentionMatch.self,
@@ -41,7 +43,9 @@ package enum ConfigEntrySubject: Subject {
     leader.add(
       ConfigEntryReplicator(
         secondary, datacenter: leader.datacenter, needsToken: needsToken, current: leader.current, loop: leader.loop,
-        logger: leader.logger, propose: leader.proposals.proposeOrDefer))
+        logger: leader.logger,
+        hasBatches: { [proposals = leader.proposals] in proposals.obstacle(to: ConfigEntryBatch.feature) == nil },
+        propose: leader.proposals.proposeOrDefer))
   }
 
   private static let entrySection = SnapshotSection(

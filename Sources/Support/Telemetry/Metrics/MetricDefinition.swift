@@ -100,6 +100,9 @@ struct MetricDefinition: Sendable {
     .gauge(
       "catalog.history.size", "Bytes that the feed and the timeline of the catalog count against their limits.",
       unit: .bytes),
+    .gauge(
+      "config.history.size", "Bytes that the history of config entries and policies counts against its limit.",
+      unit: .bytes),
     .gauge("last_good.size", "Bytes of the last good answers that a client agent keeps.", unit: .bytes),
     .gauge("last_good.outage", "Seconds since a server last answered this client agent; 0 while they answer."),
     .gauge("kvs.history.size", "Bytes that the history of keys counts against its limits.", unit: .bytes),
@@ -360,6 +363,9 @@ struct MetricDefinition: Sendable {
     .counter("kvs.expired", "Keys deleted at the end of their TTL."),
     .counter(
       "catalog.history.failures", "Times that the file with the history of the catalog could not be written or read."),
+    .counter(
+      "config.history.failures",
+      "Times that the file with the history of config entries and policies could not be written or read."),
     .counter("last_good.served", "Reads that got the last good answer, because no server answered."),
     .counter("last_good.missed", "Reads for which a client agent had no last good answer while no server answered."),
     .counter("last_good.failures", "Times that the file with the last good answers could not be written or read."),

@@ -12,7 +12,7 @@ import { listQuery, page } from "../../shell/route";
 interface Description<Stored, Draft>
   extends Pick<
     Kind<Stored, Draft>,
-    "title" | "draft" | "text" | "View" | "Form" | "Dependents" | "review" | "protection" | "Actions"
+    "title" | "draft" | "text" | "View" | "Form" | "Dependents" | "review" | "protection" | "Actions" | "historyPage"
   > {
   /** As paths and commands have them. */
   singular: string;
@@ -23,6 +23,8 @@ interface Description<Stored, Draft>
   detail(stored: Stored): string;
   /** A hook for the last column of the list, and for the orders that it offers. */
   useColumn?(): { aside(stored: Stored): string; orders: SearchedListProps<Stored>["orders"] };
+  /** Shows the changes of one or, without an id, of all. */
+  History?(props: { id?: string }): JSX.Element;
   /** A new one like it. */
   clone?(stored: Stored): Draft;
   body(draft: Draft): unknown;
@@ -89,7 +91,9 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
   function View({ id, original }: { id?: string; original?: string }): JSX.Element {
     const column = about.useColumn?.();
     const detail =
-      id === "create" ? (
+      id === "history" && about.History ? (
+        <about.History key={original} id={original} />
+      ) : id === "create" ? (
         original ? (
           <Clone key={original} original={original} />
         ) : (
@@ -113,11 +117,18 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
                 </>
               }
               filters={
-                <IfAllowed right={["acl"]}>
-                  <a className="button" href={page("acls", plural, "create")}>
-                    New {kind.noun}
-                  </a>
-                </IfAllowed>
+                <>
+                  {about.History && (
+                    <a className="button" href={page("acls", plural, "history")}>
+                      History
+                    </a>
+                  )}
+                  <IfAllowed right={["acl"]}>
+                    <a className="button" href={page("acls", plural, "create")}>
+                      New {kind.noun}
+                    </a>
+                  </IfAllowed>
+                </>
               }
               row={(one) => ({
                 to: page("acls", plural, idOf(one)) + listQuery(),

@@ -5,6 +5,8 @@ import { dotted } from "../../data/text";
 import { Code } from "../../parts/Code";
 import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
+import { page } from "../../shell/route";
+import { Versions } from "../config/Versions";
 import { collection, Users } from "./collection";
 import { Defaulting, linkedFate } from "./Defaulting";
 import { isBuiltIn, ownAccessWarnings } from "./guards";
@@ -78,6 +80,15 @@ export const policies = collection<ACLPolicy, Draft>({
     ...places(draft).map((name) => `-valid-datacenter=${name}`),
     `-rules=${allRules(draft)}`,
   ],
+  historyPage: ({ ID }) => page("acls", "policies", "history", ID),
+  History: ({ id }) => (
+    <Versions
+      title={id ? "Versions of the policy" : "History"}
+      path={id ? url`/v1/acl/policy-history?id=${id}&` : "/v1/acl/policy-history?"}
+      back={id ? page("acls", "policies", id) : page("acls", "policies")}
+      right={["acl"]}
+    />
+  ),
   View: ({ stored }) => (
     <>
       <Facts

@@ -9,16 +9,41 @@ import { Loaded } from "../../parts/Loaded";
 import { Page, Split } from "../../parts/Page";
 import { listQuery, page } from "../../shell/route";
 import { entry, Entry, kindPaths, nameOf, readEntry, template } from "./entry";
+import { Versions } from "./Versions";
 
-export function ConfigEntries({ path: [kind, name] }: { path: string[] }): JSX.Element {
+function EntryVersions({ kind, name }: { kind?: string; name?: string }): JSX.Element {
+  if (!kind || !name) return <Versions title="History" path="/v1/config-history?" back={page("config")} isWhole />;
+  return (
+    <Versions
+      title={`Versions of ${kind}/${name}`}
+      path={url`/v1/config-history?kind=${kind}&name=${name}&`}
+      back={page("config", kind, name)}
+      right={entry.right({ Kind: kind, Name: name })}
+    />
+  );
+}
+
+export function ConfigEntries({ path: [kind, name, ofName] }: { path: string[] }): JSX.Element {
   const live = useEach<Entry[]>(kindPaths);
   const entries = kindPaths.flatMap((path) => live.value?.get(path) ?? []);
-  const listed = name ? kind : "service-defaults";
+  const listed = name && kind !== "history" ? kind : "service-defaults";
   const detail =
-    kind === "create" ? (
+    kind === "history" ? (
+      <EntryVersions key={`${name}/${ofName}`} kind={name} name={ofName} />
+    ) : kind === "create" ? (
       <Creation kind={entry} initial={template("service-defaults")} />
     ) : (
-      name && <Editable kind={entry} read={readEntry(kind, name)} />
+      name && (
+        <Editable
+          kind={entry}
+          read={readEntry(kind, name)}
+          absence={
+            <p>
+              <a href={page("config", "history", kind, name)}>Look for earlier versions</a>
+            </p>
+          }
+        />
+      )
     );
   return (
     <Page
@@ -26,11 +51,16 @@ export function ConfigEntries({ path: [kind, name] }: { path: string[] }): JSX.E
       summary={live.value && count(entries.length, "entry", "entries")}
       call={{ path: url`/v1/config/${listed}`, cli: ["config list", `-kind=${listed}`] }}
       actions={
-        <IfAllowed right={useMayWrite(["mesh"]) ? ["mesh"] : ["service", name]}>
-          <a className="button" href={page("config", "create")}>
-            New entry
+        <>
+          <a className="button" href={page("config", "history")}>
+            History
           </a>
-        </IfAllowed>
+          <IfAllowed right={useMayWrite(["mesh"]) ? ["mesh"] : ["service", name]}>
+            <a className="button" href={page("config", "create")}>
+              New entry
+            </a>
+          </IfAllowed>
+        </>
       }
     >
       <Split detail={detail}>

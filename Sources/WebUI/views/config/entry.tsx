@@ -65,6 +65,7 @@ function writing(text: string, index: number): Call {
     path: `/v1/config?cas=${index}`,
     body: text,
     cli: ["config write", "-cas", `-modify-index=${index}`, "-"],
+    proposal: async () => ({ written: parseExactly(text) as object }),
   };
 }
 
@@ -136,7 +137,9 @@ export const entry: Kind<Entry, { kind: string; text: string }> = {
       "-cas",
       `-modify-index=${stored.ModifyIndex}`,
     ],
+    proposal: async () => ({ deleted: authored(stored) }),
   }),
+  historyPage: (stored) => page("config", "history", stored.Kind, nameOf(stored)),
   View: ({ stored }) => <Code label="Entry" language="JSON" text={json(authored(stored))} />,
   Form: ({ draft, set, isNew, problem }) => (
     <>

@@ -9,6 +9,7 @@ import { Choice, Field } from "../../parts/Form";
 import { Facts } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page, pageIn } from "../../shell/route";
+import { proposalOf } from "./proposal";
 import { actionFields, auditedDenial, blankPermission, PermissionsForm, permissionText } from "./Permissions";
 
 interface Draft {
@@ -135,13 +136,20 @@ export const intention: Kind<Intention, Draft> = {
       Description: description,
       ...(action === byRequest ? { Permissions: permissions, AuditDeny: isAudited } : actionFields(action)),
     };
+    const proposal = () => proposalOf(source, destination, body);
     // By its names it would lose its ID and metadata.
     if (over?.ID && action !== byRequest)
-      return { method: "PUT", path: url`/v1/connect/intentions/${over.ID}`, body: { ...authored(over), ...body } };
+      return {
+        method: "PUT",
+        path: url`/v1/connect/intentions/${over.ID}`,
+        body: { ...authored(over), ...body },
+        proposal,
+      };
     return {
       method: "PUT",
       path: exact(source, destination),
       body,
+      proposal,
       cli:
         [byRequest, auditedDenial].includes(action) || description
           ? undefined
@@ -154,7 +162,10 @@ export const intention: Kind<Intention, Draft> = {
     method: "DELETE",
     path: exact(sourceOf(stored), destinationOf(stored)),
     cli: ["intention delete", ...names(sourceOf(stored), destinationOf(stored))],
+    proposal: () => proposalOf(sourceOf(stored), destinationOf(stored), null),
   }),
+  historyPage: ({ DestinationName, DestinationNS: namespace, DestinationPartition: partition }) =>
+    pageIn({ partition, namespace }, "config", "history", "service-intentions", DestinationName),
   View: ({ stored }) => (
     <>
       <Facts

@@ -20,7 +20,7 @@ import Testing
     ResolvedExportedService.self, RaftPeer.self, AgentMember.self, Diagnosis.self, HealthProblem.self,
     UIServiceListing.self, UITopology.self, InstanceMatch.self, MeshCaller.self, ParsedDraft.self, PermissionMatch.self,
     TapFailure.self, CatalogChange.self, Namespace.self, Partition.self, TokenUses.self, LeastPolicyReport.self,
-    AuditReport.self, SamenessGroup.self,
+    AuditReport.self, SamenessGroup.self, ConfigReport.self,
   ]
 
   @Test func typesMatchTheSchemas() throws {

@@ -53,7 +53,7 @@ import Testing
     "PUT /v1/kv/", "DELETE /v1/kv/", "PUT /v1/session/create", "PUT /v1/session/destroy/", "PUT /v1/session/renew/",
     "POST /v1/query", "POST /v1/query/", "DELETE /v1/query/", "PUT /v1/event/fire/", "PUT /v1/snapshot",
     "PUT /v1/catalog/maintenance/", "PUT /v1/catalog/deregister", "PUT /v1/connect/ca/configuration", "PUT /v1/config",
-    "DELETE /v1/config/",
+    "DELETE /v1/config/", "PUT /v1/config-apply", "PUT /v1/config-rollback",
     "POST /v1/connect/intentions", "PUT /v1/connect/intentions/exact", "DELETE /v1/connect/intentions/exact",
     "PUT /v1/connect/intentions/", "DELETE /v1/connect/intentions/", "POST /v1/agent/connect/authorize",
     "POST /v1/discovery-chain/", "PUT /v1/coordinate/update", "PUT /v1/agent/join/", "PUT /v1/agent/leave",
@@ -230,6 +230,15 @@ import Testing
       Case(path: "", needs: [.serviceRead("secret"), .intentionRead("secret")], refusal: .hidden),
     ],
     "DELETE /v1/config/": [Case(path: "service-defaults/secret", needs: [.serviceWrite("secret")])],
+    "PUT /v1/config-apply": [
+      Case(
+        path: "?dry-run", body: #"{"Entries":[{"Kind":"service-intentions","Name":"secret"}]}"#,
+        needs: [.intentionRead("secret")])
+    ],
+    "GET /v1/config-history": [Case(path: "?kind=service-defaults&name=secret", needs: [.serviceRead("secret")])],
+    "PUT /v1/config-rollback": [
+      Case(path: "?kind=service-defaults&name=secret&to=1&dry-run", needs: [.serviceRead("secret")])
+    ],
     // Read access to either service reveals the intention.
     "GET /v1/connect/intentions": [Case(needs: ends, refusal: .hidden)],
     "POST /v1/connect/intentions": [
@@ -455,6 +464,8 @@ import Testing
     "GET /v1/acl/policy/": [Case(path: policy, needs: [.aclRead])],
     "PUT /v1/acl/policy/": [Case(path: policy, body: #"{"Name":"new"}"#, needs: [.aclWrite])],
     "DELETE /v1/acl/policy/": [Case(path: policy, needs: [.aclWrite])],
+    "GET /v1/acl/policy-history": aclRead,
+    "PUT /v1/acl/policy-rollback": [Case(path: "?name=absent&to=1", needs: [.aclWrite], success: 409)],
     "GET /v1/acl/roles": aclRead,
     "PUT /v1/acl/role": [Case(body: #"{"Name":"new"}"#, needs: [.aclWrite])],
     "GET /v1/acl/role/name/": [Case(path: "secret", needs: [.aclRead])],

@@ -57,7 +57,8 @@ import Testing
     "ACL.TokenClone", "ACL.TokenDelete", "ACL.PolicySet", "ACL.PolicyDelete", "ACL.RoleSet", "ACL.RoleDelete",
     "ACL.AuthMethodSet", "ACL.AuthMethodDelete", "ACL.BindingRuleSet", "ACL.BindingRuleDelete",
     "ConnectCA.ConfigurationSet", "ConnectCA.SignIntermediate",
-    "ConfigEntry.Apply", "ConfigEntry.Delete", "Intention.Apply",
+    "ConfigEntry.Apply", "ConfigEntry.Delete", "ConfigEntry.ApplyAll", "ConfigEntry.Rollback", "ACL.PolicyRollback",
+    "Intention.Apply",
     "Operator.AutopilotSetConfiguration", "Operator.ThrottleApply", "ACL.TokenRecord", "Intention.AuditReport",
     "Intention.AuditAllow", "Intention.AuditBlindSpot", "Internal.AssignManualServiceVIPs",
     "FederationState.Apply", "Operator.AcceptCluster",
@@ -277,6 +278,22 @@ import Testing
     write([.serviceWrite("secret")]) { _ in ConfigEntryApply(ConfigEntry(ServiceDefaults(name: "secret"))) },
     write([.meshWrite]) { _ in ConfigEntryApply(ConfigEntry(MeshDefaults())) },
     write([.serviceWrite("absent")]) { _ in ConfigEntryDelete(.serviceDefaults, "absent") },
+    write([.serviceWrite("new")]) { _ in
+      var apply = ConfigApply()
+      apply.body = Bytes(Array(#"{"Entries": [{"Kind": "service-defaults", "Name": "new"}]}"#.utf8))
+      return apply
+    },
+    write([.serviceWrite("new")]) { _ in
+      var rollback = ConfigRollback()
+      (rollback.selection.kind, rollback.selection.name, rollback.index) = ("service-defaults", "new", 1)
+      return rollback
+    },
+    read([.serviceRead("secret")], .denied) { _ in
+      var query = ConfigListChanges()
+      (query.selection.kind, query.selection.name) = ("service-defaults", "secret")
+      return query
+    },
+    write([.aclWrite]) { _ in PolicyRollback() },
     read([.serviceRead("secret")], .denied, secret: "") { _ in ServiceConfigurationGet("secret") },
     read([.serviceRead("secret")], .denied) { _ in DiscoveryChainGet("secret") },
     read([.serviceRead("secret")], .denied, secret: "") { _ in IntentionUpstreams(service: "secret") },

@@ -2,7 +2,7 @@ package import ProconsulKernel
 
 /// What applies to a connection that no intention matches.
 package struct DefaultIntention: Sendable {
-  let allows: Bool
+  package let allows: Bool
 
   package init(allows: Bool) { self.allows = allows }
 }

@@ -50,5 +50,5 @@ struct ConfigEntryReplicationPlan: Equatable {
 
 extension ConfigEntry {
   /// Other servers may compute different hashes, so both sides are hashed here.
-  fileprivate var contentHash: UInt64 { hashed().record.common.hash }
+  var contentHash: UInt64 { hashed().record.common.hash }
 }

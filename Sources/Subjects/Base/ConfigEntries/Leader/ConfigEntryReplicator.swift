@@ -14,19 +14,22 @@ final class ConfigEntryReplicator: LeaderTask {
   private let loop: any EventLoop
   /// Whether requests without a token see nothing (default policy `deny`).
   private let needsToken: Bool
+  /// Whether all servers of this datacenter can apply a `ConfigEntryBatch`.
+  private let hasBatches: @Sendable () -> Bool
   private let propose: Replicator.Propose
   private let rounds: ReplicationRounds
 
   init(
     _ secondary: SecondaryDatacenter, datacenter: String, needsToken: Bool,
     current: @escaping @Sendable () -> StateSnapshot, loop: any EventLoop,
-    logger: Logger, propose: @escaping Replicator.Propose
+    logger: Logger, hasBatches: @escaping @Sendable () -> Bool = { true }, propose: @escaping Replicator.Propose
   ) {
     self.secondary = secondary
     self.datacenter = datacenter
     self.needsToken = needsToken
     self.current = current
     self.loop = loop
+    self.hasBatches = hasBatches
     self.propose = propose
     rounds = ReplicationRounds(
       secondary, of: "config-entries", in: current().scope, failure: "failed to replicate config entries",
@@ -68,6 +71,7 @@ final class ConfigEntryReplicator: LeaderTask {
 
   /// A change may depend on another one, so rejected changes are retried as long as any succeeds.
   private func apply(_ changes: [ConfigEntryRequest]) async throws(ServerError) {
+    if try await applyTogether(changes) { return }
     var remaining = changes
     while !remaining.isEmpty {
       var refused: [ConfigEntryRequest] = []
@@ -85,15 +89,31 @@ final class ConfigEntryReplicator: LeaderTask {
     }
   }
 
+  /// The primary may have changed entries together that cannot change one at a time.
+  ///
+  /// - Returns: whether the changes were made.
+  private func applyTogether(_ changes: [ConfigEntryRequest]) async throws(ServerError) -> Bool {
+    let state = current()
+    let concernsOtherNamespaces = state.tables.hasNamespaces && changes.first?.entry.kind == .proxyDefaults
+    guard changes.count > 1 || concernsOtherNamespaces, hasBatches() else { return false }
+    let batch = ConfigEntryBatch(
+      changes.map { ConfigEntryBatch.Operation($0, in: state.scope) }, datacenter: datacenter,
+      author: CommandAuthor(.replication))
+    guard batch.exceededLimit == nil, case .number = try await log(batch.command) else { return false }
+    return true
+  }
+
   private func log(_ change: ConfigEntryRequest) async throws(ServerError) {
-    if Task.isCancelled { throw .noLeader }
     var change = change
     change.token = CommandAuthor(.replication).logged
-    let call = CancellableCall<CommandResult>()
-    let result = try await call.result { [change] completion in
-      self.propose(Command(change), completion)
+    _ = try await log(Command(change)).success(prefix: "")
+  }
+
+  private func log(_ command: Command) async throws(ServerError) -> CommandResult {
+    if Task.isCancelled { throw .noLeader }
+    return try await CancellableCall<CommandResult>().result { completion in
+      self.propose(command, completion)
       return nil
     }
-    _ = try result.success(prefix: "")
   }
 }

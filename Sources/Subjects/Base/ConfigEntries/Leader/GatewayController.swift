@@ -56,6 +56,7 @@ final class GatewayController: LeaderTask {
   func applied(_ batch: AppliedBatch) {
     var names = Self.changedEntries(batch, in: .default)
     for (scope, batch) in batch.namespaces { names += Self.changedEntries(batch, in: scope) }
+    names += batch.commands(ConfigEntryBatch.self).flatMap(\.command.operations).map { ($0.id.kind, $0.id.service) }
     if names.isEmpty, batch.namespaces.isEmpty { return }
     let removal = store.current.tables.anyRemovalIndex
     let isDue = state.withLock { state in

@@ -19,19 +19,7 @@ package struct ConfigEntryApply: NamespacedWrite {
   }
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
-    let isForAll = entry.scope.isAllNamespaces && context.state.scope.isDefaultNamespace
-    let checked = try entry.checked(
-      in: !context.hasTenancy ? nil : isForAll ? context.state.scope.allNamespaces : context.state.scope)
-    // Its services would get no virtual IPs.
-    if checked.kind == .terminatingGateway,
-      let missing = checked.otherScopes.sorted().first(where: {
-        !$0.isAllNamespaces && !context.state.tables.isWritable($0)
-      })
-    {
-      try context.require(.meshWrite)
-      throw .invalid("there is no namespace \"\(missing)\": create it first")
-    }
-    var request = ConfigEntryApply(checked, expectedIndex: expectedIndex).request
+    var request = ConfigEntryApply(try entry.checked(context), expectedIndex: expectedIndex).request
     request.datacenter = context.datacenter
     request.token = try context.author().logged
     return .command(Command(request)) { (result) throws(ServerError) in try result.success(prefix: "") }
@@ -58,6 +46,23 @@ package struct ConfigEntryApply: NamespacedWrite {
 }
 
 extension ConfigEntry {
+  /// The entry as the namespace of a write would store it.
+  package func checked(_ context: WriteContext) throws(ServerError) -> ConfigEntry {
+    let isForAll = scope.isAllNamespaces && context.state.scope.isDefaultNamespace
+    let checked = try self.checked(
+      in: !context.hasTenancy ? nil : isForAll ? context.state.scope.allNamespaces : context.state.scope)
+    // Its services would get no virtual IPs.
+    if checked.kind == .terminatingGateway,
+      let missing = checked.otherScopes.sorted().first(where: {
+        !$0.isAllNamespaces && !context.state.tables.isWritable($0)
+      })
+    {
+      try context.require(.meshWrite)
+      throw .invalid("there is no namespace \"\(missing)\": create it first")
+    }
+    return checked
+  }
+
   /// The entry, normalized and validated.
   /// - Parameter scope: nil without namespaces.
   /// - Throws: `ServerError.invalid` for an entry that breaks a rule.

@@ -37,6 +37,13 @@ extension StateTransaction {
   package mutating func setConfigEntry(
     _ entry: ConfigEntry, datacenter: String, withStatus: Bool = false
   ) throws(StateError) {
+    guard let entry = stamped(entry, withStatus: withStatus) else { return }
+    try check(.put(entry), datacenter)
+    write(entry)
+  }
+
+  /// The entry as this command stores it; nil if the stored entry stays as it is.
+  func stamped(_ entry: ConfigEntry, withStatus: Bool = false) -> ConfigEntry? {
     let old = tables.configEntry(entry.kind, entry.record.key)
     var entry = entry
     if !entry.scope.isAllNamespaces { entry.record.common.scope = scope }
@@ -46,15 +53,23 @@ extension StateTransaction {
       // The hash is ignored: restored entries may have one that was computed differently.
       entry.record.common.modifyIndex = old.modifyIndex
       entry.record.common.hash = old.record.common.hash
-      if entry == old, origin != .consul { return }
+      if entry == old, origin != .consul { return nil }
     }
     entry = entry.hashed()
     entry.record.common.modifyIndex = index
-    try check(.put(entry), datacenter)
+    return entry
+  }
+
+  /// Stores a `stamped` entry without checking the rules between entries.
+  ///
+  /// - Parameter count: how many entries the command changes.
+  mutating func write(_ entry: ConfigEntry, among count: Int = 1) {
+    let old = tables.configEntry(entry.kind, entry.record.key)
     let links = linkedServices(before: entry.kind, entry.name)
     store(entry)
     announceChange(from: old, to: entry)
     assignVirtualIPs(for: entry, linkedBefore: links)
+    entryChanged(from: old, to: entry, among: count)
   }
 
   /// Deletes a config entry, if it exists.
@@ -65,10 +80,18 @@ extension StateTransaction {
   ) throws(StateError) {
     guard let row = tables.configEntries[.of(kind.rawValue, name)] else { return }
     try check(.delete(kind, name: row.entry.name, in: row.entry.scope), datacenter)
-    let links = linkedServices(before: kind, name)
-    remove(row.entry)
-    if holdsAddress(kind, name) { releaseVirtualIP(of: ServiceKey(name)) }
+    erase(row.entry, named: name)
+  }
+
+  /// Deletes a stored entry without checking the rules between entries.
+  ///
+  /// - Parameter name: as the command spells it.
+  mutating func erase(_ entry: ConfigEntry, named name: String, among count: Int = 1) {
+    let links = linkedServices(before: entry.kind, name)
+    remove(entry)
+    if holdsAddress(entry.kind, name) { releaseVirtualIP(of: ServiceKey(name)) }
     if let links { linksChanged(of: name, before: links) }
+    entryChanged(from: entry, to: nil, among: count)
   }
 
   mutating func remove(_ entry: ConfigEntry) {

@@ -38,6 +38,7 @@ final class MemoryBackend: Backend, Sendable {
     store.write { transaction in
       transaction.tables.keepHistory(of: KeptChange.self, [RetentionRule()])
       transaction.tables.keepHistory(of: CatalogChange.self, CatalogChange.rules(in: Components()))
+      transaction.tables.keepHistory(of: ConfigChange.self, ConfigChange.rules(in: Components()))
     }
   }
 

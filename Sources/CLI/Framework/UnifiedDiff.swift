@@ -1,6 +1,6 @@
 import ConsulClient
 
-/// The differences between two versions of a key, line by line.
+/// The differences between two versions of a key or another text, line by line.
 enum UnifiedDiff {
   /// Unchanged lines around each change.
   private static let context = 3
@@ -24,13 +24,18 @@ enum UnifiedDiff {
       return "\(key)\tindex \(index)" + (old?.flags ?? 0 == new?.flags ?? 0 ? "" : ", flags \(pair.flags)")
     }
     let head = ["--- " + title(old, oldIndex), "+++ " + title(new, newIndex)]
-    let values = [old?.value ?? [], new?.value ?? []]
-    if values[0] == values[1] { return head }
+    return head + lines(from: old?.value ?? [], to: new?.value ?? [])
+  }
+
+  /// The hunks without a head; empty if both are equal.
+  static func lines(from old: [UInt8], to new: [UInt8]) -> [String] {
+    let values = [old, new]
+    if old == new { return [] }
     guard values.allSatisfy({ !$0.contains(0) && String(validating: $0, as: UTF8.self) != nil }) else {
-      return head + ["Binary values of \(values[0].count) and \(values[1].count) bytes differ"]
+      return ["Binary values of \(values[0].count) and \(values[1].count) bytes differ"]
     }
     let isMarkingEnds = values.allSatisfy { !$0.isEmpty } && (values[0].last == 0x0A) != (values[1].last == 0x0A)
-    return head + hunks(of: edits(from: split(values[0]), to: split(values[1])), isMarkingEnds: isMarkingEnds)
+    return hunks(of: edits(from: split(values[0]), to: split(values[1])), isMarkingEnds: isMarkingEnds)
   }
 
   private static func split(_ value: [UInt8]) -> [ArraySlice<UInt8>] {

@@ -1,9 +1,6 @@
-import Model
-import ProconsulACL
-package import ProconsulKernel
-package import ProconsulStore
+import ProconsulStore
 
-/// Why a key or the catalog changes.
+/// Why a key, the catalog, a config entry or a policy changes.
 package enum ChangeCause: String, Sendable, CaseIterable {
   case write, rollback
   /// The end of the key's TTL.
@@ -47,15 +44,5 @@ extension WriteContext {
   /// The caller, as the author of a command.
   package func author(_ cause: ChangeCause = .write) throws(ServerError) -> CommandAuthor {
     CommandAuthor(cause, accessorID: try reader()?.accessorID ?? "")
-  }
-}
-
-extension StateTransaction {
-  /// Takes the author from the `Token` field of a command.
-  package mutating func attribute(to token: String) {
-    guard !token.isEmpty else { return }
-    author =
-      CommandAuthor(logged: token)
-      ?? CommandAuthor(.write, accessorID: tables.aclToken(Secret(token))?.value.accessorID ?? "")
   }
 }

@@ -1,0 +1,98 @@
+import ConsulClient
+import Model
+import ProconsulMeshRules
+import ProconsulSubjects
+
+/// The commands for whole folders of config entries.
+extension ConfigCommands {
+  static let force = Flag.bool(
+    "force", "Also change entries that belong to another set or to the Kubernetes controller.")
+  private static let set = Flag.string("set", "Name for these entries as a whole, by which -prune finds them later.")
+  private static let prune = Flag.bool("prune", "Delete the entries of the -set that no longer have a file.")
+  private static let datacenter = Flag.string(
+    "datacenter", default: "dc1", "Datacenter that the entries are for, which matters to redirects.")
+  private static let sharedFlags = ClientFlags.tenancy + [force.any, ReportFormat.flag.any, prune.any, set.any]
+
+  static var validate: Command {
+    Command(
+      usage: "Usage: consul config validate [options] PATH...",
+      about: """
+        Checks config entries without an agent: each entry by itself, and the rules between them. A folder stands for
+        its .hcl and .json files, including those in subfolders. The files must be complete; for example, a router needs
+        the file that sets its service's protocol. To check files against a running datacenter, use "consul config diff".
+
+            $ consul config validate mesh/
+        """,
+      flags: ClientFlags.tenancy + [datacenter.any]
+    ) { invocation in
+      let files = try ConfigFiles(invocation)
+      let named = invocation.namedScope
+      let scope = Scope(namespace: named.namespace ?? "", partition: named.partition ?? "")
+      let problems = try ConfigApply.problems(of: files.body, in: scope, datacenter: invocation[datacenter])
+      guard problems.isEmpty else { throw CommandFailure(Lines.join(files.lines(of: problems))) }
+      for file in files.files {
+        for caveat in file.entry.caveats { invocation.console.warn("\(file.path): \(caveat)") }
+      }
+      invocation.console.out(
+        files.files.count == 1 ? "The entry is valid." : "All \(files.files.count) entries are valid.")
+      return 0
+    }
+  }
+
+  static var diff: Command {
+    Command(
+      usage: "Usage: consul config diff [options] PATH...",
+      about: """
+        Shows what "consul config apply" would change, which calls would become denied or allowed, and which traffic
+        would find no healthy instance. It needs only read permissions.
+
+        The exit code is 0 if nothing would change, 2 if something would, and 1 for an error.
+
+            $ consul config diff -set=mesh -prune mesh/
+        """,
+      clientFlags: ClientFlags.query, flags: sharedFlags
+    ) { invocation in
+      let change = try await plan(invocation)
+      let report = try await change.preview()
+      let summary = "\(report.counts). To apply exactly this, pass -unchanged-since=\(report.index) to apply."
+      try change.finish(report, report.changes.isEmpty ? "No differences." : summary)
+      return report.changes.isEmpty ? 0 : 2
+    }
+  }
+
+  static var apply: Command {
+    Command(
+      usage: "Usage: consul config apply [options] PATH...",
+      about: """
+        Writes the config entries in files and folders: all of them or none. Only the final state has to be valid, so
+        entries that depend on each other can change together. The command prints what "consul config diff" shows, and
+        fails if one of the entries changes before it is written.
+
+            $ consul config apply mesh/
+            $ consul config apply -set=mesh -prune mesh/
+        """,
+      clientFlags: ClientFlags.query, flags: sharedFlags + [PlannedChange.dryRun.any, PlannedChange.unchangedSince.any]
+    ) { invocation in
+      try await plan(invocation).run { "consul config rollback -undo=\($0.index)" }
+      return 0
+    }
+  }
+
+  private static func plan(_ invocation: Invocation) async throws -> PlannedChange {
+    if invocation[prune], invocation[set].isEmpty {
+      throw CommandFailure("-prune deletes only the entries of a named set: add -set")
+    }
+    let files = try ConfigFiles(invocation)
+    if invocation[prune], let folder = files.emptyFolders.first {
+      throw CommandFailure("There is no .hcl or .json file in \(folder), and -prune refuses an empty folder")
+    }
+    var checked: Set<NamedScope> = []
+    for file in files.files where checked.insert(file.scope).inserted {
+      _ = try await explaining(file.path) { try await invocation.within(file: file.scope) }
+    }
+    var change = try PlannedChange("/v1/config-apply", invocation, texts: [set], switches: [force, prune])
+    change.request.body = files.body
+    change.lines = files.lines
+    return change
+  }
+}

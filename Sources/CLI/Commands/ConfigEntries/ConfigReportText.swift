@@ -1,0 +1,97 @@
+import Model
+import ProconsulMeshRules
+import ProconsulSubjects
+
+extension ConfigChange {
+  var title: String { "\(kind)/\(ServiceName(name, in: scope).label)" }
+
+  var operation: String {
+    if before == nil, policyBefore == nil { return "create" }
+    return after == nil && policyAfter == nil ? "delete" : "update"
+  }
+
+  /// Both versions, in the unified format of diff.
+  var diff: [String] {
+    let old = before?.shownText ?? policyBefore?.value.shownText ?? ""
+    let new = after?.shownText ?? policyAfter?.value.shownText ?? ""
+    var lines = UnifiedDiff.lines(from: old.wireBytes, to: new.wireBytes)
+    if let before, let after, before.owningSet != after.owningSet {
+      lines.append(after.owningSet.map { "The entry joins the set \($0)." } ?? "The entry leaves its set.")
+    }
+    return lines.isEmpty ? ["The versions differ only in what is not shown, such as a private key."] : lines
+  }
+}
+
+extension ConfigEntry {
+  private static let hiddenFields: Set = ["CreateIndex", "ModifyIndex", "Hash", "Status"]
+
+  /// What its author has written, as JSON.
+  fileprivate var shownText: String {
+    var entry = self
+    entry.record.common.meta[Self.setKey] = nil
+    var shown = DynamicObject()
+    for (name, value) in (try? Dynamic(json: Array(entry.record.json.utf8)))?.object ?? DynamicObject()
+    where !Self.hiddenFields.contains(name) && value.object?.isEmpty != true {
+      guard name == "Sources", let sources = value.array else {
+        shown.append(name, value)
+        continue
+      }
+      let written = sources.map { ($0.object?.members ?? []).filter { $0.key != "Precedence" && $0.key != "Type" } }
+      shown.append(name, .array(written.map { .object(DynamicObject($0)) }))
+    }
+    return Dynamic.object(shown).prettyText + "\n"
+  }
+}
+
+extension ACLPolicy {
+  fileprivate var shownText: String {
+    let places = datacenters.isEmpty ? "all" : datacenters.joined(separator: ", ")
+    let head = "ID: \(id)\nName: \(name)\nDescription: \(description)\nDatacenters: \(places)\nRules:\n"
+    return head + rules + (rules.hasSuffix("\n") ? "" : "\n")
+  }
+}
+
+extension ConfigReport {
+  /// The changes, and then their effects, where a terminal leaves them in sight.
+  var text: String {
+    var sections = changes.map { ["\($0.operation) \($0.title)"] + $0.diff }
+    if !calls.isEmpty {
+      let more = omittedCalls > 0 ? ["  and \(omittedCalls) more"] : []
+      sections.append(
+        ["Calls that change (* is any service without a more specific intention):"] + calls.map(\.line) + more)
+    }
+    if !traffic.isEmpty { sections.append(["Traffic without a healthy instance:"] + traffic.map(\.line)) }
+    if !warnings.isEmpty { sections.append(["Warnings:"] + warnings.map { "  " + $0 }) }
+    return sections.map(Lines.join).joined(separator: "\n\n")
+  }
+
+  /// Such as `2 to create, 1 to delete`.
+  var counts: String {
+    let byOperation = Dictionary(grouping: changes, by: \.operation)
+    return ["create", "update", "delete"].compactMap { verb in byOperation[verb].map { "\($0.count) to \(verb)" } }
+      .joined(separator: ", ")
+  }
+}
+
+extension CallChange {
+  private static let words = ["allow": "allowed", "deny": "denied", "conditional": "decided per request"]
+
+  fileprivate var line: String {
+    let caller = sourcePeer.isEmpty ? source.label : "\(source.label) of peer \(sourcePeer)"
+    let path = ([caller, upstream?.label, destination.label].compactMap(\.self)).joined(separator: " -> ")
+    let verdict =
+      before == after
+      ? "other requests are allowed than before"
+      : "becomes \(Self.words[after] ?? after), was \(Self.words[before] ?? before)"
+    return "  \(path): \(verdict)" + (isRegistered ? " (a registered upstream)" : "")
+  }
+}
+
+extension StrandedTraffic {
+  fileprivate var line: String {
+    let share = percent == percent.rounded() ? String(Int(percent)) : String(percent)
+    let part = "\(share)% of \(route > 0 ? "route \(route) of" : "the traffic to") \(service.label)"
+    let place = (subset.isEmpty ? "" : "subset \(subset) of ") + "\(target.label) in \(datacenter)"
+    return "  \(part) would go to \(place), and " + (failover.isEmpty ? "fail" : "fail over to \(failover)")
+  }
+}

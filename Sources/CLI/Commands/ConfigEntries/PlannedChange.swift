@@ -1,0 +1,94 @@
+import ConsulClient
+import Model
+import ProconsulSubjects
+
+/// An apply or a rollback, which the servers first preview and then carry out.
+struct PlannedChange {
+  static let dryRun = Flag.bool("dry-run", "Only show what would change.")
+  static let unchangedSince = Flag<UInt64?>.optionalUInt(
+    "unchanged-since", "Write nothing if something that would change has changed after this index.")
+
+  let invocation: Invocation
+  var request: APIRequest
+  /// Words the servers' problems.
+  var lines: ([ConfigReport.Problem]) -> [String] = { $0.map(\.sentence) }
+
+  /// - Parameter switches: the flags that are passed on as parameters of the same name.
+  init(_ path: String, _ invocation: Invocation, texts: [Flag<String>], switches: [Flag<Bool>]) throws {
+    self.invocation = invocation
+    request = APIRequest("PUT", path, invocation.queryOptions)
+    try request.add(texts, of: invocation)
+    for flag in switches where invocation[flag] { request.add(flag.name, "") }
+  }
+
+  /// Prints the changes and their effects.
+  ///
+  /// - Throws: if the change would be refused.
+  func preview() async throws -> ConfigReport {
+    var request = request
+    request.add("dry-run", "")
+    if let index = invocation[Self.unchangedSince] { request.add("cas", String(index)) }
+    let report = try await send(request)
+    if try !ReportFormat.isJSON(invocation), !report.text.isEmpty, report.problems.isEmpty {
+      invocation.console.out(report.text + "\n")
+    }
+    guard report.problems.isEmpty else { throw CommandFailure(Lines.join(lines(report.problems))) }
+    return report
+  }
+
+  /// Previews the change and, unless that is all that the user wants, makes it if nobody else has been faster.
+  ///
+  /// - Parameter undo: the command that takes back the written change.
+  func run(undo: (ConfigReport) -> String) async throws {
+    let preview = try await preview()
+    guard !preview.changes.isEmpty else { return try finish(preview, "Nothing to change.") }
+    if invocation[Self.dryRun] { return try finish(preview, "\(preview.counts). Nothing was written (-dry-run).") }
+    var request = request
+    request.add("cas", String(preview.index))
+    var report = preview
+    let written = try await send(request)
+    report.index = written.index
+    report.changes = written.changes
+    // Somebody else may have made the same change in the meantime.
+    guard !written.changes.isEmpty else { return try finish(report, "Nothing to change.") }
+    let count = written.changes.count == 1 ? "1 change" : "\(written.changes.count) changes"
+    let scope = invocation.namedScope
+    let flags = [("namespace", scope.namespace), ("partition", scope.partition)].compactMap { flag, name in
+      name.flatMap { $0 == "*" ? nil : " -\(flag)=\($0)" }
+    }
+    try finish(report, "Made \(count) at index \(written.index). To undo: \(undo(written))\(flags.joined())")
+  }
+
+  func finish(_ report: ConfigReport, _ summary: String) throws {
+    guard try ReportFormat.isJSON(invocation) else { return invocation.console.out(summary) }
+    invocation.console.out(String(wire: Array(report.json.utf8).withUnsafeBytes { prettyJSON($0) }).trimmed)
+  }
+
+  private func send(_ request: APIRequest) async throws -> ConfigReport {
+    _ = try ReportFormat.isJSON(invocation)
+    let client = try invocation.client()
+    return try await explaining("Error") {
+      try ConfigReport(from: try await client.perform(request).json(), DecodingContext(.api))
+    } unless: { error in
+      guard case ClientError.unexpectedStatus(let code, let body) = error else { return nil }
+      if code == 404 || body.contains(MatchedPhrase.unknownMethod) {
+        return CommandFailure(
+          "The agent or its servers run an older release, so the change cannot be previewed or made atomically. "
+            + "Nothing was written. Upgrade them, or write one entry at a time.")
+      }
+      return [400, 409, 410].contains(code) ? CommandFailure("Error: \(body)") : nil
+    }
+  }
+}
+
+extension APIRequest {
+  /// Adds flags as parameters of the same name.
+  ///
+  /// - Throws: for an empty flag, such as an unset variable of a script, which must not widen a selection.
+  mutating func add(_ flags: [Flag<String>], of invocation: Invocation) throws {
+    for flag in flags where invocation.values.names.contains(flag.name) {
+      if invocation[flag].isEmpty { throw CommandFailure("-\(flag.name) is empty: give it a value, or omit it") }
+      add(flag.name, invocation[flag])
+    }
+  }
+}

@@ -1,0 +1,166 @@
+package import Model
+import ProconsulBaseSubjects
+package import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulStore
+
+/// Writes and deletes several config entries at once, or previews that.
+package struct ConfigApply: PlannedWrite {
+  package static let method = "ConfigEntry.ApplyAll"
+  package static let entriesMax = 10_000
+  package static let duplicate = "the entry is defined twice"
+  /// Of the JSON values in the body.
+  private static let valuesMax = 1_000_000
+
+  /// The HTTP body, with the lists `Entries` and `Deletions`. The leader decodes it, off its event loops.
+  var body = Bytes()
+  /// Whether the entries of the set that the body does not list are deleted.
+  var prunes = false
+  var options = PlanOptions()
+  /// Instead of a body: the changes that the primary has previewed, for a preview in a secondary datacenter.
+  var previewed: [ConfigChange] = []
+
+  package init() {}
+
+  var cause: ChangeCause { .write }
+
+  package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { previewed.isEmpty || !options.isDryRun }
+
+  package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ConfigReport> {
+    plannedInBackground(context)
+  }
+
+  /// A listed entry, in the namespace that it is meant for. A deletion has no `entry`.
+  private typealias Item = (id: ConfigEntryID, entry: ConfigEntry?, position: Int?)
+
+  func fill(_ plan: inout ConfigPlan) throws(ServerError) {
+    let items: [Item] =
+      previewed.isEmpty
+      ? listed(in: plan.context.state.scope, hasTenancy: plan.context.hasTenancy, &plan.report.problems)
+      : previewed.compactMap { change in change.entryID.map { ($0, change.after, nil) } }
+    for item in items { try plan.requireRead(item.id) }
+    var named: Set<ConfigEntryID> = []
+    for (id, entry, position) in items {
+      guard named.insert(id).inserted else {
+        plan.report.problems.append(.init(Self.duplicate, of: id, at: position))
+        continue
+      }
+      do throws(ServerError) {
+        try plan.write(entry, as: id, at: position)
+      } catch {
+        guard case .invalid(let text) = error else { throw error }
+        plan.report.problems.append(.init(text, of: id, at: position))
+      }
+    }
+    guard prunes else { return }
+    guard plan.set != nil, items.contains(where: { $0.entry != nil }) else {
+      return plan.report.problems.append(.init("pruning needs the name of a set, and at least one entry"))
+    }
+    // An entry that could not be decoded would look as if it had been removed.
+    if plan.report.problems.isEmpty { plan.prune(keeping: named) }
+  }
+
+  private func listed(in scope: Scope, hasTenancy: Bool, _ problems: inout [ConfigReport.Problem]) -> [Item] {
+    var limits = TextLimits.request
+    limits.values = Self.valuesMax
+    let lists: Dynamic
+    do throws(JSONError) { lists = try Dynamic(json: body.bytes, limits) } catch {
+      problems.append(.init("the body is not valid JSON: \(error)"))
+      return []
+    }
+    let entries = lists["Entries"]?.array ?? []
+    let deletions = lists["Deletions"]?.array ?? []
+    guard lists.object?.allSatisfy({ ["Entries", "Deletions"].contains($0.key) && $0.value.array != nil }) == true,
+      entries.count + deletions.count <= Self.entriesMax
+    else {
+      problems.append(
+        .init("the body must have the lists Entries and Deletions, with at most \(Self.entriesMax) entries"))
+      return []
+    }
+    return (entries + deletions).enumerated().compactMap { position, value in
+      let isDeletion = position >= entries.count
+      do throws(ConfigEntryError) {
+        let entry = try Self.entry(value, in: scope, hasTenancy: hasTenancy)
+        let id = try ConfigEntryID(checking: entry.kind, entry.name, in: entry.scope)
+        return (id, isDeletion ? nil : entry, isDeletion ? nil : position)
+      } catch {
+        problems.append(.init(error.description, at: isDeletion ? nil : position))
+        return nil
+      }
+    }
+  }
+
+  private static func entry(_ value: Dynamic, in scope: Scope, hasTenancy: Bool) throws(ConfigEntryError) -> ConfigEntry
+  {
+    var entry = try ConfigEntry(body: value, acceptsNamespaces: true)
+    func member(_ name: String) -> String { value.object?.first { $0.key.isSameName(as: name) }?.value.string ?? "" }
+    let named = scope.changed(namespace: member("Namespace"), partition: member("Partition"))
+    if let problem = (named.isAllNamespaces ? named.defaultNamespace : named).nameProblem {
+      throw ConfigEntryError(problem)
+    }
+    entry.record.common.scope = entry.kind.traits.isNamespaced ? named : named.defaultNamespace
+    // Without tenancy, the validation refuses any other namespace than the default.
+    return hasTenancy ? entry.placed(in: entry.scope) : entry
+  }
+
+  /// The problems of some entries, if they were all that a datacenter has.
+  ///
+  /// - Parameter body: as for the HTTP API.
+  package static func problems(of body: [UInt8], in scope: Scope, datacenter: String) throws(ServerError)
+    -> [ConfigReport.Problem]
+  {
+    var apply = ConfigApply()
+    apply.body = Bytes(body)
+    var ignored: [ConfigReport.Problem] = []
+    let items = apply.listed(in: scope, hasTenancy: true, &ignored)
+    var empty = StateTransaction(StateSnapshot(), recordsChanges: false)
+    for used in Set(items.flatMap { [$0.id.home] + ($0.entry?.otherScopes ?? []) }) where !used.isAllNamespaces {
+      if !used.isDefaultPartition { empty.store(Partition(name: used.partition)) }
+      if !used.isDefaultNamespace { empty.store(Namespace(used)) }
+    }
+    var context = WriteContext(state: empty.snapshot().in(scope), datacenter: datacenter, components: Components())
+    context.hasTenancy = true
+    guard case .immediate(let report) = try apply.planned(context) else { return [] }
+    return report.problems
+  }
+
+  package typealias Response = ConfigReport
+  package static let arguments = describe("ConfigApplyRequest") {
+    $0.field("Body", \.write.body)
+    $0.field("Prune", \.write.prunes)
+    $0.field("Options", \.write.options)
+    $0.field("Previewed", \.write.previewed)
+  }
+}
+
+extension ConfigPlan {
+  /// - Parameter entry: nil deletes it.
+  fileprivate mutating func write(_ entry: ConfigEntry?, as id: ConfigEntryID, at position: Int?) throws(ServerError) {
+    if id.kind.traits.isServerManaged { throw .invalid("the leader maintains the entries of this kind") }
+    let old = stored(id)
+    var entry = entry
+    // Only an apply with the name of a set changes whom an entry belongs to.
+    let marker = set.flatMap { entry?.marker(ofSet: $0) } ?? old?.record.meta[ConfigEntry.setKey]
+    entry?.record.common.meta[ConfigEntry.setKey] = marker
+    let count = steps.count
+    want(id, toBe: try entry?.checked(context.in(id.home)), at: position)
+    guard steps.count > count else { return }
+    report.warnings += (entry?.caveats ?? []).map { "\(id): \($0)" }
+    guard let owner = old?.owningSet, owner != set else { return }
+    if set != nil { return object("the entry belongs to the set \(owner.goQuoted)", to: id, at: position) }
+    report.warnings.append(
+      "\(id): the entry belongs to the set \(owner.goQuoted), whose next apply may undo this change")
+  }
+
+  fileprivate mutating func prune(keeping kept: Set<ConfigEntryID>) {
+    var isFiltered = false
+    for scope in context.state.allScopes {
+      for entry in ConfigEntryListAll().evaluate(context.state.in(scope)).value where entry.owningSet == set {
+        let id = ConfigEntryID(entry)
+        if kept.contains(id) { continue }
+        if reader?.mayRead(id) ?? true { want(id, toBe: nil) } else { isFiltered = true }
+      }
+    }
+    if isFiltered { report.warnings.append("The set has entries that the token may not read. They are not pruned.") }
+  }
+}

@@ -1,0 +1,191 @@
+package import Model
+import NIOPosix
+import ProconsulAuthorization
+import ProconsulBaseSubjects
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulStore
+
+/// What applies and rollbacks have in common.
+package struct PlanOptions: Record {
+  var isDryRun = false
+  /// Refuses the write if an entry that it would change has changed after this index.
+  var unchangedSince: UInt64?
+  /// Turns the objections of `ConfigPlan.object` into warnings.
+  var isForced = false
+  /// The name of a set in the namespace of the request; "" for none.
+  var set = ""
+
+  package init() {}
+
+  package static let schema = Schema<PlanOptions>("PlanOptions") {
+    $0.field("DryRun", \.isDryRun)
+    $0.field("CAS", \.unchangedSince)
+    $0.field("Force", \.isForced)
+    $0.field("Set", \.set)
+  }
+}
+
+/// A write that says which config entries it wants, and leaves the rest to a `ConfigPlan`.
+protocol PlannedWrite: DescribedWrite, NamespacedWrite where Reply == ConfigReport {
+  var options: PlanOptions { get }
+  var cause: ChangeCause { get }
+
+  func fill(_ plan: inout ConfigPlan) throws(ServerError)
+}
+
+extension PlannedWrite {
+  func planned(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ConfigReport> {
+    var plan = try ConfigPlan(options, context)
+    try fill(&plan)
+    return try plan.write(because: cause)
+  }
+
+  /// The work grows with the number of entries, so it does not run on the event loop.
+  func plannedInBackground(_ context: WriteContext) -> PreparedWrite<ConfigReport> {
+    .asynchronous { completion in
+      NIOThreadPool.singleton.submit { _ in completion(Result { () throws(ServerError) in try planned(context) }) }
+    }
+  }
+}
+
+/// Compares the wanted entries with the stored ones, tries the difference on a copy of the state, and makes the command.
+struct ConfigPlan {
+  struct Step {
+    let id: ConfigEntryID
+    let old: ConfigEntry?
+    let new: ConfigEntry?
+    /// In the request's list.
+    let position: Int?
+  }
+
+  let options: PlanOptions
+  let context: WriteContext
+  /// Nil if the token may do everything.
+  let reader: Reader?
+  /// As `ConfigEntry.owningSet` has it.
+  let set: String?
+  var report = ConfigReport()
+  private(set) var steps: [Step] = []
+
+  init(_ options: PlanOptions, _ context: WriteContext) throws(ServerError) {
+    self.options = options
+    self.context = context
+    reader = try context.reader().flatMap { $0.isUnlimited ? nil : $0 }
+    set = context.state.scope.set(named: options.set)
+    report.index = context.state.configIndex
+    report.datacenter = context.datacenter
+    let isPlain = options.set.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+    if !isPlain || options.set.utf8.count > 64 {
+      report.problems.append(.init("the name of a set can have up to 64 letters, digits, dots, dashes and underscores"))
+    }
+  }
+
+  func stored(_ id: ConfigEntryID) -> ConfigEntry? { context.state.in(id.home).configEntry(id.kind, id.key).value }
+
+  /// Call it before anything about the entry enters the report.
+  func requireRead(_ id: ConfigEntryID) throws(ServerError) {
+    guard let reader = reader?.in(id.home) else { return }
+    if context.state.tables.hasNamespaces || !id.home.isDefault { try reader.requireMembership() }
+    if let permission = id.kind.readPermission(id.service.name) { try reader.require(permission) }
+  }
+
+  /// Notes a reason not to make a change, which the caller can overrule.
+  mutating func object(_ text: String, to id: ConfigEntryID?, at position: Int? = nil) {
+    let problem = ConfigReport.Problem(text, of: id, at: position)
+    if options.isForced { return report.warnings.append(problem.sentence) }
+    report.problems.append(.init(text + "; use force to make the change anyway", of: id, at: position))
+  }
+
+  /// - Parameter new: nil deletes the entry.
+  mutating func want(_ id: ConfigEntryID, toBe new: ConfigEntry?, at position: Int? = nil) {
+    let old = stored(id)
+    if let old, let new, old.hasSameContent(as: new) { return }
+    if old == nil, new == nil { return }
+    steps.append(Step(id: id, old: old, new: new, position: position))
+    if old?.isFromKubernetes == true {
+      object("the Kubernetes controller maintains this entry, so change its resource there", to: id, at: position)
+    }
+  }
+
+  consuming func write(because cause: ChangeCause) throws(ServerError) -> PreparedWrite<ConfigReport> {
+    if let refusal = report.refusal ?? concurrentChange { return .immediate(ConfigReport(refusal)) }
+    steps.sort { $0.id < $1.id }
+    report.changes = steps.map { ConfigChange($0.id, from: $0.old, to: $0.new) }
+    if steps.isEmpty { return .immediate(report) }
+    checkReleases()
+    let batch = ConfigEntryBatch(
+      steps.map { .init($0.id, from: $0.old, to: $0.new) }, datacenter: context.datacenter,
+      author: try context.author(cause))
+    if let limit = batch.exceededLimit { report.problems.append(.init(limit)) }
+    // The rules between entries would complain about each entry that is left out as invalid.
+    guard report.problems.isEmpty, let result = trial(of: batch) else { return .immediate(report) }
+    if options.isDryRun {
+      addEffects(of: result)
+      return .immediate(report)
+    }
+    return .command(batch.command) { [plan = self] (result) throws(ServerError) in
+      var plan = plan
+      plan.note(result)
+      return plan.report
+    }
+  }
+
+  private var concurrentChange: HistoryRefusal? {
+    guard let index = options.unchangedSince else { return nil }
+    for step in steps {
+      let state = context.state.in(step.id.home)
+      if state.mayHaveChanged(.entry(step.id), after: index, lastWrite: step.old?.modifyIndex ?? state.configEntryIndex)
+      {
+        return HistoryRefusal(.conflict, "\(step.id) has changed after index \(index), so nothing was written")
+      }
+    }
+    return nil
+  }
+
+  private mutating func checkReleases() {
+    let feature = ConfigEntryBatch.feature
+    let release = "\(Release.product) \(feature.own)"
+    let releases = context.components[AgentReleases.self]
+    if !context.allServersKnow(feature) {
+      let text = "The change cannot be atomic until all servers run \(release) or newer"
+      if options.isDryRun { return report.warnings.append(text + ".") }
+      report.problems.append(.init(text + ", so nothing was written."))
+    } else if steps.count > 1, let outdated = releases?.remoteServers(lacking: feature), !outdated.isEmpty {
+      report.warnings.append(
+        "The datacenters of \(AgentReleases.abridged(outdated).joined(separator: ", ")) copy entries one at a time. "
+          + "They cannot copy entries that are only valid together until their servers run \(release).")
+    }
+  }
+
+  /// The state after the batch; nil if the batch fails.
+  private mutating func trial(of batch: ConfigEntryBatch) -> StateSnapshot? {
+    var transaction = StateTransaction(context.state.in(.default), recordsChanges: false)
+    transaction.tables.entryObserver = nil
+    transaction.tables.catalogObserver = nil
+    let result = transaction.apply(batch.command, index: report.index + 1)
+    if case .number = result { return transaction.snapshot() }
+    note(result)
+    return nil
+  }
+
+  private mutating func note(_ result: CommandResult) {
+    switch result {
+    case .number(let index): report.index = index
+    case .failed(let reason): report.problems.append(.init(reason))
+    case .bool: report = ConfigReport(HistoryRefusal(.conflict, "an entry has just changed, so nothing was written"))
+    default:
+      for violation in result.as([RuleViolation].self) ?? [] {
+        let step = steps[violation.position]
+        let text = maySeeViolations(of: step.id) ? violation.text : "the change conflicts with other entries"
+        report.problems.append(.init(text, of: step.id, at: step.position))
+      }
+    }
+  }
+
+  /// A violation names other entries. A token that could write the entry would get the same message from that write.
+  private func maySeeViolations(of id: ConfigEntryID) -> Bool {
+    guard let reader = reader?.in(id.home) else { return true }
+    return reader.allows(id.kind.writePermission(id.service.name)) || reader.allows(.serviceReadAll)
+  }
+}

@@ -1,0 +1,60 @@
+import Model
+
+/// A config entry without private keys, as the history and previews have it.
+///
+/// Besides the key of an `inline-certificate`, users put keys into the field of its certificate and into custom configuration for
+/// Envoy. So every text of the entry is searched for PEM blocks.
+struct RedactedEntry {
+  private static let label = Array("PRIVATE KEY-----".utf8)
+  private static let dash = UInt8(ascii: "-")
+
+  private(set) var entry: ConfigEntry
+  private(set) var lacksKey = false
+  /// In bytes.
+  let encodedSize: Int
+
+  init(_ original: ConfigEntry) {
+    entry = original
+    if var certificate = original.as(InlineCertificate.self) {
+      certificate.privateKey = "(hidden)"
+      entry = ConfigEntry(certificate)
+      lacksKey = true
+    }
+    var bytes = entry.record.messagePack
+    encodedSize = bytes.count
+    guard Self.overwriteKeys(in: &bytes) else { return }
+    lacksKey = true
+    var blank = original.kind.type.init()
+    blank.common = original.record.common
+    blank.common.meta = StringMap()
+    entry = ConfigEntry((try? original.kind.type.init(messagePack: bytes)) ?? blank)
+  }
+
+  /// Keeps the length of each text, so the bytes stay valid MessagePack.
+  ///
+  /// - Returns: whether there was a key.
+  private static func overwriteKeys(in bytes: inout [UInt8]) -> Bool {
+    var hasKey = false
+    var isInKey = false
+    // The fifth dash in a row ends a PEM boundary.
+    var dashes = 0
+    var lastBoundary = 0
+    for position in bytes.indices {
+      let byte = bytes[position]
+      dashes = byte == dash ? dashes + 1 : 0
+      if dashes == 5 {
+        let text = bytes[lastBoundary...position]
+        isInKey = text.starts(with: "BEGIN ".utf8) && text.suffix(label.count).elementsEqual(label)
+        hasKey = hasKey || isInKey
+        lastBoundary = position + 1
+        dashes = 0
+      } else if byte >= 0x80 {
+        // The header of the next value.
+        isInKey = false
+      } else if isInKey, byte > 0x20, byte != dash {
+        bytes[position] = UInt8(ascii: "*")
+      }
+    }
+    return hasKey
+  }
+}
