@@ -80,7 +80,7 @@ package struct ConfigApply: PlannedWrite {
     return (entries + deletions).enumerated().compactMap { position, value in
       let isDeletion = position >= entries.count
       do throws(ConfigEntryError) {
-        let entry = try Self.entry(value, in: scope, hasTenancy: hasTenancy)
+        let entry = try Self.entry(value, isDeletion: isDeletion, in: scope, hasTenancy: hasTenancy)
         let id = try ConfigEntryID(checking: entry.kind, entry.name, in: entry.scope)
         return (id, isDeletion ? nil : entry, isDeletion ? nil : position)
       } catch {
@@ -90,10 +90,14 @@ package struct ConfigApply: PlannedWrite {
     }
   }
 
-  private static func entry(_ value: Dynamic, in scope: Scope, hasTenancy: Bool) throws(ConfigEntryError) -> ConfigEntry
+  /// - Parameter isDeletion: whether only the kind, the name and the namespace count.
+  private static func entry(_ value: Dynamic, isDeletion: Bool, in scope: Scope, hasTenancy: Bool)
+    throws(ConfigEntryError) -> ConfigEntry
   {
-    var entry = try ConfigEntry(body: value, acceptsNamespaces: true)
     func member(_ name: String) -> String { value.object?.first { $0.key.isSameName(as: name) }?.value.string ?? "" }
+    var entry = try ConfigEntry(body: isDeletion ? ["Kind": .string(member("Kind"))] : value, acceptsNamespaces: true)
+    if isDeletion, entry.name.isEmpty { entry.record.name = member("Name") }
+    if isDeletion, entry.name.isEmpty { throw ConfigEntryError("a deletion needs a Name") }
     let named = scope.changed(namespace: member("Namespace"), partition: member("Partition"))
     if let problem = (named.isAllNamespaces ? named.defaultNamespace : named).nameProblem {
       throw ConfigEntryError(problem)
@@ -142,6 +146,9 @@ extension ConfigPlan {
     // Only an apply with the name of a set changes whom an entry belongs to.
     let marker = set.flatMap { entry?.marker(ofSet: $0) } ?? old?.record.meta[ConfigEntry.setKey]
     entry?.record.common.meta[ConfigEntry.setKey] = marker
+    if marker != nil, (entry?.record.meta.count ?? 0) == MetadataRules.pairLimit + 1 {
+      throw .invalid("Meta has no room for the key \(ConfigEntry.setKey), which names the set; remove one pair")
+    }
     let count = steps.count
     want(id, toBe: try entry?.checked(context.in(id.home)), at: position)
     guard steps.count > count else { return }
@@ -153,14 +160,11 @@ extension ConfigPlan {
   }
 
   fileprivate mutating func prune(keeping kept: Set<ConfigEntryID>) {
-    var isFiltered = false
-    for scope in context.state.allScopes {
-      for entry in ConfigEntryListAll().evaluate(context.state.in(scope)).value where entry.owningSet == set {
-        let id = ConfigEntryID(entry)
-        if kept.contains(id) { continue }
-        if reader?.mayRead(id) ?? true { want(id, toBe: nil) } else { isFiltered = true }
-      }
+    let removed = members.filter { !kept.contains($0) }
+    let readable = removed.filter { reader?.mayRead($0) ?? true }
+    for id in readable { want(id, toBe: nil) }
+    if readable.count < removed.count {
+      object("the token cannot read some entries that would have to be pruned", to: nil)
     }
-    if isFiltered { report.warnings.append("The set has entries that the token may not read. They are not pruned.") }
   }
 }

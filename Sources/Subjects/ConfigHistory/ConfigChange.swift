@@ -159,9 +159,7 @@ extension StateSnapshot {
   /// - Throws: if the history does not have all of them.
   func configChanges(of keys: KeySelection, after index: UInt64) throws(HistoryRefusal) -> [ConfigChange] {
     let log = tables[ConfigChange.history].log(for: keys)
-    guard index <= configIndex else {
-      throw HistoryRefusal(.conflict, "index \(index) is newer than the servers' state, which is at \(configIndex)")
-    }
+    guard index <= configIndex else { throw .tooNew(index, than: configIndex) }
     guard index >= log.oldestIndex else { throw .tooOld(index, log) }
     var changes: [ConfigChange] = []
     log.forEachChange(of: keys, after: index) {

@@ -67,7 +67,7 @@ private enum ConfigHistoryRoutes {
     case (let index?, nil): rollback.index = index
     case (nil, let index?):
       guard rollback.selection.kind.isEmpty, rollback.options.set.isEmpty else {
-        throw .badRequest("undo takes back a whole change; to select entries by kind, name or set, use to")
+        throw .badRequest("An undo takes back a whole change, so it cannot select entries by kind, name or set")
       }
       rollback.index = index
       rollback.undoesOne = true
@@ -144,7 +144,7 @@ private enum ConfigHistoryRoutes {
       throw .badRequest("Name the index to go back to with ?to, and the policy with either ?id or ?name")
     }
     rollback.index = index
-    rollback.isDryRun = try request.flag("dry-run")
+    rollback.isDryRun = try request.isDryRun()
     rollback.unchangedSince = try request.index("cas")
     ACL.write(rollback, request, exchange) { send($0, isDryRun: true, exchange) }
   }
@@ -166,9 +166,19 @@ extension Request {
     }
   }
 
+  /// - Throws: 400 for a parameter that none of these routes knows, so that a misspelt `dry-run` does not write.
+  fileprivate func isDryRun() throws(HTTPError) -> Bool {
+    let common = ["dc", "datacenter", "ns", "partition", "token", "pretty", "stale", "consistent"]
+    let known = common + Endpoints.configHistory.flatMap(\.routes).flatMap(\.documentation.parameters)
+    if let unknown = query.names.first(where: { !known.contains($0) }) {
+      throw .badRequest("Unknown parameter \(unknown.goQuoted)" + unknown.suggestion(among: known))
+    }
+    return try flag("dry-run")
+  }
+
   fileprivate func planOptions() throws(HTTPError) -> PlanOptions {
     var options = PlanOptions()
-    options.isDryRun = try flag("dry-run")
+    options.isDryRun = try isDryRun()
     options.isForced = try flag("force")
     options.unchangedSince = try index("cas")
     options.set = try text("set")

@@ -6,10 +6,10 @@ import ProconsulMeshRules
 import ProconsulStore
 
 extension ConfigPlan {
-  /// Reports what proxies would do differently, as far as the token may read the services and their intentions.
+  /// Reports what proxies would do differently, as far as the token may read the services, their nodes and their intentions.
   mutating func addEffects(of result: StateSnapshot) {
-    let preview = MeshPreview(
-      from: context.state.in(.default), to: result, changing: steps.map(\.id), datacenter: context.datacenter)
+    let before = context.state.in(.default)
+    let after = binding(result)
     var isFiltered = false
     func allows(_ permission: (String) -> Permission, on service: ServiceName) -> Bool {
       let scope = service.scope.isAllNamespaces ? service.scope.defaultNamespace : service.scope
@@ -17,26 +17,60 @@ extension ConfigPlan {
       isFiltered = isFiltered || !isAllowed
       return isAllowed
     }
-    let calls = preview.changedCalls(
-      callers: registeredCallers, allowsByDefault: context.components[DefaultIntention.self]?.allows ?? false
-    ) { allows(Permission.intentionRead, on: $0) }
+    let preview = MeshPreview(
+      from: before, to: after, changing: steps.map(\.id), datacenter: context.datacenter,
+      allowsByDefault: context.components[DefaultIntention.self]?.allows ?? false
+    ) { [reader] target, state in
+      let scope = target.serviceName.scope
+      let instances = state.in(scope).healthServiceNodes(target.service, connect: true).value
+      // Otherwise the filters of subsets could probe the instances that the token may not read.
+      if let reader = reader?.in(scope),
+        !reader.allows(.serviceRead(target.service)) || !instances.allSatisfy({ $0.isVisible(to: reader) })
+      {
+        isFiltered = true
+        return true
+      }
+      let healthy = instances.filter { $0.receivesTraffic(onlyPassing: target.subset.onlyPassing) }
+      if target.subset.filter.isEmpty { return !healthy.isEmpty }
+      let members = try? Filter<CheckServiceNode>(target.subset.filter).select(from: healthy) { CheckServiceNode($0) }
+      return members?.isEmpty == false
+    }
+    let gateways = before.gatewaysByService
+    var callers = registeredCallers
+    for (service, current) in after.gatewaysByService where service.name != anyService {
+      callers[service, default: []].formUnion(current.intersection(gateways[service] ?? []))
+    }
+    callers = callers.mapValues { $0.filter { allows(Permission.serviceRead, on: $0) } }
+    let calls = preview.changedCalls(callers: callers) { allows(Permission.intentionRead, on: $0) }.filter {
+      $0.upstream.map { allows(Permission.serviceRead, on: $0) } ?? true
+    }
     report.calls = Array(calls.prefix(ConfigReport.callsMax))
     report.omittedCalls = calls.count - report.calls.count
-    report.traffic = preview.strandedTraffic(isHealthy: Self.isHealthy).filter {
-      allows(Permission.serviceRead, on: $0.service) && allows(Permission.serviceRead, on: $0.target)
+    report.traffic = preview.strandedTraffic.filter { allows(Permission.serviceRead, on: $0.service) }
+    report.warnings += preview.warnings {
+      allows(Permission.serviceRead, on: $0) && allows(Permission.intentionRead, on: $0)
     }
-    report.warnings += preview.endedExports
-    if isFiltered { report.warnings.append("The token may not read some of the affected services or intentions.") }
+    guard isFiltered else { return }
+    report.warnings.append(
+      "The preview may be incomplete, because the token cannot read all services, nodes and intentions.")
   }
 
-  /// By upstream, the readable services whose sidecars list that upstream.
+  /// The state once the leader has bound the routes to their API gateways.
+  private func binding(_ state: StateSnapshot) -> StateSnapshot {
+    var binding = APIGatewayBinding(datacenter: context.datacenter)
+    var transaction = StateTransaction(state, recordsChanges: false)
+    for case .put(let entry) in binding.changes(in: state, now: context.now) where entry.kind == .boundAPIGateway {
+      _ = transaction.apply(Command(ConfigEntryRequest(.upsert, entry)).in(entry.scope), index: state.appliedIndex + 1)
+    }
+    return transaction.snapshot()
+  }
+
+  /// By upstream, the services whose sidecars list that upstream.
   private var registeredCallers: [ServiceName: Set<ServiceName>] {
     var callers: [ServiceName: Set<ServiceName>] = [:]
     for scope in context.state.allScopes {
-      let reader = reader?.in(scope)
       for instance in context.state.in(scope).serviceDump(kind: ServiceKind.connectProxy).value {
         let proxy = instance.service.value.proxy.value
-        guard reader?.allows(.serviceRead(proxy.destinationServiceName)) ?? true else { continue }
         for upstream in proxy.upstreams
         where ["", "service"].contains(upstream.destinationType) && upstream.destinationPeer.isEmpty
           && upstream.destinationName != anyService
@@ -47,13 +81,5 @@ extension ConfigPlan {
       }
     }
     return callers
-  }
-
-  private static func isHealthy(_ target: DiscoveryTarget, in state: StateSnapshot) -> Bool {
-    let healthy = state.in(target.serviceName.scope).healthServiceNodes(target.service, connect: true).value
-      .filter { $0.receivesTraffic(onlyPassing: target.subset.onlyPassing) }
-    if target.subset.filter.isEmpty { return !healthy.isEmpty }
-    let members = try? Filter<CheckServiceNode>(target.subset.filter).select(from: healthy) { CheckServiceNode($0) }
-    return members?.isEmpty == false
   }
 }

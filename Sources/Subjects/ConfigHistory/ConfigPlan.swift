@@ -83,6 +83,13 @@ struct ConfigPlan {
 
   func stored(_ id: ConfigEntryID) -> ConfigEntry? { context.state.in(id.home).configEntry(id.kind, id.key).value }
 
+  /// The entries of `set`, in all namespaces.
+  var members: [ConfigEntryID] {
+    let state = context.state
+    return state.allScopes.flatMap { ConfigEntryListAll().evaluate(state.in($0)).value }
+      .filter { $0.owningSet == set }.map(ConfigEntryID.init)
+  }
+
   /// Call it before anything about the entry enters the report.
   func requireRead(_ id: ConfigEntryID) throws(ServerError) {
     guard let reader = reader?.in(id.home) else { return }
@@ -94,7 +101,7 @@ struct ConfigPlan {
   mutating func object(_ text: String, to id: ConfigEntryID?, at position: Int? = nil) {
     let problem = ConfigReport.Problem(text, of: id, at: position)
     if options.isForced { return report.warnings.append(problem.sentence) }
-    report.problems.append(.init(text + "; use force to make the change anyway", of: id, at: position))
+    report.problems.append(.init(text + ". To make the change anyway, pass -force.", of: id, at: position))
   }
 
   /// - Parameter new: nil deletes the entry.
@@ -113,7 +120,15 @@ struct ConfigPlan {
     steps.sort { $0.id < $1.id }
     report.changes = steps.map { ConfigChange($0.id, from: $0.old, to: $0.new) }
     if steps.isEmpty { return .immediate(report) }
+    // A write needs these permissions, too, and the violations of a dry run would tell of those services.
+    for service in steps.flatMap({ $0.new?.referencedServices ?? [] }) {
+      try reader?.in(service.scope).require(.serviceRead(service.name))
+    }
     checkReleases()
+    let rule = context.state.tables[ConfigChange.history].rules[0]
+    if rule.duration <= .zero || report.changes.reduce(0, { $0 + $1.size }) > rule.sizeLimit / 2 {
+      report.warnings.append("The history may not keep this change, so do not rely on a rollback. See config_history.")
+    }
     let batch = ConfigEntryBatch(
       steps.map { .init($0.id, from: $0.old, to: $0.new) }, datacenter: context.datacenter,
       author: try context.author(cause))
@@ -133,11 +148,12 @@ struct ConfigPlan {
 
   private var concurrentChange: HistoryRefusal? {
     guard let index = options.unchangedSince else { return nil }
+    if index > report.index { return .tooNew(index, than: report.index) }
     for step in steps {
       let state = context.state.in(step.id.home)
       if state.mayHaveChanged(.entry(step.id), after: index, lastWrite: step.old?.modifyIndex ?? state.configEntryIndex)
       {
-        return HistoryRefusal(.conflict, "\(step.id) has changed after index \(index), so nothing was written")
+        return HistoryRefusal(.conflict, "\(step.id) has changed after index \(index), so nothing was written.")
       }
     }
     return nil

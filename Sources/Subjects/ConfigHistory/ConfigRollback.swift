@@ -71,6 +71,9 @@ package struct ConfigRollback: PlannedWrite {
       plan.report.refusal = error
       return
     }
+    if changes.isEmpty, let unknown = unknownName(plan) {
+      plan.report.refusal = HistoryRefusal(.conflict, "there is no \(unknown), and there was none at index \(index)")
+    }
     // Leaving out what the token cannot read would undo half of a change.
     if let reader = plan.reader, !changes.allSatisfy({ $0.isVisible(to: reader) }) {
       throw .permissionDenied("the rollback includes config entries that the token may not read")
@@ -79,13 +82,20 @@ package struct ConfigRollback: PlannedWrite {
       let partial = Dictionary(grouping: changes, by: \.index).values.first(where: { $0.count < $0[0].batchSize })
     {
       plan.object(
-        "the change at index \(partial[0].index) also has entries in other namespaces; undo that index instead", to: nil
+        "this would take back only a part of the change at index \(partial[0].index), which also has entries in other namespaces",
+        to: nil
       )
     }
     var seen: Set<ConfigEntryID> = []
     for change in changes {
       if let id = change.entryID, seen.insert(id).inserted { takeBack(change, of: id, &plan) }
     }
+  }
+
+  /// A misspelt name must not look as if there were nothing to roll back.
+  private func unknownName(_ plan: ConfigPlan) -> String? {
+    if let id = selection.id(in: plan.context.state.scope), plan.stored(id) == nil { return "entry \(id)" }
+    return plan.set.flatMap { plan.members.isEmpty ? "set \($0.goQuoted)" : nil }
   }
 
   /// Oldest first within each namespace.
@@ -118,7 +128,10 @@ package struct ConfigRollback: PlannedWrite {
       throw HistoryRefusal(.gone, "the history no longer has all entries of the change at index \(index)")
     }
     let log = state.tables[ConfigChange.history].log(for: .entries)
-    if index <= log.oldestIndex { throw .tooOld(max(index, 1) - 1, log) }
+    if index <= log.oldestIndex {
+      throw HistoryRefusal(
+        .gone, "the history has only the changes after index \(log.oldestIndex)", oldestIndex: log.oldestIndex)
+    }
     throw HistoryRefusal(.conflict, "the history has no change of a config entry at index \(index)")
   }
 
@@ -131,7 +144,7 @@ package struct ConfigRollback: PlannedWrite {
         let text = "the history keeps no private keys, so write the former version from its file"
         if skipsKeys { return plan.report.warnings.append("\(id) stays as it is: \(text)") }
         return plan.report.problems.append(
-          .init(text + ", or use skip-private-keys to leave the entry as it is", of: id))
+          .init(text + ", or pass -skip-private-keys to leave the entry as it is", of: id))
       }
     }
     let count = plan.steps.count
@@ -139,6 +152,9 @@ package struct ConfigRollback: PlannedWrite {
     guard plan.steps.count > count else { return }
     if current == nil, former?.isFromKubernetes == true {
       plan.object("the Kubernetes controller deletes this entry again unless its resource exists", to: id)
+    }
+    if let set = plan.set, let current, current.owningSet != set {
+      plan.object("the entry no longer belongs to the set \(set.goQuoted)", to: id)
     }
     if undoesOne, current.map({ RedactedEntry($0).entry.authored }) != change.after?.authored {
       plan.object("the entry was changed again after index \(index), and that change would be lost", to: id)

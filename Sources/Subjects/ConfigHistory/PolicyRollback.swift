@@ -38,12 +38,21 @@ package struct PolicyRollback: DescribedWrite, NamespacedWrite, LockoutCheckedWr
     if former?.contentHash == current?.contentHash { return .immediate(report) }
     report.changes = [ConfigChange(from: current, to: former, in: state.scope)]
     if current == nil || former == nil {
-      let holders =
-        "tokens: \(state.aclTokens(.policy(id: id)).value.count), roles: \(state.aclRoles(policy: id).value.count)"
+      let holders = [
+        (state.aclTokens(.policy(id: id)).value.count, "token"), (state.aclRoles(policy: id).value.count, "role"),
+      ]
+      .map { "\($0) \($1)\($0 == 1 ? "" : "s")" }.joined(separator: " and ")
       report.warnings.append(
         current == nil
-          ? "The policy returns to the tokens and roles that were not updated since its deletion (\(holders))."
-          : "The policy did not exist at index \(index), so the rollback deletes it (\(holders)).")
+          ? "The policy returns to \(holders)." : "The rollback deletes the policy, and takes it from \(holders).")
+    }
+    if former == nil, current?.isBuiltin == true {
+      return .immediate(
+        ConfigReport(HistoryRefusal(.conflict, "the policy did not exist then, but it is built in and stays")))
+    }
+    if let former, let other = state.aclPolicy(name: former.name).value?.value, other.id != former.id {
+      let text = "another policy is now named \(former.name.goQuoted): rename or delete policy \(other.id) first"
+      return .immediate(ConfigReport(HistoryRefusal(.conflict, text)))
     }
     guard let former else {
       return finishing(try PolicyDelete(id: id).prepare(context, because: .rollback), with: report, context)
@@ -71,7 +80,9 @@ package struct PolicyRollback: DescribedWrite, NamespacedWrite, LockoutCheckedWr
     let id = id.isEmpty ? try idOfName(in: state) : id
     let current = state.aclPolicy(id: id).value?.value
     let first = try state.configChanges(of: .policy(id), after: index).first
-    if first == nil, current == nil { throw HistoryRefusal(.conflict, "there was no policy \(id) at index \(index)") }
+    if first == nil, current == nil {
+      throw HistoryRefusal(.conflict, "no policy had the complete id \(id.goQuoted) at index \(index)")
+    }
     if let unchangedSince,
       state.mayHaveChanged(.policy(id), after: unchangedSince, lastWrite: current?.modifyIndex ?? .max)
     {

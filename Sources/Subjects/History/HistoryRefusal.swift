@@ -30,6 +30,10 @@ package struct HistoryRefusal: Record, Error {
     return Self(.gone, text, oldestIndex: log.oldestIndex)
   }
 
+  static func tooNew(_ index: UInt64, than newest: UInt64) -> Self {
+    Self(.conflict, "index \(index) is newer than the servers' state, which is at index \(newest)")
+  }
+
   static func otherHistory(_ id: String, oldestIndex: UInt64) -> Self {
     Self(
       .gone, "the history \(id.goQuoted) has ended: this cluster was restored or built anew", oldestIndex: oldestIndex)

@@ -1051,12 +1051,12 @@ export interface SessionServiceCheck {
 
 export interface StrandedTraffic {
   Service: ServiceName;
-  Route?: number;
-  Percent: number;
   Target: ServiceName;
   Subset?: string;
   Datacenter: string;
-  Failover?: string;
+  Percent: number;
+  FailsOver: boolean;
+  Text: string;
 }
 
 export interface TapFailure {

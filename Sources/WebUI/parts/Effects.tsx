@@ -1,11 +1,11 @@
 import { Call, namespace, qualified, reasonOf, send } from "../data/agent";
-import { CallChange, ConfigReport, ServiceName, StrandedTraffic } from "../data/schema";
+import { CallChange, ConfigReport, ServiceName } from "../data/schema";
 import { Problem, Warnings } from "./Form";
 import { Status } from "./Status";
 
 export type Preview = Pick<ConfigReport, "Calls" | "OmittedCalls" | "Traffic" | "Warnings" | "Problems">;
 
-const callsShownMax = 50;
+const callsShownMax = 10;
 
 /** What the calls would do to the mesh; undefined if none of them changes a config entry. */
 export async function previewOf(calls: Call[]): Promise<Preview | undefined> {
@@ -37,16 +37,9 @@ function ChangedCall({ call }: { call: CallChange }): JSX.Element {
       <Status health={call.After === "deny" ? "critical" : call.After === "allow" ? "passing" : "warning"}>
         {call.Before === call.After ? "other requests are allowed than before" : `becomes ${words[call.After]}`}
       </Status>
-      {call.Registered && <span className="muted">a registered upstream</span>}
+      {call.Registered && <span className="muted">in use</span>}
     </li>
   );
-}
-
-function sentence({ Service, Route, Percent, Target, Subset, Datacenter, Failover }: StrandedTraffic): string {
-  const part = `${Percent}% of ${Route ? `route ${Route} of` : "the traffic to"} ${label(Service)}`;
-  const place = `${Subset ? `subset ${Subset} of ` : ""}${label(Target)}`;
-  const fate = Failover ? `It would fail over to ${Failover}.` : "Those calls would fail.";
-  return `${part} would go to ${place}, which has no healthy instance in ${Datacenter}. ${fate}`;
 }
 
 export function Effects({ preview }: { preview?: Preview }): JSX.Element | null {
@@ -56,17 +49,24 @@ export function Effects({ preview }: { preview?: Preview }): JSX.Element | null 
   return (
     <section className="stack" aria-label="Effects">
       <Problem text={Problems.map(({ Text }) => `The servers would refuse this: ${Text}`).join("\n")} />
-      <Warnings texts={[...Traffic.map(sentence), ...warnings]} />
+      <Warnings texts={[...Traffic.map(({ Text }) => Text), ...warnings]} />
+      {omitted > 0 && (
+        <strong>
+          {Calls.length + OmittedCalls} calls change. The first {callsShownMax} are:
+        </strong>
+      )}
       {Calls.length > 0 && (
         <ul className="checks">
           {Calls.slice(0, callsShownMax).map((call, place) => (
             <ChangedCall key={place} call={call} />
           ))}
-          {omitted > 0 && <li>{omitted} more calls change.</li>}
         </ul>
       )}
       {!Calls.length && !Traffic.length && !warnings.length && !Problems.length && (
-        <p className="muted">No call becomes allowed or denied, and no traffic loses its healthy instances.</p>
+        <p className="muted">
+          The preview found no call that becomes allowed or denied, and no traffic without a healthy instance. It does
+          not check settings such as TLS, timeouts or extensions.
+        </p>
       )}
     </section>
   );

@@ -78,7 +78,8 @@ def test_validation_names_the_file_and_the_line_without_an_agent(alone, tmp_path
 
 
 @pytest.mark.parametrize("request_line", [
-    "PUT /v1/config-apply", "PUT /v1/config-apply?dry-run=0", "PUT /v1/config-apply?set=", "PUT /v1/config-rollback",
+    "PUT /v1/config-apply", "PUT /v1/config-apply?dry-run=0", "PUT /v1/config-apply?set=", "PUT /v1/config-rollback?to=1&dryrun",
+    "PUT /v1/config-rollback",
     "PUT /v1/config-rollback?to=1&undo=1", "PUT /v1/config-rollback?to=1&name=web", "PUT /v1/config-rollback?to=1&kind=",
     "PUT /v1/config-rollback?undo=1&kind=mesh", "GET /v1/config-history?kind=acl-policy", "GET /v1/config-history?limit=0",
 ])
@@ -91,6 +92,9 @@ def test_pruning_refuses_an_empty_folder_also_beside_a_full_one(alone, tmp_path)
     for entries, more in ([], ""), ([defaults("one")], tmp_path):
         done = config(alone, f"apply -set=empty -prune {more}", entries)
         assert done.returncode == 1 and "no .hcl or .json file" in done.stderr
+    (tmp_path / "submodule").mkdir()
+    (tmp_path / "one.json").write_text(json.dumps(defaults("one")))
+    assert "submodule, and -prune refuses" in config(alone, f"apply -set=empty -prune {tmp_path}").stderr
     assert {"one", "two"} <= set(protocols(alone))
 
 
@@ -240,7 +244,7 @@ def test_a_deleted_policy_returns_to_its_tokens_and_roles(cluster):
     assert "another policy is now named" in policy(*back, check=False).stderr
     agent.call("DELETE", f"/v1/acl/policy/{namesake['ID']}")
     output = policy(*back).stdout
-    assert "tokens: 1, roles: 1" in output and statuses() == {200}
+    assert "returns to 1 token and 1 role" in output and statuses() == {200}
     agent.cli(*output.split("To undo: consul ")[1].split())
     assert statuses() == {403}
 

@@ -32,7 +32,7 @@ def test_a_change_of_an_entry_shows_its_effects_and_can_be_taken_back(agent, bro
     browser.press("Edit")
     browser.type_code(json.dumps(resolver | {"DefaultSubset": "v2"}))
     browser.press("Review and save…")
-    browser.sees("100% of the traffic to db would go to subset v2 of db, which has no healthy instance", "dialog")
+    browser.sees("100% of the traffic to db would go to subset v2 of db in dc1, which has no healthy instance", "dialog")
     browser.pictures("preview")
     browser.press("Save", "Versions")
     browser.sees("service-resolver/db was changed")
@@ -46,7 +46,7 @@ def test_a_change_of_an_entry_shows_its_effects_and_can_be_taken_back(agent, bro
 def test_a_deleted_intention_names_the_cut_call_and_returns_from_the_history(agent, browser):
     browser.open("intentions/exact/db/web", "Precedence")
     browser.press("Delete…")
-    for text in "web → db", "becomes denied", "a registered upstream":
+    for text in "web → db", "becomes denied", "in use":
         browser.sees(text, "dialog")
     browser.pictures("preview-intention")
     browser.press("Delete")

@@ -54,7 +54,8 @@ extension ConfigCommands {
     ) { invocation in
       let change = try await plan(invocation)
       let report = try await change.preview()
-      let summary = "\(report.counts). To apply exactly this, pass -unchanged-since=\(report.index) to apply."
+      let summary =
+        "\(report.counts). To apply only while the stored entries are as shown, pass -unchanged-since=\(report.index)."
       try change.finish(report, report.changes.isEmpty ? "No differences." : summary)
       return report.changes.isEmpty ? 0 : 2
     }
@@ -81,6 +82,9 @@ extension ConfigCommands {
   private static func plan(_ invocation: Invocation) async throws -> PlannedChange {
     if invocation[prune], invocation[set].isEmpty {
       throw CommandFailure("-prune deletes only the entries of a named set: add -set")
+    }
+    if invocation.namedScope.namespace == "*" {
+      throw CommandFailure("Name one namespace instead of *; each file can name its own")
     }
     let files = try ConfigFiles(invocation)
     if invocation[prune], let folder = files.emptyFolders.first {

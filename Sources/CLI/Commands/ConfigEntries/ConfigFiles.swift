@@ -23,7 +23,8 @@ struct ConfigFiles {
   }
 
   private(set) var files: [File] = []
-  /// The folders among the arguments that have no such file.
+  /// The folders among the arguments that have no such file, and the subfolders that have nothing at all, such as a Git submodule
+  /// that was not checked out.
   private(set) var emptyFolders: [String] = []
   private var problems: [String] = []
   /// The devices and inodes of the visited paths, since links can form a loop.
@@ -52,12 +53,14 @@ struct ConfigFiles {
     do throws(SystemError) {
       let status = try FileSystem.status(of: path)
       let isFolder = status.kind == .directory
-      guard isFolder || isNamed || [".hcl", ".json"].contains(where: path.lowercased().hasSuffix) else { return 0 }
+      let isEntry = status.kind == .regular && [".hcl", ".json"].contains(where: path.lowercased().hasSuffix)
+      guard isFolder || isNamed || isEntry else { return 0 }
       guard visited.insert([status.device, status.inode]).inserted else { return isNamed || !isFolder ? 1 : 0 }
       guard isFolder else { return add(file: path, invocation) }
       let prefix = path.hasSuffix("/") ? path : path + "/"
-      return try FileSystem.names(in: path).filter { !$0.hasPrefix(".") }
-        .reduce(0) { $0 + add(prefix + $1, isNamed: false, invocation) }
+      let names = try FileSystem.names(in: path)
+      if names.isEmpty, !isNamed { emptyFolders.append(path) }
+      return names.filter { !$0.hasPrefix(".") }.reduce(0) { $0 + add(prefix + $1, isNamed: false, invocation) }
     } catch {
       // A broken link may have led to entries, which must not look as if they had been removed.
       problems.append("\(path): \(describe(error))")

@@ -18,14 +18,17 @@ enum ChangeList {
       ["before": invocation[before].map { String($0) }, "limit": String(invocation[limit])])
     try request.add(selectors, of: invocation)
     let client = try invocation.client()
-    let response = try await explaining("Error reading the history") { [request] in try await client.perform(request) }
+    let response = try await explaining("Error reading the history") { [request] in
+      try await client.perform(request)
+    } unless: { error in
+      guard case ClientError.unexpectedStatus(404, _) = error else { return nil }
+      return CommandFailure("The agent runs an older release, which has no such history")
+    }
     let changes = try [ConfigChange](from: try response.json(), DecodingContext(.api))
     if isJSON {
       invocation.console.out(try response.json().prettyText)
     } else if changes.isEmpty {
-      let oldest = response.header("X-Consul-Oldest-Index") ?? "0"
-      invocation.console.err(
-        "The history has no such change" + (oldest == "0" ? "." : ". It begins after index \(oldest)."))
+      invocation.console.err("The history lists no changes.")
     } else if invocation[diff] {
       let sections = changes.map { Lines.join([row($0).filter { $0 != "-" }.joined(separator: "  ")] + $0.diff) }
       invocation.console.out(sections.joined(separator: "\n\n"))
@@ -35,6 +38,8 @@ enum ChangeList {
     }
     if response.header("X-Consul-More") == "true", let last = changes.last {
       invocation.console.err("For older changes, add -before=\(last.index)")
+    } else if let oldest = response.header("X-Consul-Oldest-Index"), oldest != "0" {
+      invocation.console.err("The history is complete only after index \(oldest).")
     }
   }
 

@@ -60,7 +60,7 @@ extension ConfigReport {
       sections.append(
         ["Calls that change (* is any service without a more specific intention):"] + calls.map(\.line) + more)
     }
-    if !traffic.isEmpty { sections.append(["Traffic without a healthy instance:"] + traffic.map(\.line)) }
+    if !traffic.isEmpty { sections.append(["Traffic:"] + traffic.map { "  " + $0.text }) }
     if !warnings.isEmpty { sections.append(["Warnings:"] + warnings.map { "  " + $0 }) }
     return sections.map(Lines.join).joined(separator: "\n\n")
   }
@@ -83,15 +83,6 @@ extension CallChange {
       before == after
       ? "other requests are allowed than before"
       : "becomes \(Self.words[after] ?? after), was \(Self.words[before] ?? before)"
-    return "  \(path): \(verdict)" + (isRegistered ? " (a registered upstream)" : "")
-  }
-}
-
-extension StrandedTraffic {
-  fileprivate var line: String {
-    let share = percent == percent.rounded() ? String(Int(percent)) : String(percent)
-    let part = "\(share)% of \(route > 0 ? "route \(route) of" : "the traffic to") \(service.label)"
-    let place = (subset.isEmpty ? "" : "subset \(subset) of ") + "\(target.label) in \(datacenter)"
-    return "  \(part) would go to \(place), and " + (failover.isEmpty ? "fail" : "fail over to \(failover)")
+    return "  \(path): \(verdict)" + (isRegistered ? " (in use)" : "")
   }
 }

@@ -46,7 +46,8 @@ struct PlannedChange {
     var request = request
     request.add("cas", String(preview.index))
     var report = preview
-    let written = try await send(request)
+    let written = try await send(
+      request, advice: "If the servers gave no answer, the history shows whether the change was made.")
     report.index = written.index
     report.changes = written.changes
     // Somebody else may have made the same change in the meantime.
@@ -64,19 +65,20 @@ struct PlannedChange {
     invocation.console.out(String(wire: Array(report.json.utf8).withUnsafeBytes { prettyJSON($0) }).trimmed)
   }
 
-  private func send(_ request: APIRequest) async throws -> ConfigReport {
+  private func send(_ request: APIRequest, advice: String? = nil) async throws -> ConfigReport {
     _ = try ReportFormat.isJSON(invocation)
     let client = try invocation.client()
     return try await explaining("Error") {
       try ConfigReport(from: try await client.perform(request).json(), DecodingContext(.api))
     } unless: { error in
-      guard case ClientError.unexpectedStatus(let code, let body) = error else { return nil }
-      if code == 404 || body.contains(MatchedPhrase.unknownMethod) {
+      let uncertain = advice.map { CommandFailure("Error: \(describe(error))\n\($0)") }
+      guard case ClientError.unexpectedStatus(let code, let body) = error else { return uncertain }
+      if code == 404 || ErrorChain(body).has(MatchedPhrase.unknownMethod) {
         return CommandFailure(
           "The agent or its servers run an older release, so the change cannot be previewed or made atomically. "
             + "Nothing was written. Upgrade them, or write one entry at a time.")
       }
-      return [400, 409, 410].contains(code) ? CommandFailure("Error: \(body)") : nil
+      return [400, 409, 410].contains(code) ? CommandFailure("Error: \(body)") : code >= 500 ? uncertain : nil
     }
   }
 }

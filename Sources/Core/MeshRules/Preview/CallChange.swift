@@ -69,7 +69,11 @@ private struct IntentionIndex<Source: ConfigEntrySource> {
     let names = caller.service.withWildcards
     for entry in entries(for: destination) where !entry.isEmpty {
       for name in names {
-        if let verdict = entry[Caller(service: name, peer: caller.peer)] { return verdict }
+        guard let verdict = entry[Caller(service: name, peer: caller.peer)] else { continue }
+        guard verdict.access == .conditional, destination.name != anyService else { return verdict }
+        // A connection has no JWT to check.
+        return ServiceProtocol.hasRequests(ServiceProtocol.of(destination, in: source.in(destination.scope)))
+          ? verdict : Verdict(access: .deny)
       }
     }
     return Verdict(access: allowsByDefault ? .allow : .deny)
@@ -98,7 +102,7 @@ extension MeshPreview {
   ///   - callers: by upstream, the services whose registered proxies have that upstream.
   ///   - mayRead: whether the intentions of a destination may be shown.
   package func changedCalls(
-    callers: [ServiceName: Set<ServiceName>], allowsByDefault: Bool, mayRead: (ServiceName) -> Bool
+    callers: [ServiceName: Set<ServiceName>], mayRead: (ServiceName) -> Bool
   ) -> [CallChange] {
     var old = IntentionIndex(source: before, allowsByDefault: allowsByDefault)
     var new = IntentionIndex(source: after, allowsByDefault: allowsByDefault)
@@ -149,12 +153,15 @@ extension MeshPreview {
       .sorted { $0.order.lexicographicallyPrecedes($1.order) }.map(\.change)
   }
 
-  private func ends(_ shares: [Share]) -> [ServiceName] {
-    Array(Set(shares.map(\.target).filter(isLocal).map(\.serviceName)))
+  /// Whether the intentions after the change deny a call.
+  func denies(_ source: ServiceName, _ destination: ServiceName) -> Bool {
+    var index = IntentionIndex(source: after, allowsByDefault: allowsByDefault)
+    return index.verdict(on: Caller(service: source), to: destination).access == .deny
   }
 
   private var destinationsWithChangedIntentions: Set<ServiceName> {
-    var destinations = Set(changed.filter { $0.kind == .serviceIntentions }.map(\.service))
+    var destinations = Set(
+      changed.filter { $0.kind == .serviceIntentions || $0.kind == .serviceDefaults }.map(\.service))
     for partition in Set(changed.filter { $0.kind == .samenessGroup }.map(\.home)) {
       let entries = after.in(partition).scopes.flatMap { after.in($0).entries(ServiceIntentions.self) }
       destinations.formUnion(entries.filter { !ConfigEntry($0).groupNames.isEmpty }.map(\.service))

@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Compares what proxies do before and after a change of config entries.
 package struct MeshPreview<Source: ConfigEntrySource> {
@@ -9,21 +9,30 @@ package struct MeshPreview<Source: ConfigEntrySource> {
     var match: ServiceRouteMatch?
     var percent: Float = 100
     var target: DiscoveryTarget
-    var failover: [DiscoveryTarget]
+    /// The target itself if it has a healthy instance, or else the first of its failover targets that has one.
+    var serving: DiscoveryTarget?
   }
 
   let before: Source
   let after: Source
   let changed: [ConfigEntryID]
   let datacenter: String
+  let allowsByDefault: Bool
+  private let isHealthy: (DiscoveryTarget, Source) -> Bool
   /// The services whose traffic the change may send elsewhere.
   private(set) var rerouted: [(service: ServiceName, before: [Share], after: [Share])] = []
 
-  package init(from before: Source, to after: Source, changing changed: [ConfigEntryID], datacenter: String) {
+  /// - Parameter isHealthy: whether a target in this datacenter has a healthy instance with the given entries.
+  package init(
+    from before: Source, to after: Source, changing changed: [ConfigEntryID], datacenter: String, allowsByDefault: Bool,
+    isHealthy: @escaping (DiscoveryTarget, Source) -> Bool
+  ) {
     self.before = before
     self.after = after
     self.changed = changed
     self.datacenter = datacenter
+    self.allowsByDefault = allowsByDefault
+    self.isHealthy = isHealthy
     rerouted = affectedServices.sorted { $0.precedes($1) }.map {
       ($0, shares(of: $0, in: before), shares(of: $0, in: after))
     }
@@ -67,7 +76,9 @@ package struct MeshPreview<Source: ConfigEntrySource> {
     func shares(from key: String) -> [Share] {
       guard let node = chain.nodes[key] else { return [] }
       if let resolver = node.resolver, let target = chain.targets[resolver.target] {
-        return [Share(target: target, failover: resolver.failover?.targets.compactMap { chain.targets[$0] } ?? [])]
+        let candidates = [target] + (resolver.failover?.targets ?? []).compactMap { chain.targets[$0] }
+        // The instances of other datacenters and peers are unknown here, and count as healthy.
+        return [Share(target: target, serving: candidates.first { !isLocal($0) || isHealthy($0, source) })]
       }
       var found: [Share] = []
       for split in node.splits where split.weight > 0 {
@@ -101,21 +112,15 @@ package struct MeshPreview<Source: ConfigEntrySource> {
     target.datacenter == datacenter && target.peer.isEmpty && !target.external
   }
 
-  /// A sentence for each export that ends. Intentions do not matter to those callers any more.
-  package var endedExports: [String] {
-    let partitions = Set(changed.filter { $0.kind == .exportedServices || $0.kind == .samenessGroup }.map(\.home))
-    func consumers(_ export: Export) -> [String] {
-      export.peers.map { "peer \($0)" } + export.partitions.map { "partition \($0)" }
-    }
-    return partitions.sorted().flatMap { scope in
-      let remaining = after.in(scope).exports
-      return before.in(scope).exports.flatMap { export in
-        let kept = remaining.filter { $0.service.covers(export.service) }.flatMap(consumers)
-        return consumers(export).filter { !kept.contains($0) }.map {
-          "The export of \(export.service.label) to \($0) ends, so the calls from there fail."
-        }
-      }
-    }
+  /// The local services at which these shares end.
+  func ends(_ shares: [Share]) -> [ServiceName] {
+    Array(Set(shares.map { $0.serving ?? $0.target }.filter(isLocal).map(\.serviceName)))
+  }
+
+  func label(of target: DiscoveryTarget) -> String {
+    let subset = target.serviceSubset.isEmpty ? "" : "subset \(target.serviceSubset) of "
+    return subset + target.serviceName.label
+      + (target.peer.isEmpty ? " in \(target.datacenter)" : " at peer \(target.peer)")
   }
 }
 

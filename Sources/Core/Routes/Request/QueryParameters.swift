@@ -44,6 +44,7 @@ package struct QueryParameters: Sendable, Equatable {
   }
 
   /// Whether the parameter is there, whatever its value.
+  package var names: [String] { pairs.map(\.name) }
   package func has(_ name: String) -> Bool { pairs.contains { $0.name == name } }
 
   package func all(_ name: String) -> [String] { pairs.filter { $0.name == name }.map(\.value) }

@@ -143,9 +143,6 @@ package struct PolicySet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
 
   /// Stores `policy` exactly as it once was, under its id, even if it has been deleted since.
   package func restore(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLPolicy> {
-    if let other = context.state.aclPolicy(name: policy.name).value?.value, other.id != policy.id {
-      throw .invalid("another policy is now named \(policy.name.goQuoted): rename or delete policy \(other.id) first")
-    }
     let rules = try? PolicyRules(
       policy.rules, readsBlocks: policy.appliesNamespaceBlocks, readsGlobs: policy.appliesGlobs)
     return try commit(policy, rules, because: .rollback, context)

@@ -118,6 +118,27 @@ import Testing
     #expect(catalog.entries.map(\.name) == ["later"])
   }
 
+  @Test func theRollbackOfASetLeavesWhatAnotherSetHasTakenOver() throws {
+    let index = try catalog.applyAll([speaking("a", "http"), speaking("b", "http")]) { $0.options.set = "one" }.index
+    try catalog.applyAll([speaking("b", "grpc")]) { ($0.options.set, $0.options.isForced) = ("two", true) }
+    #expect(try catalog.rollBack(index - 1) { $0.options.set = "one" }.problems.map(\.entry) == ["service-defaults/b"])
+    #expect(catalog.entries.count == 2)
+  }
+
+  @Test func aMisspeltNameIsNoSuccessfulRollback() throws {
+    let index = try catalog.applyAll([speaking("a", "http")]) { $0.options.set = "one" }.index
+    #expect(try catalog.rollBack(index) { $0.options.set = "one" }.problemText == "")
+    #expect(try catalog.rollBack(0) { $0.options.set = "typo" }.problemText.contains("no set"))
+    let report = try catalog.rollBack(0) { ($0.selection.kind, $0.selection.name) = ("service-defaults", "typo") }
+    #expect(report.problemText.contains("no entry"))
+  }
+
+  @Test func aChangeThatTheHistoryCannotHoldIsAnnounced() throws {
+    let catalog = Catalog.keepingConfigHistory(RetentionRule(sizeLimit: 64 << 10))
+    #expect(try catalog.applyAll([speaking("a", "http")]).warnings.isEmpty)
+    #expect(try catalog.applyAll((0..<100).map { speaking("s\($0)", "http") }).warnings.count == 1)
+  }
+
   @Test func aRollbackBeyondTheHistoryIsRefused() throws {
     let catalog = Catalog.keepingConfigHistory(RetentionRule(duration: .zero))
     let index = try catalog.applyAll([speaking("a", "http")]).index
