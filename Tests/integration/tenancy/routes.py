@@ -16,7 +16,7 @@ LOCAL_IDS = {"agent/check": "beat", "agent/connect/proxy": "local-sidecar-proxy"
 PAIR = "source=gate&destination=web"
 QUERIES = {
     "/v1/kv/:key": "recurse", "/v1/kv-rollback/:key": "to={first}",
-    "/v1/config-rollback": "to={first}&kind=service-defaults&name=web", "/v1/acl/policy-rollback": "to={first}&name=same",
+    "/v1/config-rollback": "to={first}&kind=service-defaults&name=web", "/v1/acl/policy-rollback": "to={first}&name=same&dry-run",
     "/v1/kv-changes/:prefix": "index={first}&wait=1ms", "/v1/catalog/changes": "index={first}&wait=1ms",
     "/v1/kv-ttl/:key": "ttl=1h", "/v1/health/services": "service=web", "/v1/internal/ui/instances": "search=web",
     "/v1/connect/intentions/match": "by=destination&name=web", "/v1/connect/intentions/check": PAIR, "/v1/connect/intentions/exact": PAIR,
