@@ -153,6 +153,10 @@ def test_one_apply_spans_namespaces_and_partitions_while_each_namespace_has_its_
     assert "other namespaces" in config(agent, f"rollback -to={index - 1}").stderr
     pruned = apply(agent, [defaults("web")], "-set=prod -prune")
     assert [len(protocols(agent, place)) for place in places] == [1, 0, 2, 0] and not agent.get("/v1/connect/intentions?ns=*")
+    # After a snapshot, the history comes from its file instead of the log.
+    agent.request("GET", "/v1/snapshot")
+    cluster.servers[0].restart()
+    cluster.wait_until_whole()
     config(agent, f"rollback -undo={pruned}", check=True)
     assert config(agent, "diff -set=prod -prune", everywhere).returncode == 0
     config(agent, f"rollback -to={index - 1} -set=prod", check=True)
