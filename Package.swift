@@ -218,6 +218,7 @@ let support: [Target] = [
   module("ProconsulPlantedBugs", at: "Sources/Support/PlantedBugs", ["ProconsulSystem"]),
   module("ProconsulOutbound", at: "Sources/Support/Outbound", ["Basics", "ProconsulCodec"]),
   module("ProconsulAge", at: "Sources/Support/Age", ["Crypto", "ProconsulCodec"]),
+  module("ProconsulTextDiff", at: "Sources/Support/TextDiff", []),
   module("ProconsulXML", at: "Sources/Support/XML", []),
   module(
     "ProconsulAWS", at: "Sources/Support/AWS",
@@ -518,7 +519,7 @@ let commandLine: [Target] = [
       "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes", "ProconsulMeshRules",
       "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses", "ProconsulProxySpec",
       "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects",
-      "ProconsulSystem", "ProconsulTelemetry", "ProconsulXML", "Subprocess", "SystemPackage",
+      "ProconsulSystem", "ProconsulTelemetry", "ProconsulTextDiff", "ProconsulXML", "Subprocess", "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]

@@ -1,6 +1,7 @@
 import Model
 import ProconsulMeshRules
 import ProconsulSubjects
+import ProconsulTextDiff
 
 extension ConfigChange {
   var title: String { "\(kind)/\(ServiceName(name, in: scope).label)" }
@@ -14,7 +15,7 @@ extension ConfigChange {
   var diff: [String] {
     let old = before?.shownText ?? policyBefore?.value.shownText ?? ""
     let new = after?.shownText ?? policyAfter?.value.shownText ?? ""
-    var lines = UnifiedDiff.lines(from: old.wireBytes, to: new.wireBytes)
+    var lines = TextDiff.lines(from: old.wireBytes, to: new.wireBytes)
     if let before, let after, before.owningSet != after.owningSet {
       lines.append(after.owningSet.map { "The entry joins the set \($0)." } ?? "The entry leaves its set.")
     }

@@ -1,7 +1,7 @@
-import ConsulClient
-
-/// The differences between two versions of a key or another text, line by line.
-enum UnifiedDiff {
+/// The differences between two texts, line by line, in the unified format of diff.
+///
+/// It is a module of its own because the command line is not optimised, and compares thousands of texts.
+package enum TextDiff {
   /// Unchanged lines around each change.
   private static let context = 3
   /// Finding the shortest edit takes up to the square of this. Longer differences are shown as one replacement.
@@ -14,21 +14,8 @@ enum UnifiedDiff {
     var bytes: ArraySlice<UInt8>
   }
 
-  /// Empty if value and flags are equal.
-  ///
-  /// - Parameter old: nil for a key that did not exist.
-  static func lines(from old: KVPair?, at oldIndex: UInt64, to new: KVPair?, at newIndex: UInt64) -> [String] {
-    guard let key = (old ?? new)?.key, old?.value != new?.value || old?.flags != new?.flags else { return [] }
-    func title(_ pair: KVPair?, _ index: UInt64) -> String {
-      guard let pair else { return "\(key)\tindex \(index), absent" }
-      return "\(key)\tindex \(index)" + (old?.flags ?? 0 == new?.flags ?? 0 ? "" : ", flags \(pair.flags)")
-    }
-    let head = ["--- " + title(old, oldIndex), "+++ " + title(new, newIndex)]
-    return head + lines(from: old?.value ?? [], to: new?.value ?? [])
-  }
-
   /// The hunks without a head; empty if both are equal.
-  static func lines(from old: [UInt8], to new: [UInt8]) -> [String] {
+  package static func lines(from old: [UInt8], to new: [UInt8]) -> [String] {
     let values = [old, new]
     if old == new { return [] }
     guard values.allSatisfy({ !$0.contains(0) && String(validating: $0, as: UTF8.self) != nil }) else {
