@@ -42,7 +42,15 @@ package enum TextDiff {
     var removed = Set(start..<old.count - end)
     var inserted = Set(start..<new.count - end)
     if removed.count + inserted.count <= comparedLinesMax {
-      let difference = Array(new[start..<new.count - end]).difference(from: Array(old[start..<old.count - end]))
+      // The standard library compares elements through unspecialised code, which is much faster for numbers.
+      var numbers: [ArraySlice<UInt8>: Int] = [:]
+      func numbered(_ lines: [ArraySlice<UInt8>]) -> [Int] {
+        lines[start..<lines.count - end].map { line in
+          if numbers[line] == nil { numbers[line] = numbers.count }
+          return numbers[line, default: 0]
+        }
+      }
+      let difference = numbered(new).difference(from: numbered(old))
       removed = []
       inserted = []
       for change in difference {
