@@ -156,7 +156,7 @@ extension RunningAgent {
     case .proxies: "\(agent.state.withLock { $0.proxies }?.plane.updatesPerSecond ?? 0)"
     case .snapshots: "\(agent.server?.raft.currentStatus.snapshots as Any)"
     case .subjects:
-      "\(agent.server.map(\.store.current.tables).map { $0.keyHistory.rules + $0[CatalogChange.history].rules } ?? [])"
+      "\(agent.server.map(\.store.current.tables).map { $0.keyHistory.rules + $0[CatalogChange.history].rules + $0[ConfigChange.history].rules } ?? [])"
     case .configEntries: "\(agent.server?.leaderTasks.components[BootstrapEntries.self]?.entries.count ?? 0)"
     case .definitions: "\(agent.local.services().map(\.id)) \(agent.local.checks().map(\.checkID))"
     case .watches: "\(agent.watches.running)"

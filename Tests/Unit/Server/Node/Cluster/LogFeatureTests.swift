@@ -118,7 +118,7 @@ import Testing
       "a glob rule", "a policy template", "a disabled token", "recording a token", "a denial in audit mode",
       "a limit on tokens or config entries", "telling a deleted namespace from a lost one",
       "a namespace that is shared with a peer", "a prepared query across namespaces",
-      "rotating the gossip key of a partition", "enrollment",
+      "rotating the gossip key of a partition", "enrollment", "an atomic change of config entries",
     ]
     for (build, unknown) in [(Release.build, Set<String>()), ("2.1.0:abcdef01", own)] {
       let software = try #require(ServerSoftware(build: build))
