@@ -26,6 +26,8 @@ extension SwimCore {
       case .user(let bytes): notices.append(.user(bytes, from: sender))
       }
     }
+    // This comes last, because the rest of the packet may have announced the sender.
+    for case .ping(let ping) in decoder.messages { catchUpIfUnknown(senderOf: ping, at: sender, now) }
   }
 
   // MARK: Own push/pulls
@@ -37,6 +39,28 @@ extension SwimCore {
     let own = settings.name
     guard let partner = randomNodes(1, where: { $0.state == .alive && $0.name != own }).first else { return }
     notices.append(.exchangeDue(partner.recipient))
+  }
+
+  /// How long a node that has left may still send pings, while it waits for its leave to spread.
+  private static let farewellTime = GoDuration.seconds(15)
+
+  /// Starts a push/pull with a node that pings this node although it is not a live member here.
+  ///
+  /// An alive message is sent only a few times, and all copies can go to nodes that have just failed. The periodic push/pull
+  /// may then choose failed nodes, too, and the node stays unknown for minutes. Its ping proves that it is reachable now.
+  private mutating func catchUpIfUnknown(senderOf ping: Ping, at sender: NodeAddress, _ now: GossipInstant) {
+    guard !hasLeft, settings.pushPullInterval > .zero, ping.node == settings.name, !ping.sourceNode.isEmpty else {
+      return
+    }
+    if let known = nodes[ping.sourceNode] {
+      guard known.state == .dead || known.state == .left && now - known.changedAt > Self.farewellTime else { return }
+    }
+    // While many nodes join at once, most pings come from unknown nodes. The pause bounds the additional load.
+    if let lastCatchUp, (now - lastCatchUp) * 2 < pushPullPause { return }
+    lastCatchUp = now
+    log(.debug, "\(ping.sourceNode) sent a ping but is not a live member; starting a push/pull with it")
+    let address = Self.source(ping.sourceAddress, ping.sourcePort) ?? sender
+    notices.append(.exchangeDue(GossipRecipient(name: ping.sourceNode, address: address)))
   }
 
   /// Starts a push/pull with a node.

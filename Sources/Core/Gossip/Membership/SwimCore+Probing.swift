@@ -197,7 +197,7 @@ extension SwimCore {
     send(.nack(Nack(sequence: relay.sequence)), to: relay.asker)
   }
 
-  private static func source(_ address: Bytes, _ port: UInt16) -> NodeAddress? {
+  static func source(_ address: Bytes, _ port: UInt16) -> NodeAddress? {
     guard port > 0, let ip = IPAddress(bytes: address.bytes) else { return nil }
     return NodeAddress(ip, port)
   }

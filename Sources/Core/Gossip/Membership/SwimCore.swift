@@ -45,6 +45,8 @@ struct SwimCore: Sendable {
   var lastSequence: UInt32 = 0
   var lastStream: StreamID = 0
   var streams: [StreamID: StreamPurpose] = [:]
+  /// When a ping from an unknown or failed node last started a push/pull.
+  var lastCatchUp: GossipInstant?
   var suspicions: [String: Suspicion] = [:]
   var lastGeneration: UInt64 = 0
   /// Claims to the names of known nodes, with the time of the last claim. At most one per name in `nodes`.
