@@ -3,6 +3,7 @@ import "codemirror/lib/codemirror.css";
 import "./styles/base.css";
 import "./styles/shell.css";
 import "./styles/parts.css";
+import "./styles/history.css";
 import { container } from "./data/agent";
 import { Shell } from "./shell/Shell";
 

@@ -9,6 +9,7 @@ const facts = container.dataset as Record<
   | "datacenter"
   | "node"
   | "version"
+  | "release"
   | "acls"
   | "intentions"
   | "metrics"
@@ -228,7 +229,7 @@ async function sendOrInsist<Value>(call: Call): Promise<Answer<Value>> {
     return await send<Value>(call);
   } catch (error) {
     if (!(error instanceof Failure && error.status === 409 && call.path.endsWith(keepManagement))) throw error;
-    const reason = "No lasting management token would be left, and only a reset of the ACL bootstrap could make one.";
+    const reason = "No lasting management token would be left, and only a reset of the ACL bootstrap could create one.";
     if (prompt(`${reason} To do it anyway, type: allow lockout`)?.trim() !== "allow lockout")
       throw new Failure(409, `${reason} Create another one first.`);
     return send<Value>({ ...call, path: call.path.slice(0, -keepManagement.length - 1) });

@@ -13,7 +13,7 @@ export function authored<Value extends object>(record: Value): Value {
   return Object.fromEntries(kept) as Value;
 }
 
-/** Those in whose text every word of the search occurs. */
+/** The items in whose text every word of the search occurs. */
 export function matching<Item>(items: Item[], search: string, text: (item: Item) => string): Item[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   if (!words.length) return items;
@@ -24,10 +24,21 @@ export function matching<Item>(items: Item[], search: string, text: (item: Item)
 }
 
 /** The time of day, and the date unless it is today. */
-export function clock(time: string | Date): string {
+export function clock(time: string | number | Date, second?: "2-digit"): string {
   const date = new Date(time);
   const day = date.toDateString() === new Date().toDateString() ? {} : ({ month: "short", day: "numeric" } as const);
-  return date.toLocaleString(undefined, { ...day, hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+  return date.toLocaleString(undefined, { ...day, hour: "2-digit", minute: "2-digit", second, hourCycle: "h23" });
+}
+
+export const exactClock = (time: string | number | Date): string => clock(time, "2-digit");
+
+/** A length of time in its largest fitting unit, such as "40 s" or "3 h". */
+export function duration(milliseconds: number): string {
+  const seconds = Math.max(Math.round(milliseconds / 1000), 0);
+  if (seconds < 1) return "<1 s";
+  if (seconds < 120) return `${seconds} s`;
+  if (seconds < 2 * 3600) return `${Math.round(seconds / 60)} min`;
+  return seconds < 2 * 86400 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86400)} days`;
 }
 
 export const since = (time?: string | Date): string | undefined => time && `since ${clock(time)}`;

@@ -4,7 +4,7 @@ import { Right, useMayWrite } from "../data/rights";
 import { CommandDetails } from "./Commands";
 import { Dialog } from "./Dialog";
 import { Effects, Preview, previewOf } from "./Effects";
-import { Problem, useAttempt, Warnings } from "./Form";
+import { Field, Problem, useAttempt, Warnings } from "./Form";
 
 /** Buttons for a token that has the right, and the name of the right for others. */
 export function IfAllowed({
@@ -42,15 +42,27 @@ interface RemovalProps {
   done?(): void;
   /** Returns warnings, or throws if it must not be removed. */
   review?(): Promise<string[]>;
+  /** Whether the user has to type the subject to confirm. */
+  asksForName?: boolean;
   /** What depends on it. */
   children: ReactNode;
 }
 
-export function Removal({ verb = "Delete", subject, call, done, review, children }: RemovalProps): JSX.Element {
+export function Removal({
+  verb = "Delete",
+  subject,
+  call,
+  done,
+  review,
+  asksForName,
+  children,
+}: RemovalProps): JSX.Element {
+  const [typed, setTyped] = useState("");
   // The call as it was when the user asked: its compare-and-set must not follow later changes.
   const [asked, setAsked] = useState<{ call: Call; warnings?: string[]; preview?: Preview; refusal?: string }>();
   const attempt = useAttempt();
   const ask = async () => {
+    setTyped("");
     try {
       setAsked({ call, warnings: await review?.(), preview: await previewOf([call]) });
     } catch (error) {
@@ -75,11 +87,12 @@ export function Removal({ verb = "Delete", subject, call, done, review, children
               <Effects preview={asked.preview} />
               <div>{children}</div>
               <CommandDetails call={asked.call} />
+              {asksForName && <Field label={`To confirm, type ${subject}`} value={typed} set={setTyped} />}
               <Problem text={attempt.problem} />
               <div className="bar">
                 <button
                   className="danger"
-                  disabled={attempt.isBusy}
+                  disabled={attempt.isBusy || (asksForName && typed.trim() !== subject)}
                   onClick={() => attempt.run(() => remove(asked.call))}
                 >
                   {asked.warnings?.length ? `${verb} anyway` : verb}

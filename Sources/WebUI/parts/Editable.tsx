@@ -49,6 +49,8 @@ export interface Kind<Stored, Draft> {
   Form(props: FormProps<Draft>): JSX.Element;
   /** More buttons for a token that may write. */
   Actions?(props: { stored: Stored }): JSX.Element | null;
+  /** Whether the user has to type the name before deleting. */
+  asksForName?: boolean;
   /** What follows from deleting it. */
   Dependents(props: { stored: Stored }): JSX.Element;
 }
@@ -258,6 +260,7 @@ function Opened<Stored, Draft>({ kind, read, absence }: EditableProps<Stored, Dr
                 ) : (
                   <Removal
                     subject={kind.title(stored)}
+                    asksForName={kind.asksForName}
                     call={kind.remove(stored)}
                     done={() => go(kind.listPage())}
                     review={async () => (await kind.review?.(null, stored)) ?? []}

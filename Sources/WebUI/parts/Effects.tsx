@@ -35,7 +35,7 @@ function ChangedCall({ call }: { call: CallChange }): JSX.Element {
         {[source, call.Upstream && label(call.Upstream), label(call.Destination)].filter(Boolean).join(" → ")}
       </strong>
       <Status health={call.After === "deny" ? "critical" : call.After === "allow" ? "passing" : "warning"}>
-        {call.Before === call.After ? "other requests are allowed than before" : `becomes ${words[call.After]}`}
+        {call.Before === call.After ? "the set of allowed requests changes" : `becomes ${words[call.After]}`}
       </Status>
       {call.Registered && <span className="muted">in use</span>}
     </li>

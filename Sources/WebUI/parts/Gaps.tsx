@@ -9,7 +9,7 @@ export function Gaps({
   const texts = [
     of.SilentAgents &&
       `Some agents report nothing, because they run an earlier release: ${of.SilentAgents.join(", ")}.`,
-    of.MissingDatacenters && `Some datacenters gave no answer: ${of.MissingDatacenters.join(", ")}.`,
+    of.MissingDatacenters && `Some datacenters did not respond: ${of.MissingDatacenters.join(", ")}.`,
     of.Caveats?.map((text) => `${text}.`),
   ];
   return <Warnings texts={texts.flatMap((text) => text ?? [])} />;

@@ -14,12 +14,16 @@ export interface Arrow {
   lines: string[];
   link?: string;
   isBroken?: boolean;
+  /** Whether a denial in audit mode applies to the calls. */
+  isAudited?: boolean;
 }
 interface GraphProps {
   label: string;
   boxes: Box[];
   arrows: Arrow[];
 }
+
+const classOf = ({ isBroken, isAudited }: Arrow) => (isBroken ? "broken" : isAudited ? "audited" : "");
 
 const box = { width: 184, height: 56 };
 
@@ -48,7 +52,7 @@ function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
     <div className={arrows.length ? "graph wide-only" : "graph"} role="group" aria-label={label} tabIndex={0}>
       <div style={{ width, height }}>
         <svg width={width} height={height} aria-hidden>
-          {arrows.map(({ from, to, isBroken }, place) => {
+          {arrows.map(({ from, to }, place) => {
             const [start, middle, end] = [graph.node(node(from)), middles[place], graph.node(node(to))];
             const [x0, x1, x2, x3] = [
               start.x + box.width / 2,
@@ -57,7 +61,7 @@ function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
               end.x - box.width / 2 - 8,
             ];
             return (
-              <g key={place} className={isBroken ? "broken" : undefined}>
+              <g key={place} className={classOf(arrows[place])}>
                 <path
                   d={`M${x0},${start.y}${curve(x0, start.y, x1, middle.y)}H${x2}${curve(x2, middle.y, x3, end.y)}`}
                 />
@@ -79,11 +83,11 @@ function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
           </a>
         ))}
         {arrows.map(
-          ({ lines, link, isBroken }, place) =>
+          ({ lines, link }, place) =>
             lines.length > 0 && (
               <a
                 key={place}
-                className={isBroken ? "label broken" : "label"}
+                className={`label ${classOf(arrows[place])}`}
                 href={link}
                 title={lines.join("\n")}
                 style={{ left: middles[place].x, top: middles[place].y, maxWidth: widths[place] + 8 }}
@@ -116,14 +120,14 @@ export function Graph({ label, boxes, arrows }: GraphProps): JSX.Element {
     <>
       <Drawing label={label} boxes={boxes} arrows={arrows} />
       <ul className="checks arrows narrow-only" aria-label={label}>
-        {arrows.map(({ from, to, lines, link, isBroken }, place) => (
+        {arrows.map(({ from, to, lines, link }, place) => (
           <li key={place}>
             <div className="bar">
               {ends.get(from)}
               <span>→</span>
               {ends.get(to)}
             </div>
-            <a href={link} className={isBroken ? "broken" : undefined}>
+            <a href={link} className={classOf(arrows[place])}>
               {lines.join(" · ")}
             </a>
           </li>

@@ -1,9 +1,20 @@
 import { useEffect } from "react";
-import { agent, datacenter, lastGoodSince, leaderlessSince, outage } from "../data/agent";
+import {
+  agent,
+  datacenter,
+  hasNamespaces,
+  lastGoodSince,
+  leaderlessSince,
+  namespace,
+  outage,
+  partition,
+} from "../data/agent";
 import { useLive } from "../data/live";
 import { useStore } from "../data/store";
 import { clock, since } from "../data/text";
-import { page } from "./route";
+import { fullQuotas, Tenant } from "../views/namespaces/budget";
+import { useNamespaces, usePartitions } from "./NamespaceSwitch";
+import { page, pageIn } from "./route";
 
 function OutageBanner(): JSX.Element | null {
   const current = useStore(outage);
@@ -11,18 +22,18 @@ function OutageBanner(): JSX.Element | null {
   if (current.cause === "login")
     return (
       <p className="banner critical" role="alert">
-        {current.text} This is what the agent last said.{" "}
+        {current.text} The page shows the agent’s last response.{" "}
         <a href={location.href} target="_blank" rel="noreferrer">
           Sign in in a new tab
         </a>
-        , and this page goes on.
+        , and this page will continue.
       </p>
     );
   return (
     <p className="banner critical" role="alert">
       The agent {agent.node} has not answered since {current.since.toLocaleTimeString()}.{" "}
-      {current.cause === "proxy" && current.text} This is what it last said. The page keeps trying; any other agent with
-      the web interface shows the same datacenter.
+      {current.cause === "proxy" && current.text} The page shows its last response. It keeps trying. Any other agent
+      with the web interface shows the same datacenter.
     </p>
   );
 }
@@ -42,7 +53,7 @@ function LeaderBanner(): JSX.Element | null {
     <p className="banner critical" role="alert">
       <strong>{hasNoServer ? `No server of ${datacenter.value} answers` : `${datacenter.value} has no leader`}</strong>{" "}
       (seen {since(noticed)}). Nothing can be saved, and health is not updated.{" "}
-      {hasNoServer ? failure?.message : "Pages show what a server last knew."}{" "}
+      {hasNoServer ? failure?.message : "Pages show a server’s last known state."}{" "}
       <a href={page("cluster")}>See the servers</a>
     </p>
   );
@@ -59,13 +70,64 @@ function LastGoodBanner(): JSX.Element | null {
   );
 }
 
-/** What makes every page less than the truth. */
+interface TenantBannerProps {
+  noun: "namespace" | "partition";
+  name: string;
+  /** All that the token may see; undefined while they are not known. */
+  known?: Tenant[];
+}
+
+/** Says that the namespace or partition of the address does not exist, is being deleted, or has used up its quota. */
+function TenantBanner({ noun, name, known }: TenantBannerProps): JSX.Element | null {
+  if (!known || ["", "*"].includes(name)) return null;
+  const tenant = known.find(({ Name }) => Name === name);
+  if (!tenant && name !== "default")
+    return (
+      <p className="banner critical" role="alert">
+        <strong>
+          The {noun} “{name}” does not exist
+        </strong>
+        , or your token has no permissions in it.{" "}
+        <a href={pageIn({ namespace: "default", [noun]: "default" }, `${noun}s`)}>Show the {noun}s</a>
+      </p>
+    );
+  const full = tenant ? fullQuotas(tenant) : [];
+  if (!tenant?.DeletedAt && !full.length) return null;
+  return (
+    <p className="banner warning" role="status">
+      The {noun} {name}{" "}
+      {tenant?.DeletedAt
+        ? "is being deleted."
+        : `has reached its quota of ${full.join(" and ")}, so no more can be added.`}{" "}
+      <a href={page(`${noun}s`, name)}>Show the {noun}</a>
+    </p>
+  );
+}
+
+function TenantBanners(): JSX.Element {
+  const [home, scope, partitions, namespaces] = [
+    useStore(partition),
+    useStore(namespace),
+    usePartitions(),
+    useNamespaces(),
+  ];
+  const hasPartition = home === "default" || partitions?.some(({ Name }) => Name === home);
+  return (
+    <>
+      <TenantBanner noun="partition" name={home} known={partitions} />
+      {hasPartition && <TenantBanner noun="namespace" name={scope} known={namespaces} />}
+    </>
+  );
+}
+
+/** The conditions that affect every page. */
 export function Banners(): JSX.Element {
   return (
     <>
       <OutageBanner />
       <LeaderBanner key={useStore(datacenter)} />
       <LastGoodBanner />
+      {hasNamespaces && <TenantBanners key={`${datacenter.value}/${partition.value}/${namespace.value}`} />}
     </>
   );
 }

@@ -1,5 +1,6 @@
 import { useEffect, useState } from "react";
 import { agent, datacenter, hasNamespaces, namespace, partition, reasonOf, send, token, url } from "../data/agent";
+import { tokenTitle } from "../data/identity";
 import { useLive } from "../data/live";
 import { ACLToken } from "../data/schema";
 import { remembered, useStore } from "../data/store";
@@ -107,7 +108,7 @@ export function Account(): JSX.Element {
   return (
     <>
       <span className="muted clipped wide-only">
-        {failure?.status === 403 ? "Token no longer valid" : own?.Description || own?.AccessorID}
+        {failure?.status === 403 ? "Token no longer valid" : own && tokenTitle(own)}
       </span>
       {secret ? (
         <button onClick={logOut}>Log out</button>

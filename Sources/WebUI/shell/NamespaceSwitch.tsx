@@ -7,10 +7,38 @@ import { List } from "../parts/List";
 import { Page } from "../parts/Page";
 import { go, pageIn, usePath } from "./route";
 
-const useNames = (): string[] =>
-  useLive<Namespace[]>("/v1/namespaces?stale", "seldom").value?.map(({ Name }) => Name) ?? [];
+export const useNamespaces = (): Namespace[] | undefined =>
+  useLive<Namespace[]>("/v1/namespaces?stale", "seldom").value ?? undefined;
+export const usePartitions = (): Partition[] | undefined =>
+  useLive<Partition[]>("/v1/partitions?stale", "seldom").value ?? undefined;
+const useNames = (): string[] => useNamespaces()?.map(({ Name }) => Name) ?? [];
 
-/** Where a token works: one of the default partition does so in any. */
+interface SwitchProps {
+  label: string;
+  current: string;
+  names: string[];
+  choose(name: string): void;
+}
+
+/** Chooses a datacenter, a partition or a namespace. */
+export function ScopeSwitch({ label, current, names, choose }: SwitchProps): JSX.Element {
+  return (
+    <div className="scope">
+      <span className="muted" aria-hidden>
+        {label}
+      </span>
+      <select aria-label={label} value={current} onChange={({ target }) => choose(target.value)}>
+        {[...new Set([...names, current])].filter(Boolean).map((name) => (
+          <option key={name} value={name}>
+            {name === "*" ? "All namespaces" : name}
+          </option>
+        ))}
+      </select>
+    </div>
+  );
+}
+
+/** The scope to open for a token. A token of the default partition stays in the current partition. */
 export function homeOf(own?: ACLToken | null): { partition: string; namespace: string } {
   const home = own?.Partition && own.Partition !== "default" ? own.Partition : partition.value;
   return { partition: home, namespace: (own?.Partition === home && own.Namespace) || "default" };
@@ -19,23 +47,13 @@ export function homeOf(own?: ACLToken | null): { partition: string; namespace: s
 /** Chooses the partition of the address. It is hidden while there is only the default. */
 export function PartitionSwitch(): JSX.Element | null {
   const [current, path] = [useStore(partition), usePath()];
-  const listed = useLive<Partition[]>("/v1/partitions?stale", "seldom").value?.map(({ Name }) => Name) ?? [];
-  const names = [...new Set([...listed, current])];
-  if (names.join() === "default") return null;
-  return (
-    <select
-      aria-label="Partition"
-      value={current}
-      onChange={({ target }) => go(pageIn({ partition: target.value, namespace: "default" }, path[0] ?? ""))}
-    >
-      {names.map((name) => (
-        <option key={name}>{name}</option>
-      ))}
-    </select>
-  );
+  const names = usePartitions()?.map(({ Name }) => Name) ?? [];
+  if ([...names, current].every((name) => name === "default")) return null;
+  const choose = (name: string) => go(pageIn({ partition: name, namespace: "default" }, path[0] ?? ""));
+  return <ScopeSwitch label="Partition" {...{ current, names, choose }} />;
 }
 
-/** Chooses the namespace of the address. An address without one gets that of the token. */
+/** Chooses the namespace of the address. An address without a namespace gets the token's namespace. */
 export function NamespaceSwitch(): JSX.Element {
   const [current, secret, path, names] = [useStore(namespace), useStore(token), usePath(), useNames()];
   const asksToken = hasACLs && !!secret && !current;
@@ -44,26 +62,15 @@ export function NamespaceSwitch(): JSX.Element {
   useEffect(() => {
     if (!current && isKnown) go(pageIn(homeOf(own), ...path) + location.search, true);
   });
-  return (
-    <select
-      aria-label="Namespace"
-      value={current}
-      onChange={({ target }) => go(pageIn({ namespace: target.value }, path[0] ?? ""))}
-    >
-      {[...new Set([...names, current, "*"])].filter(Boolean).map((name) => (
-        <option key={name} value={name}>
-          {name === "*" ? "All namespaces" : name}
-        </option>
-      ))}
-    </select>
-  );
+  const choose = (name: string) => go(pageIn({ namespace: name }, path[0] ?? ""));
+  return <ScopeSwitch label="Namespace" names={[...names, current, "*"]} {...{ current, choose }} />;
 }
 
 /** In place of a view that shows one namespace at a time. */
 export function NamespaceChoice({ title }: { title: string }): JSX.Element {
   const path = usePath();
   return (
-    <Page title={title} summary="This page shows one namespace. Choose which.">
+    <Page title={title} summary="This page shows one namespace at a time. Choose a namespace.">
       <List
         label="namespaces"
         items={useNames()}

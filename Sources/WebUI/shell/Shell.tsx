@@ -6,7 +6,7 @@ import { Notice } from "../parts/Loaded";
 import { Banners } from "./Banners";
 import { Keyboard } from "./Keyboard";
 import { Account, callbackPath, LoginCallback } from "./Login";
-import { NamespaceChoice, NamespaceSwitch, PartitionSwitch } from "./NamespaceSwitch";
+import { NamespaceChoice, NamespaceSwitch, PartitionSwitch, ScopeSwitch } from "./NamespaceSwitch";
 import { places } from "./places";
 import { go, page, pageIn, usePath } from "./route";
 
@@ -21,6 +21,16 @@ class Boundary extends Component<{ children: ReactNode }, { problem: string }> {
     if (!this.state.problem) return this.props.children;
     return <Notice title="This page cannot be shown">{this.state.problem}. Reload to try again.</Notice>;
   }
+}
+
+function About({ className = "" }: { className?: string }): JSX.Element {
+  return (
+    <small className={`about muted ${className}`}>
+      <span>Proconsul {agent.release}</span>
+      <span>Consul API {agent.version}</span>
+      <span>Agent {agent.node}</span>
+    </small>
+  );
 }
 
 export function Shell(): JSX.Element {
@@ -46,17 +56,16 @@ export function Shell(): JSX.Element {
           <img src={`${agent.root}icon.svg`} alt="Overview" />
           <span className="wide-only">Proconsul</span>
         </a>
-        <select
-          aria-label="Datacenter"
-          value={here}
-          onChange={({ target }) => go(pageIn({ datacenter: target.value }, place?.path ?? ""))}
-        >
-          {[...new Set([...datacenters, here])].map((name) => (
-            <option key={name}>{name}</option>
-          ))}
-        </select>
-        {hasNamespaces && <PartitionSwitch />}
-        {hasNamespaces && <NamespaceSwitch key={home} />}
+        <div className="scopes">
+          <ScopeSwitch
+            label="Datacenter"
+            current={here}
+            names={datacenters}
+            choose={(name) => go(pageIn({ datacenter: name }, place?.path ?? ""))}
+          />
+          {hasNamespaces && <PartitionSwitch />}
+          {hasNamespaces && <NamespaceSwitch key={home} />}
+        </div>
         <a className="button finder" href={page("search")}>
           Search <kbd className="wide-only">Ctrl K</kbd>
         </a>
@@ -77,11 +86,7 @@ export function Shell(): JSX.Element {
               {title}
             </a>
           ))}
-        <small className="muted wide-only">
-          {agent.node}
-          <br />
-          {agent.version}
-        </small>
+        <About className="wide-only" />
       </nav>
       <main className={gone && "stale"}>
         <Banners />
@@ -99,6 +104,9 @@ export function Shell(): JSX.Element {
           )}
         </Boundary>
       </main>
+      <footer className="narrow-only">
+        <About />
+      </footer>
     </>
   );
 }

@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from "react";
 import { hasACLs, inNamespace, url } from "../data/agent";
+import { tokenTitle } from "../data/identity";
 import { Live, useLive } from "../data/live";
 import { ACLPolicy, ACLRole, ACLToken, CatalogNode, InstanceMatch, Intention } from "../data/schema";
 import { count, dotted, matching } from "../data/text";
@@ -85,7 +86,7 @@ const tokens: Source<ACLToken> = {
   noun: "token",
   plural: "tokens",
   path: () => hasACLs && "/v1/acl/tokens",
-  describe: ({ Description, AccessorID }) => ({ name: Description || AccessorID, detail: AccessorID }),
+  describe: (one) => ({ name: tokenTitle(one), detail: one.AccessorID }),
   page: ({ AccessorID }) => page("acls", "tokens", AccessorID),
 };
 const named = (noun: string, plural: string): Source<ACLPolicy | ACLRole> => ({

@@ -116,7 +116,7 @@ class Browser:
         """With UI_PICTURES, the page on a phone and on a desk, light and dark."""
         if not (folder := os.environ.get("UI_PICTURES")):
             return
-        for width, scheme in itertools.product((375, 1440), SCHEMES):
+        for width, scheme in itertools.product((375, 1280), SCHEMES):
             self.page.set_viewport_size({"width": width, "height": 800})
             self.page.emulate_media(color_scheme=scheme)
             self.page.screenshot(path=f"{folder}/{name}-{width}-{scheme}.png")

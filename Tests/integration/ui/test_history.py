@@ -1,4 +1,6 @@
-"""The history of a service, and the last good answers."""
+"""The history of a service, what the overview takes from it, and the last good answers."""
+import re
+
 import pytest
 from harness import Cluster, wait_until
 from playwright.sync_api import expect
@@ -12,7 +14,8 @@ def test_a_strip_shows_what_flapped_and_what_changed_before_and_an_outage_is_nam
         [client] = cluster.clients
         for name in "web-1", "web-2":
             client.register("web", name, client.ip, 80, Check={"CheckID": name, "Name": "ready", "TTL": "1h", "Status": "passing"})
-        client.put("/v1/kv/web/pool-size", b"0")
+        for size in b"8", b"4", b"0":
+            client.put("/v1/kv/web/pool-size", size)
         client.cli("intention", "create", "-deny", "web", "db")
         for verb, status in ("fail", "critical"), ("pass", "passing"):
             client.put(f"/v1/agent/check/{verb}/web-2?note=pool+is+{status}")
@@ -23,10 +26,43 @@ def test_a_strip_shows_what_flapped_and_what_changed_before_and_an_outage_is_nam
             flapping = browser.page.locator(".strips li").first
             expect(flapping).to_contain_text("web-2")
             flapping.locator("button.critical").click()
-            for text in "passing → critical", "pool is critical", "key web/pool-size written", "service-intentions db written":
+            for text in "passing → failing", "pool is critical", "service-intentions db written", "not registered":
                 browser.sees(text)
-            browser.pictures("history")
+            expect(browser.page.locator(".changes li", has_text="pool-size")).to_have_text(
+                re.compile(r"s earlier.*key web/pool-size written.*the latest of 3 changes"))
+            expect(browser.page.locator("h2")).to_contain_text(re.compile(r"At \d\d:\d\d:\d\d, "))
+            expect(browser.page.locator(".axis span").first).to_have_text(re.compile(r"\d\d:\d\d"))
+            browser.pictures("timeline")
+            browser.press("key web/pool-size")
+            browser.sees("History of web/pool-size")
 
             cluster.servers[0].kill()
             browser.open("services/web/instances", "web-2")
             browser.sees("the last good answers", "body")
+
+
+def test_the_overview_names_what_changed_before_a_failure_and_who_changed_it(browser, dc):
+    deployer = dc.put("/v1/acl/token", {"Description": "Deploy pipeline", "Policies": [{"Name": "global-management"}]})
+    for pool in 10, 1:
+        dc.agent.put("/v1/kv/config/accounts/pool", str(pool), token=deployer["SecretID"])
+    for number in 1, 2:
+        dc.instance("accounts", number, "critical", "no connection to the database is free", ["v2"])
+    dc.put("/v1/kv/written-afterwards", "1")
+
+    browser.page.set_viewport_size({"width": 1280, "height": 800})
+    browser.open("overview", "accounts: 2 of 3 failing")
+    before = browser.page.get_by_label("changes before accounts failed")
+    expect(before.locator("li").first).to_have_text(re.compile("earlier.*key config/accounts/pool written by Deploy pipeline"))
+    expect(before).not_to_contain_text("written-afterwards")
+    expect(browser.page.get_by_label("changes", exact=True).locator("li").first).to_contain_text("key written-afterwards written")
+    browser.picture("overview-1280", is_documented=True)
+    browser.pictures("overview-failure")
+    before.get_by_role("link", name="Deploy pipeline").click()
+    browser.sees(deployer["AccessorID"], ".detail")
+
+
+def test_an_author_whose_token_is_deleted_has_a_short_id(browser, dc):
+    gone = dc.put("/v1/acl/token", {"Policies": [{"Name": "global-management"}]})
+    dc.agent.put("/v1/kv/motd", "bye", token=gone["SecretID"])
+    dc.agent.call("DELETE", f"/v1/acl/token/{gone['AccessorID']}")
+    browser.open("overview", f"key motd written by token {gone['AccessorID'][:8]} ")

@@ -73,8 +73,42 @@ def test_a_namespace_is_made_edited_and_deleted(browser, agent):
     browser.misses("0 of 10")
     stored = agent.get("/v1/namespace/shop")
     assert "Budget" not in stored and stored["ACLs"]["PolicyDefaults"][0]["Name"] == "builtin/global-read-only"
-    browser.press("Delete…", "Delete")
+    browser.press("Delete…")
+    browser.fill("To confirm, type shop", "sho")
+    expect(browser.control("Delete")).to_be_disabled()
+    browser.fill("To confirm, type shop", "shop")
+    browser.press("Delete")
     browser.sees("1 namespace")
+
+
+def test_a_full_quota_is_marked_in_the_list_and_on_the_pages_of_its_namespace(browser, agent):
+    for name, limit in ("shop", 1), ("billing", 5):
+        agent.put("/v1/namespace", {"Name": name, "Budget": {"Keys": limit}})
+        agent.put(f"/v1/kv/motd?ns={name}", "hello")
+    browser.open("namespaces/shop", "1 of 1, quota full")
+    expect(browser.page.locator(".row", has_text="quota full: keys").locator(".name")).to_have_text(["shop"])
+    browser.pictures("full-quota")
+    browser.page.goto(f"{agent.url}/ui/~shop/dc1/kv")
+    browser.sees("The namespace shop has reached its quota of keys")
+
+
+@pytest.mark.parametrize(("scope", "text"), [("~shpo", "namespace “shpo”"), ("_esat/~default", "partition “esat”")])
+def test_an_unknown_scope_does_not_look_empty(browser, agent, scope, text):
+    browser.page.goto(f"{agent.url}/ui/{scope}/dc1/services")
+    browser.sees(f"The {text} does not exist")
+
+
+def test_a_phone_shows_each_switch_with_its_label_and_the_release(browser, agent):
+    create_partition(agent, "east")
+    browser.page.set_viewport_size({"width": 375, "height": 700})
+    browser.open("services", "consul")
+    for label in "Datacenter", "Partition", "Namespace":
+        expect(browser.page.locator(".scope > span", has_text=label)).to_be_visible()
+        assert browser.page.get_by_label(label, exact=True).bounding_box()["width"] >= 90
+    assert browser.page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+    release = agent.get("/v1/agent/self")["Member"]["Tags"]["build"].partition("proconsul-")[2]
+    expect(browser.page.locator("footer")).to_contain_text(f"Proconsul {release}")
+    browser.pictures("scopes")
 
 
 def test_a_partition_is_made_and_shows_its_own_services(browser, agent):

@@ -38,7 +38,7 @@ enum BuiltInInterface {
     }
     let facts: KeyValuePairs = [
       "root": settings.uiPath, "first": firstPart, "datacenter": api.backend.datacenter, "node": api.nodeName,
-      "version": api.control.version.human, "acls": String(settings.aclEnabled),
+      "version": api.control.version.human, "release": Release.productVersion, "acls": String(settings.aclEnabled),
       "intentions": settings.allowsIntentionsByDefault ? "allow" : "deny",
       "metrics": settings.ui.metricsProxy == nil ? "" : settings.ui.metricsProvider,
       "dashboard": settings.ui.serviceDashboard, "namespaces": String(settings.hasTenancy),

@@ -24,7 +24,7 @@ export function Access({ path: [tab, id, original] }: { path: string[] }): JSX.E
     return (
       <Page title="Access">
         <Notice title="Access control is off">
-          Whoever reaches an agent may do everything. Set <code>acl {"{ enabled = true }"}</code> on all agents, then
+          Anyone who can reach an agent has full access. Set <code>acl {"{ enabled = true }"}</code> on all agents, then
           run <code>consul acl bootstrap</code>.
         </Notice>
       </Page>
@@ -34,7 +34,7 @@ export function Access({ path: [tab, id, original] }: { path: string[] }): JSX.E
       <Page
         title="Access for a team"
         back={["Access", page("acls")]}
-        summary="A policy, a role with it, and a first token."
+        summary="Creates a policy, a role that has the policy, and a first token."
       >
         <Team />
       </Page>

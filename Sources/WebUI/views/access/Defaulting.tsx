@@ -10,7 +10,7 @@ export function Defaulting({ kind, id }: { kind: "policy" | "role"; id: string }
     hasNamespaces && kind === "policy" ? url`/v1/acl/roles?policy=${id}` : undefined,
     "seldom",
   );
-  if (all.failure || roles.failure) return <p>Whether it is a default of a namespace could not be examined.</p>;
+  if (all.failure || roles.failure) return <p>The namespaces that use it as a default could not be read.</p>;
   const ids = [id, ...(roles.value ?? []).map(({ ID }) => ID)];
   const names = (all.value ?? [])
     .filter(({ ACLs }) =>

@@ -81,7 +81,7 @@ export function Team(): JSX.Element {
     return (
       <div className="stack reading">
         <Section title={`Team ${name} has access`}>
-          <p>This is the secret of its token.</p>
+          <p>This is the secret of the team’s token.</p>
           <Copyable text={token.SecretID} />
         </Section>
         <Facts

@@ -1,6 +1,9 @@
+import { ReactNode } from "react";
 import { Call, keepingManagement, url } from "../../data/agent";
+import { tokenTitle } from "../../data/identity";
 import { useEach, useLive } from "../../data/live";
 import { Right } from "../../data/rights";
+import { ACLToken } from "../../data/schema";
 import { count, dotted } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
 import { Creation, Editable, Kind } from "../../parts/Editable";
@@ -8,6 +11,13 @@ import { SearchedList, SearchedListProps } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Split } from "../../parts/Page";
 import { listQuery, page } from "../../shell/route";
+
+export interface ListFilter<Stored> {
+  control: ReactNode;
+  keeps(stored: Stored): boolean;
+  /** What the user should know about the filtered list. */
+  note: ReactNode;
+}
 
 interface Description<Stored, Draft>
   extends Pick<
@@ -21,8 +31,12 @@ interface Description<Stored, Draft>
   flag: string;
   id(stored: Stored): string;
   detail(stored: Stored): string;
-  /** A hook for the last column of the list, and for the orders that it offers. */
-  useColumn?(): { aside(stored: Stored): string; orders: SearchedListProps<Stored>["orders"] };
+  /** A hook for the last column of the list, and for the orders and the filter that go with it. */
+  useColumn?(): {
+    aside(stored: Stored): string;
+    orders: SearchedListProps<Stored>["orders"];
+    filter: ListFilter<Stored>;
+  };
   /** Shows the changes of one or, without an id, of all. */
   History?(props: { id?: string }): JSX.Element;
   /** A new one like it. */
@@ -118,6 +132,7 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
               }
               filters={
                 <>
+                  {column?.filter.control}
                   {about.History && (
                     <a className="button" href={page("acls", plural, "history")}>
                       History
@@ -137,9 +152,11 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
                 aside: column?.aside(one),
               })}
               orders={column?.orders}
+              keeps={column?.filter.keeps}
             />
           )}
         </Loaded>
+        {column?.filter.note}
       </Split>
     );
   }
@@ -155,7 +172,9 @@ export function Users({ paths, fate }: { paths: Record<string, string>; fate: st
     <Loaded live={live}>
       {(lists) =>
         Object.entries(paths).map(([noun, path]) => {
-          const names = (lists?.get(path) ?? []).map((one) => one.Name || one.Description || one.AccessorID || one.ID);
+          const names = (lists?.get(path) ?? []).map((one) =>
+            one.AccessorID ? tokenTitle(one as ACLToken) : one.Name || one.Description || one.ID,
+          );
           return (
             <p key={noun}>
               {count(names.length, noun)} {fate}

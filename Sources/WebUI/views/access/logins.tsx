@@ -73,5 +73,5 @@ export const bindingRules = collection<ACLBindingRule, Draft>({
   title: ({ AuthMethod, BindType, BindName }) => `${AuthMethod} → ${BindType} ${BindName}`,
   detail: ({ Selector }) => Selector || "everybody",
   initial: asJSON.draft({ AuthMethod: "", Selector: "", BindType: "role", BindName: "" }),
-  Dependents: () => <>Later logins no longer get this. Existing tokens keep it.</>,
+  Dependents: () => <>Future logins no longer get what this rule grants. Existing tokens are not changed.</>,
 });

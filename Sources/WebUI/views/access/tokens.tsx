@@ -1,5 +1,6 @@
 import { useState } from "react";
 import { keepingManagement, token, url } from "../../data/agent";
+import { shortAccessor, tokenTitle } from "../../data/identity";
 import { ACLToken } from "../../data/schema";
 import { authored, clock, dotted, moment } from "../../data/text";
 import { Removal } from "../../parts/Actions";
@@ -11,7 +12,7 @@ import { collection } from "./collection";
 import { Expiry, ExpiryFields, expiryMembers, expiryText } from "./Expiry";
 import { grantLinks, GrantsDraft, GrantsForm, grantTexts, settled } from "./Grants";
 import { isBuiltIn, ownAccessWarnings } from "./guards";
-import { LeastPolicy, useLastUses } from "./usage";
+import { LeastPolicy, useLastUses, useUnusedFilter } from "./usage";
 
 type Draft = Partial<ACLToken> & GrantsDraft & { expiry?: Expiry };
 
@@ -36,7 +37,9 @@ function TokenView({ stored }: { stored: ACLToken }): JSX.Element {
               </button>
             )),
           State: stored.Disabled && "disabled",
+          Description: stored.Description !== tokenTitle(stored) && (stored.Description || undefined),
           "Last use": uses.text(stored),
+          "Last seen by": uses.agent(stored),
           Grants: grantLinks(stored),
           "Valid in": scope(stored),
           "Auth method": stored.AuthMethod,
@@ -45,21 +48,21 @@ function TokenView({ stored }: { stored: ACLToken }): JSX.Element {
         }}
       />
       <p>
-        <a href={page("acls", "explain", stored.AccessorID)}>Explain what it may do</a>
+        <a href={page("acls", "explain", stored.AccessorID)}>Explain this token’s permissions</a>
       </p>
       <LeastPolicy of={stored} />
     </>
   );
 }
 
-/** Disables or enables it. */
+/** Disables or enables a token. */
 function Switch({ stored }: { stored: ACLToken }): JSX.Element | null {
   if (isBuiltIn(stored.AccessorID)) return null;
   const Disabled = !stored.Disabled;
   return (
     <Removal
       verb={Disabled ? "Disable" : "Enable"}
-      subject={stored.Description || stored.AccessorID}
+      subject={tokenTitle(stored)}
       review={async () => (Disabled ? ownAccessWarnings("token", stored.AccessorID, true) : [])}
       call={keepingManagement({
         method: "PUT",
@@ -81,18 +84,21 @@ export const tokens = collection<ACLToken, Draft>({
   flag: "accessor-id",
   purpose: "Tokens identify people and programs.",
   id: ({ AccessorID }) => AccessorID,
-  title: ({ Description, AccessorID }) => Description || AccessorID,
+  title: tokenTitle,
   detail: (stored) =>
     dotted(
       stored.Disabled && "disabled",
       stored.SecretID === token.value && "your token",
       stored.ExpirationTime && `expires ${clock(stored.ExpirationTime)}`,
+      stored.AuthMethod && `login with ${stored.AuthMethod}`,
       ...grantTexts(stored),
+      shortAccessor(stored.AccessorID),
     ),
   useColumn() {
     const uses = useLastUses();
     return {
       aside: (stored) => uses.text(stored) ?? "",
+      filter: useUnusedFilter(uses),
       orders: {
         CreateTime: { titles: ["Oldest first", "Newest first"], key: (one) => time(one.CreateTime) },
         ExpirationTime: { titles: ["Expiring first", "Expiring last"], key: (one) => time(one.ExpirationTime) },
@@ -166,5 +172,5 @@ export const tokens = collection<ACLToken, Draft>({
       <GrantsForm grants={draft} set={set} hasRoles />
     </>
   ),
-  Dependents: () => <>Whoever uses this token loses access at once. Its secret cannot be recovered.</>,
+  Dependents: () => <>Whoever uses this token loses access immediately. Its secret cannot be recovered.</>,
 });

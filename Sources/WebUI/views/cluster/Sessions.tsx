@@ -20,7 +20,7 @@ export function SessionList({ path }: { path: string }): JSX.Element {
           needs={[["session"]]}
           empty={
             <>
-              Programs create them to hold locks, as <code>consul lock</code> does.
+              Applications create sessions to hold locks, as <code>consul lock</code> does.
             </>
           }
           row={({ ID, Name, Node, TTL }) => ({

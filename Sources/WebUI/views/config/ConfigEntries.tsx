@@ -72,7 +72,7 @@ export function ConfigEntries({ path: [kind, name, ofName] }: { path: string[] }
               id={entry.title}
               text={entry.title}
               needs={[["service"], ["mesh"]]}
-              empty="They set protocols, routes and gateways of the service mesh. Most begin with service-defaults."
+              empty="Config entries set the protocols, routes and gateways of the service mesh. A service-defaults entry is the usual start."
               row={(one) => ({
                 to: page("config", one.Kind, nameOf(one)) + listQuery(),
                 name: nameOf(one),

@@ -1,9 +1,10 @@
 import { useState } from "react";
-import { Call, hasACLs, keepingManagement, qualified, send, url } from "../../data/agent";
+import { Call, keepingManagement, qualified, send, url } from "../../data/agent";
 import { useLive } from "../../data/live";
 import { Right, useMayWrite } from "../../data/rights";
-import { ACLPolicy, ACLToken, ConfigChange, ConfigReport } from "../../data/schema";
+import { ACLPolicy, ConfigChange, ConfigReport } from "../../data/schema";
 import { authored, dotted, json, listed, moment } from "../../data/text";
+import { Author } from "../../parts/Author";
 import { Diff } from "../../parts/Diff";
 import { Heading } from "../../parts/Editable";
 import { Loaded, Notice } from "../../parts/Loaded";
@@ -76,10 +77,7 @@ interface VersionsProps {
 export function Versions({ title, path, back, isWhole = false, right }: VersionsProps): JSX.Element {
   const [limit, setLimit] = useState(pageSize);
   const live = useLive<ConfigChange[]>(`${path}limit=${limit}`);
-  const tokens = useLive<ACLToken[]>(hasACLs ? "/v1/acl/tokens" : undefined, "rarely").value;
   const mayWrite = useMayWrite(right ?? ["mesh"]) || !right;
-  const author = (accessor?: string) =>
-    accessor && `by ${tokens?.find((one) => one.AccessorID === accessor)?.Description || accessor}`;
   const command = (changes: ConfigChange[]) => {
     const [{ Index, Time, AccessorID, Cause }] = changes;
     return (
@@ -87,7 +85,9 @@ export function Versions({ title, path, back, isWhole = false, right }: Versions
         <div className="bar">
           <strong>{moment(Time)}</strong>
           <span className="muted">
-            {dotted(author(AccessorID), Cause === "rollback" && "a rollback", `index ${Index}`)}
+            {AccessorID && <Author accessor={AccessorID} />}
+            {AccessorID && " · "}
+            {dotted(Cause === "rollback" && "a rollback", `index ${Index}`)}
           </span>
         </div>
         {changes.slice(0, entriesShownMax).map((change) => (

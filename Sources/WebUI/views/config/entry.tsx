@@ -93,7 +93,7 @@ function Dependents({ stored }: { stored: Entry }): JSX.Element {
     );
   return (
     <>
-      Proxies follow at once. The servers refuse if another entry would become invalid.
+      Proxies apply the change immediately. The servers reject it if another entry would become invalid.
       {others.length > 0 && (
         <p>
           These entries also name {nameOf(stored)}: {others.map(title).join(", ")}.

@@ -54,7 +54,7 @@ export function IntentionList({ service, actions }: { service?: string; actions?
               {actions}
             </>
           }
-          empty={`Until you write one, the default decides: ${agent.intentions}.`}
+          empty={`Until you write an intention, the default policy decides: ${agent.intentions}.`}
           row={(one) => ({
             to: intentionPage(one) + (originOf(one) ? "" : listQuery()),
             name: intention.title(one),
@@ -70,7 +70,7 @@ export function IntentionList({ service, actions }: { service?: string; actions?
 
 export function Intentions({ path }: { path: string[] }): JSX.Element {
   const [action, destination = "", source = ""] = path;
-  if (action === "audit") return <Audit />;
+  if (action === "audit") return <Audit chosen={path[1]} />;
   const detail =
     action === "exact" ? (
       <Editable kind={intention} read={readIntention(source, destination)} />

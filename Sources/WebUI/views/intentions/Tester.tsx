@@ -11,19 +11,22 @@ import { Field, Problem } from "../../parts/Form";
 import { Loaded } from "../../parts/Loaded";
 import { Status } from "../../parts/Status";
 import { page, useParameter } from "../../shell/route";
-import { deciding } from "../mesh/calls";
+import { deciding, isAudited, useAuditsDefaultDeny, verdictOf } from "../mesh/calls";
 import { intention, intentionPage, useServiceNames } from "./intention";
 import { permissionText } from "./Permissions";
 
 const crossesPartitions = (one: Intention): boolean =>
   (one.SourcePartition || "default") !== (one.DestinationPartition || "default");
 
-const Outcome = ({ isAllowed }: { isAllowed?: boolean }) => (
-  <Status health={isAllowed ? "passing" : "critical"}>{isAllowed ? "Allowed" : "Denied"}</Status>
-);
+function Outcome({ isAllowed, isAudited }: { isAllowed?: boolean; isAudited?: boolean }): JSX.Element {
+  if (!isAllowed) return <Status health="critical">Denied</Status>;
+  if (isAudited) return <Status health="warning">Passes in audit mode, but would be denied</Status>;
+  return <Status health="passing">Allowed</Status>;
+}
 
 /** Which permission decides a request. The agent matches, since its regular expressions are those of the proxies. */
-function RequestTest({ intention: { Permissions = [] } }: { intention: Intention }): JSX.Element {
+function RequestTest({ intention: { Permissions = [], AuditDeny } }: { intention: Intention }): JSX.Element {
+  const auditsDefaultDeny = useAuditsDefaultDeny();
   const [[method, setMethod], [path, setPath], [header, setHeader]] = [
     useParameter("method"),
     useParameter("path"),
@@ -56,7 +59,10 @@ function RequestTest({ intention: { Permissions = [] } }: { intention: Intention
       <p role="status" className="summary">
         {answer?.body === body && !answer.problem && (
           <>
-            <Outcome isAllowed={(permission?.Action ?? agent.intentions) === "allow"} />
+            <Outcome
+              isAllowed={(permission?.Action ?? agent.intentions) === "allow"}
+              isAudited={AuditDeny || (permission ? permission.AuditDeny : auditsDefaultDeny)}
+            />
             {permission
               ? ` by permission ${position + 1}: ${permissionText(permission)}`
               : " by default: no permission matches this request."}
@@ -73,6 +79,7 @@ export function Decision({ source, destination }: { source: string; destination:
     url`/v1/connect/intentions/match?by=destination&name=${destination}`,
   );
   const found = deciding(matches.value?.[destination] ?? [], source, destination);
+  const verdict = verdictOf(found, useAuditsDefaultDeny() && !!matches.value);
   return (
     <Loaded live={useLive<{ Allowed: boolean }>(path)}>
       {(answer) => (
@@ -81,7 +88,7 @@ export function Decision({ source, destination }: { source: string; destination:
             {found?.Permissions ? (
               <Status health="warning">Decided for each request</Status>
             ) : (
-              <Outcome isAllowed={answer?.Allowed} />
+              <Outcome isAllowed={answer?.Allowed} isAudited={isAudited(verdict)} />
             )}
             {found?.Action === "allow" && !answer?.Allowed && crossesPartitions(found) ? (
               <>
@@ -101,7 +108,7 @@ export function Decision({ source, destination }: { source: string; destination:
             )}
             {matches.failure?.status === 403 &&
               !answer?.Allowed &&
-              ", or allowed for some requests only: seeing which needs intention:read."}
+              ", or allowed for some requests only. You need intention:read to see the permissions."}
           </p>
           {found?.Permissions && <RequestTest intention={found} />}
           <CommandDetails call={{ path, cli: ["intention check", ...names(source, destination)] }} />
@@ -109,7 +116,7 @@ export function Decision({ source, destination }: { source: string; destination:
             <div className="bar">
               <IfAllowed right={["intention", destination]}>
                 <a className="button" href={page("intentions", "create", destination, source)}>
-                  Write an intention for these two
+                  Write an intention for this call
                 </a>
               </IfAllowed>
             </div>
@@ -126,7 +133,7 @@ export function Tester(initial: { source: string; destination: string }): JSX.El
   const services = useServiceNames();
   return (
     <>
-      <Heading title="May it connect?" back={page("intentions")} />
+      <Heading title="Is this call allowed?" back={page("intentions")} />
       <div className="bar fields">
         <Field label="Source" suggestions={services} value={source} set={setSource} />
         <Field label="Destination" suggestions={services} value={destination} set={setDestination} />

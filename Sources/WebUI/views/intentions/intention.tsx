@@ -107,7 +107,8 @@ function IntentionForm({ draft, set, isNew }: FormProps<Draft>): JSX.Element {
       {draft.action === byRequest && (
         <>
           <p className="muted">
-            The first permission that matches a request decides. Without one, the default does: {agent.intentions}.
+            The first permission that matches a request decides. If none matches, the default policy applies:{" "}
+            {agent.intentions}.
           </p>
           <PermissionsForm permissions={draft.permissions} set={(permissions) => set({ permissions })} />
         </>
@@ -129,7 +130,7 @@ export const intention: Kind<Intention, Draft> = {
       .join("\n"),
   review: async (draft, over) =>
     draft?.action === auditedDenial && over?.Action !== "allow"
-      ? ["In audit mode these calls pass, also those that are denied now."]
+      ? ["In audit mode these calls pass, even calls that are denied now."]
       : [],
   save({ source, destination, action, description, permissions, isAudited }, over) {
     const body = {

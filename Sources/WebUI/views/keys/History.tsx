@@ -1,12 +1,13 @@
 import { useState } from "react";
-import { Call, hasACLs, read, send } from "../../data/agent";
+import { Call, read, send } from "../../data/agent";
 import { names } from "../../data/commands";
 import { useLive } from "../../data/live";
 import { StoredKey } from "../../data/records";
 import { useMayWrite } from "../../data/rights";
-import { ACLToken, RollbackOutcome } from "../../data/schema";
+import { RollbackOutcome } from "../../data/schema";
 import { dotted, listed, moment } from "../../data/text";
 import { IfAllowed } from "../../parts/Actions";
+import { Author } from "../../parts/Author";
 import { Diff } from "../../parts/Diff";
 import { Heading } from "../../parts/Editable";
 import { Loaded, Notice } from "../../parts/Loaded";
@@ -68,10 +69,7 @@ export function History({ selection }: { selection: Selection }): JSX.Element {
   const [limit, setLimit] = useState(pageSize);
   // One more than is shown, for the diff of the last one.
   const live = useLive<Change[]>(`${keyPath(name, "kv-history")}?limit=${limit + 1}${isFolder ? "&recurse" : ""}`);
-  const tokens = useLive<ACLToken[]>(hasACLs ? "/v1/acl/tokens" : undefined, "rarely").value;
   const mayWrite = useMayWrite(["key", name]);
-  const author = (accessor?: string) =>
-    accessor && `by ${tokens?.find((one) => one.AccessorID === accessor)?.Description || accessor}`;
   return (
     <>
       <Heading title={`History of ${name || "all keys"}`} back={selectionPage(selection)} />
@@ -79,7 +77,7 @@ export function History({ selection }: { selection: Selection }): JSX.Element {
         {(changes) =>
           !changes?.length ? (
             <Notice title="No changes are kept">
-              Servers keep them for 15 minutes, and longer under the prefixes in <code>kv_history</code>.
+              Servers keep changes for 15 minutes, and longer under the prefixes in <code>kv_history</code>.
             </Notice>
           ) : (
             <>
@@ -100,12 +98,11 @@ export function History({ selection }: { selection: Selection }): JSX.Element {
                           )}
                         </strong>
                         <span className="muted">
-                          {dotted(
-                            author(change.AccessorID),
-                            causes[change.Cause ?? ""],
-                            change.PurgedBy && `purged ${author(change.PurgedBy)}`,
-                            `index ${change.Index}`,
-                          )}
+                          {change.AccessorID && <Author accessor={change.AccessorID} />}
+                          {change.AccessorID && " · "}
+                          {dotted(causes[change.Cause ?? ""], `index ${change.Index}`)}
+                          {change.PurgedBy && " · purged "}
+                          {change.PurgedBy && <Author accessor={change.PurgedBy} />}
                         </span>
                       </div>
                       {isKnown ? (

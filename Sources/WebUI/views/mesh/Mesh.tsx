@@ -15,13 +15,16 @@ import { ServiceStatus } from "../services/ServiceStatus";
 import { instanceRights, useServices } from "../services/Services";
 import { CallPage } from "./Call";
 import {
+  arrowLabel,
   arrowPage,
   deciding,
   elsewhere,
+  isAudited,
   otherScopesNote,
   upstreamName,
   upstreamPage,
   upstreamsOf,
+  useAuditsDefaultDeny,
   verdictOf,
 } from "./calls";
 import { useLacksSidecar } from "./reach";
@@ -38,6 +41,7 @@ function MeshGraph(): JSX.Element {
   const services = new Map(useServices(trouble).value?.map((service) => [service.Name, service]));
   const traffic = useCallTraffic();
   const lacksSidecar = useLacksSidecar();
+  const auditsDefaultDeny = useAuditsDefaultDeny();
   const [[search], [onlyTrouble]] = [useParameter("filter"), useParameter("unhealthy")];
   // A hidden intention might be the one that decides.
   const known = intentions.value && !intentions.isFiltered && missing?.length === 0 ? intentions.value : undefined;
@@ -55,7 +59,7 @@ function MeshGraph(): JSX.Element {
       const place = elsewhere(upstream);
       const verdict =
         known && !place
-          ? verdictOf(deciding(concerning(caller.Name), caller.Name, upstream.DestinationName))
+          ? verdictOf(deciding(concerning(caller.Name), caller.Name, upstream.DestinationName), auditsDefaultDeny)
           : undefined;
       return {
         source: caller.Name,
@@ -64,6 +68,7 @@ function MeshGraph(): JSX.Element {
         verdict,
         hasTrouble:
           verdict === "denied" ||
+          verdict === "would be denied" ||
           (!place && (isIll(upstream.DestinationName) || lacksSidecar(upstream.DestinationName))),
       };
     }),
@@ -96,15 +101,27 @@ function MeshGraph(): JSX.Element {
       from: source,
       to,
       isBroken: !!fault,
+      isAudited: isAudited(verdict),
       link: arrowPage(source, upstream),
-      lines: [fault ?? verdict ?? "calls", ...traffic.between(source, upstream.DestinationName).slice(0, 1)],
+      lines: [
+        fault ?? (verdict ? arrowLabel(verdict) : "calls"),
+        ...traffic.between(source, upstream.DestinationName).slice(0, 1),
+      ],
     };
   });
   const denied = calls.filter(({ verdict }) => verdict === "denied").length;
+  const audited = calls.filter(({ verdict }) => isAudited(verdict)).length;
   return (
     <Page
       title="Mesh"
-      summary={live.value && dotted(inNamespace(count(calls.length, "connection")), denied && `${denied} denied`)}
+      summary={
+        live.value &&
+        dotted(
+          inNamespace(count(calls.length, "connection")),
+          denied && `${denied} denied`,
+          audited && `${audited} in audit mode`,
+        )
+      }
     >
       <div className="bar">
         <SearchField label="connections" />
@@ -123,7 +140,7 @@ function MeshGraph(): JSX.Element {
       </Loaded>
       {found.length > arrowsMax && (
         <p className="muted">
-          {count(found.length - arrowsMax, "more connection")} not drawn. Search for a service to see its own.
+          {count(found.length - arrowsMax, "more connection")} not drawn. Search for a service to see its connections.
         </p>
       )}
       {hasNamespaces && <p className="muted">{otherScopesNote}</p>}

@@ -2,7 +2,7 @@ import { hasNamespaces, url } from "../../data/agent";
 import { healthOf, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Instance } from "../../data/records";
-import { UINeighbor, UITopology, Upstream } from "../../data/schema";
+import { Intention, UINeighbor, UITopology, Upstream } from "../../data/schema";
 import { count, dotted } from "../../data/text";
 import { useTrouble } from "../../data/trouble";
 import { Arrow, Box, Graph } from "../../parts/Graph";
@@ -11,11 +11,23 @@ import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { intentionPage, testPage } from "../intentions/intention";
 import { ServiceStatus } from "../services/ServiceStatus";
-import { arrowPage, callPage, elsewhere, otherScopesNote, upstreamName, upstreamPage } from "./calls";
+import {
+  arrowLabel,
+  arrowPage,
+  callPage,
+  deciding,
+  elsewhere,
+  isAudited,
+  otherScopesNote,
+  upstreamName,
+  upstreamPage,
+  useAuditsDefaultDeny,
+  verdictOf,
+} from "./calls";
 import { useLacksSidecar } from "./reach";
 import { useCallTraffic } from "./traffic";
 
-/** More on one side are no picture any more. */
+/** With more services on one side, the drawing is unreadable. */
 const sideMax = 40;
 
 /** The registered upstreams that the agent's topology leaves out: those without instances here. */
@@ -39,6 +51,16 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
   const traffic = useCallTraffic(name);
   const trouble = useTrouble();
   const isUnreachable = useLacksSidecar();
+  const auditsDefaultDeny = useAuditsDefaultDeny();
+  // The topology reports calls in audit mode as allowed, so only the intentions can tell them apart.
+  const intentions = useLive<Intention[]>("/v1/connect/intentions?stale", "seldom");
+  const auditVerdict = (source: string, destination: string) => {
+    if (!intentions.value) return undefined;
+    const found = deciding(intentions.value, source, destination);
+    // A hidden intention might be the one that decides.
+    const verdict = verdictOf(found, auditsDefaultDeny && (!!found || !intentions.isFiltered));
+    return isAudited(verdict) ? verdict : undefined;
+  };
   const boxes: Box[] = [
     {
       id: "",
@@ -77,7 +99,9 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
           : "instances";
       const isDenied = !Allowed && !HasPermissions;
       const lacksSidecar = side === "Upstreams" && isUnreachable(other.Name);
-      const verdict = isDenied ? "✕ denied" : lacksSidecar ? "✕ no sidecar" : HasPermissions ? "by request" : "allowed";
+      const verdict = isDenied
+        ? "denied"
+        : (auditVerdict(source, destination) ?? (HasPermissions ? "by request" : "allowed"));
       const denial = HasExact
         ? intentionPage({ SourceName: source, DestinationName: destination })
         : testPage(source, destination);
@@ -97,8 +121,12 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
         from,
         to,
         isBroken: isDenied || lacksSidecar,
+        isAudited: isAudited(verdict),
         link: isDenied ? denial : callPage(source, destination),
-        lines: [verdict, ...traffic.between(source, destination)],
+        lines: [
+          lacksSidecar && !isDenied ? "✕ no sidecar" : arrowLabel(verdict),
+          ...traffic.between(source, destination),
+        ],
       });
     }
   }

@@ -1,11 +1,12 @@
 // Who calls whom, from what proxies register and what intentions allow.
 
 import { agent, datacenter, hasNamespaces, isOtherPartition, namespace, qualified } from "../../data/agent";
+import { useLive } from "../../data/live";
 import { destinationOf, sourceOf } from "../../data/records";
 import { Intention, MeshCaller, Upstream } from "../../data/schema";
 import { page, pageIn } from "../../shell/route";
 
-export type Verdict = "allowed" | "denied" | "by request";
+export type Verdict = "allowed" | "denied" | "by request" | "would be denied" | "by request, audited";
 
 /** A typed name, such as `default/shop/web`, as the current namespace writes it. */
 function relative(label: string): string {
@@ -29,9 +30,28 @@ export function deciding(intentions: Intention[], source: string, destination: s
   );
 }
 
-export function verdictOf(intention?: Intention): Verdict {
-  if (intention?.Permissions?.length) return "by request";
-  return (intention?.Action ?? agent.intentions) === "allow" ? "allowed" : "denied";
+/** Whether default deny is in audit mode. */
+export function useAuditsDefaultDeny(): boolean {
+  const path = agent.intentions === "allow" ? "/v1/config/mesh/mesh?stale&ns=default" : undefined;
+  return !!useLive<{ AuditDefaultDeny?: boolean }>(path, "seldom").value?.AuditDefaultDeny;
+}
+
+/** `intention` is the one that decides the call, if any does. */
+export function verdictOf(intention: Intention | undefined, auditsDefaultDeny: boolean): Verdict {
+  if (intention?.Permissions?.length) {
+    const audits = auditsDefaultDeny || [intention, ...intention.Permissions].some(({ AuditDeny }) => AuditDeny);
+    return audits ? "by request, audited" : "by request";
+  }
+  if ((intention?.Action ?? agent.intentions) !== "allow") return "denied";
+  return (intention ? intention.AuditDeny : auditsDefaultDeny) ? "would be denied" : "allowed";
+}
+
+/** Whether a denial in audit mode lets the call, or some of its requests, pass. */
+export const isAudited = (verdict?: Verdict): boolean =>
+  verdict === "would be denied" || verdict === "by request, audited";
+
+export function arrowLabel(verdict: Verdict): string {
+  return verdict === "denied" ? "✕ denied" : isAudited(verdict) ? `▲ ${verdict}` : verdict;
 }
 
 /** Where an upstream is that is not a service of this datacenter and namespace. */
@@ -101,4 +121,4 @@ export const arrowPage = (source: string, upstream: Upstream): string | undefine
     : callPage(source, upstreamName(upstream));
 
 export const otherScopesNote =
-  "Callers in other namespaces and partitions are not drawn. For the verdict on a call to one of their services, follow its arrow.";
+  "Callers in other namespaces and partitions are not drawn. To see whether a call to a service there is allowed, follow its arrow.";

@@ -8,7 +8,7 @@ import { Loaded } from "../../parts/Loaded";
 import { Page, Split } from "../../parts/Page";
 import { SearchedList } from "../../parts/SearchedList";
 import { listQuery, page } from "../../shell/route";
-import { holdings, Tenant } from "./budget";
+import { holdings, QuotaStatus, Tenant } from "./budget";
 import { namespaceDraft, namespaceKind, namespaceRight, readNamespace } from "./namespace";
 import { partitionDraft, partitionKind, readPartition } from "./partition";
 
@@ -24,7 +24,7 @@ export function Namespaces({ path: [name] }: { path: string[] }): JSX.Element {
       read={readNamespace}
       right={namespaceRight()}
       name={name}
-      empty="Each team has its own services, keys, tokens and mesh rules in one."
+      empty="A namespace gives a team its own services, keys, tokens and mesh rules."
     />
   );
 }
@@ -38,7 +38,7 @@ export function Partitions({ path: [name] }: { path: string[] }): JSX.Element {
       read={readPartition}
       right={["operator"]}
       name={name}
-      empty="Each network has its own nodes, namespaces and administrators in one."
+      empty="A partition gives a network its own nodes, namespaces and administrators."
     />
   );
 }
@@ -48,9 +48,9 @@ interface Props<Stored, Draft> {
   kind: Kind<Stored, Draft>;
   blank: Draft;
   read(name: string): Call;
-  /** What it takes to create one. */
+  /** The permission that creating a namespace or partition needs. */
   right: Right;
-  /** Of the open one. */
+  /** The name of the open namespace or partition. */
   name?: string;
   empty: string;
 }
@@ -88,6 +88,7 @@ function Tenants<Stored extends Tenant, Draft>(props: Props<Stored, Draft>): JSX
               row={(one) => ({
                 to: page(plural, one.Name) + listQuery(),
                 name: one.Name,
+                state: <QuotaStatus of={one} />,
                 detail: one.DeletedAt ? "being deleted" : one.Description,
                 aside: holdings(one),
                 version: one.ModifyIndex,

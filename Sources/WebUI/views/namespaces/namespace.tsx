@@ -94,16 +94,19 @@ export const namespaceKind: Kind<Namespace, Draft> = {
         <Field label="Default policies" value={draft.policies} set={(policies) => set({ policies })} />
         <Field label="Default roles" value={draft.roles} set={(roles) => set({ roles })} />
       </div>
-      <p className="muted">Names from the default namespace. They decide where a token’s own rules say nothing.</p>
+      <p className="muted">
+        These policies and roles come from the default namespace. They apply wherever a token’s own rules do not.
+      </p>
       {(draft.name !== "default" || partition.value !== "default") && (
         <BudgetFields budget={draft.budget} set={(budget) => set({ budget })} />
       )}
     </>
   ),
+  asksForName: true,
   Dependents: ({ stored }) => (
     <>
-      Everything in it is deleted: its tokens and config entries{stored.Usage && `, ${holdings(stored)}`}. This cannot
-      be undone.
+      Everything in it is deleted: its tokens and config entries{stored.Usage && `, ${holdings(stored)}`}. Only a
+      snapshot can bring it back.
     </>
   ),
 };

@@ -43,7 +43,9 @@ export const partitionKind: Kind<Partition, Draft> = {
   protection: ({ DeletedAt }) => DeletedAt && `Being deleted since ${moment(DeletedAt)}.`,
   async review(draft, over) {
     if (!draft && over?.Name === "default") throw new Error("The default partition cannot be deleted.");
-    return over && !over.DisableGossip && draft?.gossip === "disabled" ? ["Its client agents lose their servers."] : [];
+    return over && !over.DisableGossip && draft?.gossip === "disabled"
+      ? ["The client agents of this partition will no longer reach the servers."]
+      : [];
   },
   save: (draft) => ({
     method: "PUT",
@@ -81,10 +83,11 @@ export const partitionKind: Kind<Partition, Draft> = {
       )}
     </>
   ),
+  asksForName: true,
   Dependents: ({ stored }) => (
     <>
       Everything in it is deleted: its nodes, namespaces, peerings and tokens{stored.Usage && `, ${holdings(stored)}`}.
-      This cannot be undone.
+      Only a snapshot can bring it back.
     </>
   ),
 };

@@ -68,7 +68,11 @@ function RoundTrips({ name }: { name: string }): JSX.Element {
         items={times}
         id={([node]) => node}
         reorders
-        empty={<Notice title="No round-trip times">Agents estimate them by gossip, once there are two of them.</Notice>}
+        empty={
+          <Notice title="No round-trip times">
+            Agents estimate round-trip times by gossip, which needs at least two agents.
+          </Notice>
+        }
         row={([node, time]) => ({ to: page("nodes", node, "round-trip-time"), name: node, state: milliseconds(time) })}
       />
     </>

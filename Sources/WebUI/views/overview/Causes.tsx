@@ -1,10 +1,11 @@
 import { Cause } from "../../data/causes";
 import { reason } from "../../data/health";
 import { ServiceSummary } from "../../data/records";
-import { count, dotted, hostPort, listed, since } from "../../data/text";
+import { count, dotted, duration, hostPort, listed, since } from "../../data/text";
 import { healthWords, Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { checkPage, instancePage } from "../services/links";
+import { JustBefore } from "./JustBefore";
 
 const shownMax = 30;
 
@@ -40,35 +41,40 @@ function target({ scope, problem, casualties }: Cause, sizes: Map<string, number
   return dotted(gone.length && `no instance left of ${listed(gone)}`, reduced.length && `affects ${listed(reduced)}`);
 }
 
+const age = (time?: string) => time && `${since(time)} (${duration(Date.now() - Date.parse(time))})`;
+
 function link({ scope, name, problem, casualties }: Cause): string {
   return scope === "node"
     ? checkPage(problem.Check)
     : instancePage(name, problem.Check.Node, casualties[0].instance.ID);
 }
 
-/** `sizes` has the number of instances by service. */
+/** `sizes` has the number of instances by service. The first `explained` causes also show what changed before them. */
 export function Causes({
   label,
   causes,
   sizes,
+  explained = 0,
 }: {
   label: string;
   causes: Cause[];
   sizes: Map<string, number>;
+  explained?: number;
 }): JSX.Element {
   return (
     <>
       <ul className="causes" aria-label={label}>
-        {causes.slice(0, shownMax).map((cause) => (
+        {causes.slice(0, shownMax).map((cause, place) => (
           <li key={`${cause.scope} ${cause.health} ${cause.name}`}>
             <a className="cause" href={link(cause)}>
               <span>
                 <Status health={cause.health}>{headline(cause, sizes)}</Status>{" "}
-                <span className="muted">{since(cause.problem.Since)}</span>
+                <span className="muted">{age(cause.problem.Since)}</span>
               </span>
               <span>{reason(cause.problem.Check)}</span>
               <span className="muted">{target(cause, sizes)}</span>
             </a>
+            {place < explained && <JustBefore key={cause.problem.Since} cause={cause} />}
           </li>
         ))}
       </ul>

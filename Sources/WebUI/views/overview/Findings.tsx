@@ -8,7 +8,7 @@ import { count } from "../../data/text";
 import { Status } from "../../parts/Status";
 
 export interface Examination {
-  /** Those that do not pass, the worst first. */
+  /** The findings that do not pass, the worst first. */
   findings: Finding[];
   /** What could not be examined, and why. */
   gaps: string[];

@@ -9,7 +9,6 @@ import { CatalogNode, HealthProblem } from "../../data/schema";
 import { useStore } from "../../data/store";
 import { count, dotted, hostPort, listed } from "../../data/text";
 import { useTrouble } from "../../data/trouble";
-import { List } from "../../parts/List";
 import { Loaded } from "../../parts/Loaded";
 import { OtherNamespaces, useElsewhere } from "../../parts/OtherNamespaces";
 import { Page, Section } from "../../parts/Page";
@@ -18,8 +17,11 @@ import { healthWords, Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { instanceRights, useServices } from "../services/Services";
 import { Causes, headline, instanceCounts } from "./Causes";
-import { useChanges } from "./changes";
 import { Findings, useExamination } from "./Findings";
+import { RecentChanges } from "./RecentChanges";
+
+/** Each explained cause takes four requests, so only the worst ones show what changed before them. */
+const causesExplained = 3;
 
 function Tally({ title, to, states }: { title: string; to: string; states?: Health[] }): JSX.Element {
   const ill = (["critical", "warning", "maintenance"] as const).map((health) => ({
@@ -83,19 +85,6 @@ export function Overview(): JSX.Element {
   const isKnown = examination.isKnown && elsewhere.isKnown;
   const missing = useMissing("read", instanceRights);
   const [isLeaderless, isGone] = [!!useStore(leaderlessSince), !!useStore(outage)];
-  const states = useMemo(
-    () =>
-      new Map(
-        trouble.isKnown
-          ? services.value?.map((service) => [
-              service.Name,
-              { health: trouble.ofService(service).health, instances: service.InstanceCount },
-            ])
-          : [],
-      ),
-    [services.value, trouble],
-  );
-  const changes = useChanges(states);
   const causes = useMemo(() => causesOf(trouble.problems), [trouble]);
   const sizes = useMemo(() => instanceCounts(services.value ?? []), [services.value]);
   const [planned, failures] = [
@@ -117,64 +106,59 @@ export function Overview(): JSX.Element {
   };
   return (
     <Page title="Overview" call={{ path: "/v1/operator/diagnose", cli: ["operator diagnose"] }} summary={summary()}>
-      {findings.length > 0 && <Findings findings={findings} />}
-      {failures.length > 0 && (
-        <Section title="Needs attention">
-          <Causes label="causes" causes={failures} sizes={sizes} />
-        </Section>
-      )}
-      <OtherNamespaces of={elsewhere} path={["overview"]} />
-      <div className="tallies">
-        <Tally
-          title={inNamespace("Services")}
-          to={page("services")}
-          states={services.value?.map((service) => trouble.ofService(service).health)}
-        />
-        <Tally
-          title="Nodes"
-          to={page("nodes")}
-          states={trouble.isKnown ? nodes?.map((node) => checkHealth(trouble.ofNode(node.Node)?.Check)) : undefined}
-        />
-        <ServerTally nodes={nodes} />
+      <div className={findings.length || failures.length ? "columns" : "stack"}>
+        <div className="stack">
+          {findings.length > 0 && (
+            <Section title="Diagnosis">
+              <Findings findings={findings} />
+            </Section>
+          )}
+          {failures.length > 0 && (
+            <Section title="Needs attention">
+              <Causes label="causes" causes={failures} sizes={sizes} explained={causesExplained} />
+            </Section>
+          )}
+          <OtherNamespaces of={elsewhere} path={["overview"]} />
+          <Loaded live={services}>
+            {(all) =>
+              !all?.length && !causes.length ? (
+                <Empty label="services" needs={instanceRights} />
+              ) : (
+                !failures.length && (
+                  <p className="muted">
+                    {!trouble.isKnown
+                      ? "Loading…"
+                      : isLeaderless
+                        ? "No check had failed when there was still a leader."
+                        : `${inNamespace("No check fails")}.`}
+                  </p>
+                )
+              )
+            }
+          </Loaded>
+          {planned.length > 0 && (
+            <Section title="In maintenance">
+              <Causes label="maintenance" causes={planned} sizes={sizes} />
+            </Section>
+          )}
+        </div>
+        <div className="stack">
+          <div className="tallies">
+            <Tally
+              title={inNamespace("Services")}
+              to={page("services")}
+              states={services.value?.map((service) => trouble.ofService(service).health)}
+            />
+            <Tally
+              title="Nodes"
+              to={page("nodes")}
+              states={trouble.isKnown ? nodes?.map((node) => checkHealth(trouble.ofNode(node.Node)?.Check)) : undefined}
+            />
+            <ServerTally nodes={nodes} />
+          </div>
+          <RecentChanges />
+        </div>
       </div>
-      <Loaded live={services}>
-        {(all) =>
-          !all?.length && !causes.length ? (
-            <Empty label="services" needs={instanceRights} />
-          ) : (
-            <>
-              {!failures.length && (
-                <p className="muted">
-                  {!trouble.isKnown
-                    ? "Loading…"
-                    : isLeaderless
-                      ? "No check had failed when there was still a leader."
-                      : `${inNamespace("No check fails")}.`}
-                </p>
-              )}
-              {planned.length > 0 && (
-                <Section title="In maintenance">
-                  <Causes label="maintenance" causes={planned} sizes={sizes} />
-                </Section>
-              )}
-              <Section title="Recent changes">
-                <List
-                  label="changes"
-                  items={changes}
-                  id={({ name, time }) => `${time.getTime()} ${name}`}
-                  empty={<p className="muted">No service has changed since you opened this page.</p>}
-                  row={({ name, what, time }) => ({
-                    to: page("services", name),
-                    name,
-                    state: <span className="muted">{time.toLocaleTimeString()}</span>,
-                    detail: what,
-                  })}
-                />
-              </Section>
-            </>
-          )
-        }
-      </Loaded>
       {gaps.map((gap) => (
         <p key={gap} className="muted">
           {gap}

@@ -163,7 +163,7 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
               health={health}
               empty={
                 <>
-                  Begin one here, or with <code>consul peering generate-token -name=NAME</code>
+                  Create a peering here, or with <code>consul peering generate-token -name=NAME</code>
                 </>
               }
               row={(peering) => {

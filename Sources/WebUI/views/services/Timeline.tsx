@@ -3,81 +3,92 @@ import { url } from "../../data/agent";
 import { useLive } from "../../data/live";
 import { Instance } from "../../data/records";
 import { CatalogChange } from "../../data/schema";
-import { clock, count, dotted } from "../../data/text";
+import { clock, count, dotted, duration, exactClock } from "../../data/text";
 import { Loaded, Notice } from "../../parts/Loaded";
 import { Section } from "../../parts/Page";
-import { Period, Strip, stripsOf, timeOf } from "./strips";
+import { healthWords } from "../../parts/Status";
+import { Attribution, ChangeList } from "../changes/ChangeList";
+import { ofCatalog, timeOf } from "../changes/changes";
+import { justBeforeMinutes, useChangesBefore } from "../changes/histories";
+import { instancePage } from "./links";
+import { Period, Span, Strip, stripsOf, ticksOf } from "./strips";
 
 const changesMax = 1000;
 const stripsMax = 50;
-/** Of each kind, among what changed just before. */
-const precedingMax = 5;
 
-const causes: Record<string, string> = {
-  agent: "from its agent",
-  gossip: "seen by gossip",
-  replication: "from the primary datacenter",
-  maintenance: "central maintenance",
-  session: "a session ended",
-};
+const periodWords: Record<Period["health"], string> = { ...healthWords, absent: "not registered" };
+const percent = (milliseconds: number, { from, to }: Span) => `${(100 * milliseconds) / Math.max(to - from, 1)}%`;
 
-function summary({ Operation, Service, Check, PreviousStatus, EntryKind, EntryName, NodeName }: CatalogChange): string {
-  const done = Operation === "update" ? "changed" : `${Operation}ed`;
-  if (EntryKind) return `${EntryKind} ${EntryName} ${Operation === "deregister" ? "deleted" : "written"}`;
-  if (Service) return `${Service.ID} on ${NodeName} ${done}`;
-  if (!Check) return `node ${NodeName} ${done}`;
-  return `${Check.Name || Check.CheckID} on ${NodeName}: ${PreviousStatus ? `${PreviousStatus} → ${Check.Status}` : done}`;
-}
-
-interface KeyChange {
-  Index: number;
-  Key: string;
-  Operation: "set" | "delete";
-  Time?: string;
-  AccessorID?: string;
-}
-
-/** One change, with the last writes of keys, config entries and intentions before it. */
-function Circumstances({ change, entries }: { change: CatalogChange; entries: CatalogChange[] }): JSX.Element {
-  const keys = useLive<KeyChange[]>(`/v1/kv-history/?recurse&before=${change.Index}&limit=${precedingMax}`, "rarely");
-  const preceding = [
-    ...entries
-      .filter(({ Index }) => Index < change.Index)
-      .slice(0, precedingMax)
-      .map((entry) => ({ ...entry, text: summary(entry) })),
-    ...(keys.value ?? [])
-      .slice(0, precedingMax)
-      .map((key) => ({ ...key, text: `key ${key.Key} ${key.Operation === "set" ? "written" : "deleted"}` })),
-  ].sort((a, b) => b.Index - a.Index);
+/** One change, with what was written shortly before it. */
+function Circumstances({ service, of }: { service: string; of: CatalogChange }): JSX.Element {
+  const change = ofCatalog(of);
+  const { latest, gaps } = useChangesBefore(change, { service });
   return (
-    <Section title={summary(change)}>
+    <Section title={`At ${exactClock(change.time)}, ${change.subject}: ${change.action}`}>
       <p className="muted">
-        {dotted(
-          change.Time && clock(change.Time),
-          causes[change.Cause ?? ""],
-          change.AccessorID && `token ${change.AccessorID}`,
-        )}
+        <Attribution change={change} />
       </p>
-      {change.Check?.Output && <pre tabIndex={0}>{change.Check.Output}</pre>}
-      <p>
-        {preceding.length ? "Changed just before:" : "The history has no earlier change of a key or a config entry."}
-      </p>
-      <ul>
-        {preceding.map(({ Index, Time, AccessorID, text }) => (
-          <li key={`${Index} ${text}`}>
-            {text} <span className="muted">{dotted(Time && clock(Time), AccessorID && `token ${AccessorID}`)}</span>
-          </li>
-        ))}
-      </ul>
+      {of.Check?.Output && <pre tabIndex={0}>{of.Check.Output}</pre>}
+      {latest && (
+        <>
+          <p>
+            {latest.length
+              ? "Changed just before:"
+              : `The history has no other change in the ${justBeforeMinutes} minutes before.`}
+          </p>
+          <ChangeList label="earlier changes" changes={latest} shownAtFirst={8} before={change.time} />
+        </>
+      )}
+      {gaps.map((gap) => (
+        <p key={gap} className="muted">
+          {gap}
+        </p>
+      ))}
     </Section>
   );
 }
 
-function StripRow({ strip, choose }: { strip: Strip; choose(change: CatalogChange): void }): JSX.Element {
+function Axis({ span }: { span: Span }): JSX.Element {
+  const { times, hasSeconds } = ticksOf(span);
+  return (
+    <div className="axis muted" aria-hidden>
+      {times.map((time) => (
+        <span key={time} style={{ left: percent(time - span.from, span) }}>
+          {hasSeconds ? exactClock(time) : clock(new Date(time))}
+        </span>
+      ))}
+    </div>
+  );
+}
+
+function Legend(): JSX.Element {
+  return (
+    <ul className="bar legend muted" aria-label="Legend">
+      {Object.entries(periodWords).map(([health, word]) => (
+        <li key={health}>
+          <span className={`period ${health}`} /> {word}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+interface StripRowProps {
+  service: string;
+  strip: Strip;
+  span: Span;
+  chosen: CatalogChange;
+  choose(change: CatalogChange): void;
+}
+
+function StripRow({ service, strip, span, chosen, choose }: StripRowProps): JSX.Element {
   const part = ({ from, to, health, change }: Period) => {
-    const shape = { className: `period ${health}`, style: { flexGrow: Math.max(to - from, 1) } };
-    if (!change) return <span key="first" {...shape} title={health} />;
-    const label = `${health} at ${clock(new Date(from))}`;
+    const shape = {
+      className: `period ${health}`,
+      style: { "--from": percent(from - span.from, span), width: percent(to - from, span) },
+    };
+    if (!change) return to > from && <span key="first" {...shape} title={periodWords[health]} />;
+    const label = `${periodWords[health]} from ${exactClock(from)}, for ${duration(to - from)}`;
     return (
       <button
         key={change.Index}
@@ -85,14 +96,17 @@ function StripRow({ strip, choose }: { strip: Strip; choose(change: CatalogChang
         {...shape}
         title={label}
         aria-label={label}
+        aria-current={(change.Index === chosen.Index && change.NodeName === chosen.NodeName) || undefined}
         onClick={() => choose(change)}
       />
     );
   };
+  const isGone = strip.periods[strip.periods.length - 1].health === "absent";
   return (
     <li>
       <span>
-        {strip.id} <span className="muted">{dotted(strip.node, count(strip.periods.length - 1, "change"))}</span>
+        {isGone ? strip.id : <a href={instancePage(service, strip.node, strip.id)}>{strip.id}</a>}{" "}
+        <span className="muted">{dotted(`on ${strip.node}`, count(strip.periods.length - 1, "change"))}</span>
       </span>
       <div className="strip">{strip.periods.map(part)}</div>
     </li>
@@ -101,30 +115,31 @@ function StripRow({ strip, choose }: { strip: Strip; choose(change: CatalogChang
 
 /** A strip for each instance, which shows at a glance what has flapped. */
 export function Timeline({ name, instances }: { name: string; instances: Instance[] }): JSX.Element {
-  const live = useLive<CatalogChange[]>(
-    url`/v1/catalog/history?service=${name}&config-entries&limit=${changesMax}&stale`,
-  );
+  const live = useLive<CatalogChange[]>(url`/v1/catalog/history?service=${name}&limit=${changesMax}&stale`);
   const [chosen, choose] = useState<CatalogChange>();
-  const content = (all: CatalogChange[] | null) => {
-    const changes = (all ?? []).filter(({ EntryKind }) => !EntryKind);
-    if (!changes.length)
-      return <Notice title="No changes">Nothing has happened to it as far as the history reaches.</Notice>;
+  const content = (changes: CatalogChange[] | null) => {
+    if (!changes?.length)
+      return <Notice title="No changes">The servers’ history has no changes of this service.</Notice>;
     // The browser's clock may be behind that of the servers.
-    const end = Math.max(Date.now(), timeOf(changes[0]));
-    const start = timeOf(changes[changes.length - 1]);
-    const strips = stripsOf(instances, changes, start, end);
+    const span = { from: timeOf(changes[changes.length - 1]), to: Math.max(Date.now(), timeOf(changes[0])) };
+    const strips = stripsOf(instances, changes, span.from, span.to);
+    const shown = chosen ?? changes[0];
     return (
       <>
-        <p className="muted">From {clock(new Date(start))} until now. Choose a part of a strip to see how it began.</p>
+        <p className="muted">
+          The health of each instance from {exactClock(span.from)} until now. Select a period to see how it began.
+        </p>
+        <Legend />
+        <Axis span={span} />
         <ul className="strips">
           {strips.slice(0, stripsMax).map((strip) => (
-            <StripRow key={`${strip.node}/${strip.id}`} strip={strip} choose={choose} />
+            <StripRow key={`${strip.node}/${strip.id}`} {...{ service: name, strip, span, chosen: shown, choose }} />
           ))}
         </ul>
         {strips.length > stripsMax && (
           <p className="muted">{count(strips.length - stripsMax, "instance")} with fewer changes are not shown.</p>
         )}
-        <Circumstances change={chosen ?? changes[0]} entries={(all ?? []).filter(({ EntryKind }) => EntryKind)} />
+        <Circumstances service={name} of={shown} />
       </>
     );
   };

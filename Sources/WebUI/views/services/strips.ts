@@ -1,14 +1,18 @@
 import { checkHealth, healthOf } from "../../data/health";
 import { Instance } from "../../data/records";
 import { CatalogChange, HealthCheck } from "../../data/schema";
+import { timeOf } from "../changes/changes";
 
-/** A time in which an instance had one health. */
-export interface Period {
-  /** In milliseconds since 1970, like the next. */
+/** Both ends are in milliseconds since 1970. */
+export interface Span {
   from: number;
   to: number;
+}
+
+/** A time in which the health of an instance stayed the same. */
+export interface Period extends Span {
   health: ReturnType<typeof checkHealth> | "absent";
-  /** What it began with; nothing for the first one. */
+  /** The change with which the period began. The first period has none. */
   change?: CatalogChange;
 }
 
@@ -19,7 +23,21 @@ export interface Strip {
   periods: Period[];
 }
 
-export const timeOf = (change: CatalogChange): number => new Date(change.Time ?? 0).getTime();
+/** The distances between the labels of an axis, in seconds. */
+const tickSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400];
+/** As many labels as fit on a phone. */
+const ticksMax = 4;
+
+/** Round local times for the labels of an axis. The right edge has none, so that no label is cut off. */
+export function ticksOf({ from, to }: Span): { times: number[]; hasSeconds: boolean } {
+  const least = (to - from) / 1000 / ticksMax;
+  const step = 1000 * (tickSteps.find((seconds) => seconds >= least) ?? Math.ceil(least / 86400) * 86400);
+  const offset = new Date(from).getTimezoneOffset() * 60000;
+  const times: number[] = [];
+  const last = to - (to - from) * 0.2;
+  for (let time = Math.ceil((from - offset) / step) * step + offset; time <= last; time += step) times.push(time);
+  return { times, hasSeconds: step < 60000 };
+}
 
 /** The state of one instance, from which its changes are undone one by one. */
 class Past {
