@@ -89,6 +89,7 @@ package final class ServerNode: Sendable {
   let hasCaughtUp = Latch()
   package let comparedState: ComparedState
   package let comparer: StateComparer
+  private let featureScanner: FeatureScanner
   package let limiter: RequestLimiter
   package let throttles: ThrottleEnforcer
   package let callers = CallerSamples()
@@ -151,10 +152,11 @@ package final class ServerNode: Sendable {
     let comparedState = ComparedState(settings.comparison, logger: settings.logger)
     self.comparedState = comparedState
     comparer = StateComparer(comparedState, settings.comparison, members: members, logger: settings.logger)
+    featureScanner = FeatureScanner(store: store)
     let leaderTasks = LeaderTasks(
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
       holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters },
-      comparer: comparer, releases: members.releases)
+      comparer: comparer, scanner: featureScanner, releases: members.releases)
     let memberReconciler = MemberReconciler(settings: settings, store: store, members: members, loop: loop) {
       proposals.propose($0)
     }
@@ -208,6 +210,7 @@ package final class ServerNode: Sendable {
     watchdog.start(raft, on: loop)
     serverTasks.start(on: loop)
     comparer.start(raft, on: loop)
+    featureScanner.start(raft)
   }
 
   /// Nil if cluster peering is disabled.
@@ -255,6 +258,7 @@ package final class ServerNode: Sendable {
     leaderLogger.stop()
     watchdog.stop()
     comparer.stop()
+    featureScanner.stop()
   }
 
   /// Stops Raft. All acknowledged writes are on disk.

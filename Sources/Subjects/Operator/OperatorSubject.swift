@@ -10,7 +10,7 @@ package import ProconsulTelemetry
 package enum OperatorSubject: Subject {
   package static let commands: [any LogCommand.Type] = [AutopilotSetConfigRequest.self]
   package static let queries: [any ReadQuery.Type] = [AutopilotGetConfiguration.self]
-  package static let writes: [any WriteRequest.Type] = [AutopilotSetConfiguration.self]
+  package static let writes: [any WriteRequest.Type] = [AutopilotSetConfiguration.self, DowngradeCheck.self]
 
   package static let snapshotSections = [
     SnapshotSection(SnapshotRecord.autopilot, of: AutopilotConfiguration.self, feature: nil) { tables, writer in

@@ -88,6 +88,13 @@ extension Endpoints {
         doc: .init(
           "Checks this agent and its datacenter's servers for problems.", needs: "operator:read", isAddition: true))),
     Endpoint(
+      "/v1/operator/downgrade/check", .essentialReads,
+      Route(
+        .put, serversWrite, in: .datacenter, Operations.checkDowngrade,
+        doc: .init(
+          "Lists the features in the state and the Raft log that the earlier release `to` does not support.",
+          needs: "operator:write", parameters: ["to"], isAddition: true))),
+    Endpoint(
       "/v1/operator/usage", [.consistency, .metaOnFailure, .essentialReads],
       Route(
         .get, serversRead, in: .datacenter, Operations.usage,
@@ -124,6 +131,12 @@ enum Operations {
     exchange.respond(api.control.diagnose(token: exchange.token, on: exchange.loop)) { diagnosis in
       exchange.json { diagnosis.encodeJSON(&$0) }
     }
+  }
+
+  static func checkDowngrade(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    var check = DowngradeCheck()
+    check.release = request.query["to"] ?? ""
+    exchange.write(check, datacenter: request.datacenter) { report in exchange.json { report.encodeJSON(&$0) } }
   }
 
   static func requests(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

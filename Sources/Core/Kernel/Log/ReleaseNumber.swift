@@ -21,6 +21,12 @@ package struct ReleaseNumber: Sendable, Hashable, Comparable, CustomStringConver
     self.init(major, minor, patch)
   }
 
+  /// The release of this program.
+  package static let current = ReleaseNumber(Release.productVersion) ?? ReleaseNumber(0, 1)
+
+  /// The first release of the minor version before this one.
+  package var previousMinor: ReleaseNumber { ReleaseNumber(major, max(minor - 1, 0)) }
+
   package var description: String { "\(major).\(minor).\(patch)" }
 
   package static func < (one: Self, other: Self) -> Bool {

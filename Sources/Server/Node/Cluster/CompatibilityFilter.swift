@@ -196,7 +196,7 @@ private final class ExtendedContent: SnapshotContent {
 
 extension LogEntry {
   /// What a server must support to apply this entry.
-  fileprivate var features: [LogFeature] {
+  var features: [LogFeature] {
     // Only KV commands are chunked, and later chunks may start with any byte.
     guard kind == .command, extensions.isEmpty, let first = data.first else { return [] }
     if CommandOrigin.isMark(first) { return [.rulesOfConsul] + features(ofType: first & ~Command.ignoreFlag) }

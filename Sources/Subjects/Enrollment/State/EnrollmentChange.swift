@@ -1,7 +1,7 @@
 import Model
 import ProconsulAuthorization
 import ProconsulBaseSubjects
-import ProconsulKernel
+package import ProconsulKernel
 import ProconsulStore
 
 /// Writes and deletes enrollment records together, or changes nothing if any of them was changed since it was read.
@@ -20,8 +20,7 @@ struct EnrollmentChange: Record, RecordCommand {
     }
   }
 
-  static let commandType = CommandType(
-    56, feature: LogFeature(name: "enrollment", consul: nil, own: ReleaseNumber(0, 4, 2)))
+  static let commandType = CommandType(56, feature: .enrollment)
 
   var entries: [Entry] = []
 
@@ -80,4 +79,8 @@ struct EnrollmentEdit {
     let index = state.systemMetadata(key)?.value.modifyIndex ?? 0
     change.entries.append(.init(key: key, value: Secret(value), expectedIndex: index))
   }
+}
+
+extension LogFeature {
+  package static let enrollment = LogFeature(name: "enrollment", consul: nil, own: ReleaseNumber(0, 4, 2))
 }

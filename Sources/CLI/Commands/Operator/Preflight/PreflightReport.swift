@@ -1,6 +1,6 @@
 import Model
 
-/// Something that an operator has to know before migrating.
+/// Something that an operator has to know before a migration or a downgrade.
 struct PreflightFinding: Equatable {
   /// In the order of the report.
   enum Severity: String, CaseIterable {
@@ -14,7 +14,7 @@ struct PreflightFinding: Equatable {
 
   /// The part of the datacenter.
   enum Area: String {
-    case members, agent, enterprise, peerings, ca, services, queries, kv, acl
+    case members, agent, enterprise, peerings, ca, services, queries, kv, acl, state, log
     case configEntries = "config-entries"
   }
 
@@ -54,6 +54,8 @@ struct PreflightReport {
 
   /// The name of the agent that was asked; empty if the token may not read it.
   var agent = ""
+  /// The release to go back to; nil in a report about a migration from Consul.
+  var downgradeTarget: String?
   /// The datacenters that are federated with this one.
   var otherDatacenters: [String] = []
   /// How many objects were examined in each area.
@@ -119,12 +121,15 @@ struct PreflightReport {
   private var summary: [String] {
     var lines: [String] = []
     if !counts.isEmpty { lines.append("Examined: " + counts.map { "\($0.key) \($0.value)" }.joined(separator: ", ")) }
-    lines.append("Configuration files are not visible through the API: run \"proconsul validate\" on every machine.")
+    let validator = downgradeTarget.map { "the \"proconsul validate\" of \($0)" } ?? "\"proconsul validate\""
+    lines.append("Configuration files are not visible through the API: run \(validator) on every machine.")
     if !otherDatacenters.isEmpty {
       lines.append("Other datacenters need their own preflight: \(otherDatacenters.joined(separator: ", ")).")
     }
     switch verdict {
-    case .ready: lines.append("Ready: nothing found that blocks the migration.")
+    case .ready:
+      lines.append(
+        "Ready: nothing found that blocks \(downgradeTarget.map { "going back to \($0)" } ?? "the migration").")
     case .blocked: lines.append("Not ready: resolve the blockers first.")
     case .incomplete: lines.append("Incomplete: no blocker found, but some parts could not be checked.")
     }

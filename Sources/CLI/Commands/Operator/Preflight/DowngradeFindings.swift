@@ -1,0 +1,41 @@
+import ConsulClient
+import Model
+
+import struct ProconsulOperator.DowngradeReport
+
+/// `consul operator preflight -downgrade`: what prevents going back to an earlier release.
+extension PreflightReport {
+  private static let restoreRemedy =
+    "Run \"consul snapshot save\" and then \"consul snapshot restore\", which empties the log, and check again."
+
+  /// - Parameter release: empty for the previous minor release.
+  static func ofDowngrade(to release: String, _ client: ConsulClient) async throws -> PreflightReport {
+    var request = APIRequest("PUT", "/v1/operator/downgrade/check")
+    if !release.isEmpty { request.add("to", release) }
+    let json = try await explaining("Error checking the downgrade") { [request] in
+      try await client.perform(request).json()
+    }
+    return PreflightReport(try DowngradeReport(from: json, DecodingContext(.api)))
+  }
+
+  init(_ downgrade: DowngradeReport) {
+    self.init()
+    downgradeTarget = downgrade.release
+    let older = "Proconsul \(downgrade.release)"
+    add(
+      downgrade.inState.map {
+        PreflightFinding(
+          .blocker, .state, "Stored records use features that \(older) does not support.",
+          remedy: "Remove those records as the upgrade guide describes, and then save and restore a snapshot.", item: $0
+        )
+      })
+    add(
+      downgrade.inLog.map {
+        PreflightFinding(
+          .blocker, .log, "The Raft log has entries that \(older) cannot apply.", remedy: Self.restoreRemedy, item: $0)
+      })
+    guard !downgrade.isLogComplete else { return }
+    let text = "The leader has compacted its log, so older entries on other servers could not be checked."
+    add([PreflightFinding(.unchecked, .log, text, remedy: Self.restoreRemedy)])
+  }
+}
