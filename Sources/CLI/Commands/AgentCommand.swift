@@ -13,20 +13,20 @@ enum AgentCommand {
     Command(
       usage: "Usage: consul agent [options]",
       about: """
-        Runs an agent as a client, or with -server as a server. Options come from configuration files and from flags,
-        which take precedence.
+        Runs a client agent, or a server if you pass -server. Options come from configuration files and from flags.
+        Flags take precedence.
 
-        An agent for development, without a cluster or data directory:
+        Run an agent for development, without a cluster or data directory:
 
             $ consul agent -dev
 
-        The first server of a secure datacenter, and a machine that joins it with a token from
+        Start the first server of a secure datacenter, then join another machine to it with a token from
         `consul operator join-token create`:
 
             $ consul agent -server -init -data-dir=/opt/consul
             $ consul agent -join-token=TOKEN -data-dir=/opt/consul
 
-        A server configured by the files in a directory:
+        Run a server that is configured by the files in a directory:
 
             $ consul agent -config-dir=/etc/consul.d
         """,

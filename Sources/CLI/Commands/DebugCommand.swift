@@ -12,13 +12,14 @@ enum DebugCommand {
     "interval", "Time between two diagnoses: at least 5s, by default 30s.")
   private static let sinceFlag = Flag<GoDuration?>.optionalDuration(
     "since",
-    "Also collect the log of this much time before now, from the agent's log_file and the systemd journal. Run it on the "
-      + "agent's machine. Without -duration, the command then does not wait for anything new.")
+    "Also collect past logs for this period, such as 1h, from the agent's log_file and the systemd journal. "
+      + "This works only on the agent's machine. Unless you also pass -duration, the command does not wait for "
+      + "new data.")
   private static let capture = Flag.strings(
     "capture",
     "What to capture: agent, host, members, metrics, logs or diagnosis. May be given several times; by default all.")
   private static let output = Flag.string(
-    "output", placeholder: "path", "Output path; by default a name with the time, in the current directory."
+    "output", placeholder: "path", "Output path. Defaults to a timestamped name in the current directory."
   )
   private static let archive = Flag.bool(
     "archive", default: true, "Write a compressed archive instead of a directory.")
@@ -33,12 +34,15 @@ enum DebugCommand {
     Command(
       usage: "Usage: consul debug [options]",
       about: """
-        Collects diagnostic data from an agent: configuration, statistics, host, cluster members and, for some minutes,
-        metrics, the full log, and diagnoses with the busiest clients. Tokens, keys and passwords of the configuration are
-        redacted. The log has the names of keys and the output of checks, so read it before you share the archive.
+        Collects diagnostic data from an agent into an archive. The command records the agent's configuration,
+        statistics, host and cluster members once. For the length of -duration, it then captures metrics, the full log,
+        and periodic diagnoses that include the busiest clients.
 
             $ consul debug -duration=5m -capture=metrics -capture=logs
             $ consul debug -since=1h
+
+        Tokens, keys and passwords in the configuration are redacted. The log contains key names and the output of
+        checks, so review it before you share the archive.
         """,
       clientFlags: ClientFlags.connection,
       flags: [durationFlag.any, intervalFlag.any, sinceFlag.any, capture.any, output.any, archive.any],

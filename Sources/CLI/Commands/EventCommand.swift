@@ -9,10 +9,12 @@ enum EventCommand {
     Command(
       usage: "Usage: consul event [options] [payload]",
       about: """
-        Fires a user event with a name and an optional short payload in the datacenter. Filters can limit it to some
-        agents. Events are delivered by gossip: fast, but without a guarantee.
+        Fires a user event in the datacenter. An event has a name and an optional short payload. You can limit it to
+        some agents with -node, -service and -tag.
 
             $ consul event -name=deploy -service=web 1609030
+
+        Events spread by gossip, which is fast but does not guarantee delivery.
         """,
       clientFlags: ClientFlags.connection,
       flags: [name.any] + EventTarget.flags,

@@ -7,7 +7,7 @@ enum EventTarget {
   private static let service = Flag.string(
     "service", "Regular expression for service names; only nodes with a matching service take part.")
   private static let tag = Flag.string(
-    "tag", "Regular expression for the tags of these services; requires -service.")
+    "tag", "Regular expression for the tags of the matching services; requires -service.")
 
   static var flags: [AnyFlag] { [node.any, service.any, tag.any] }
 

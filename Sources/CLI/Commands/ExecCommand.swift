@@ -16,11 +16,13 @@ enum ExecCommand {
     Command(
       usage: "Usage: consul exec [options] [-|command...]",
       about: """
-        Runs a command on all or selected agents of the datacenter and shows its output. With -, it runs standard input
-        as a script. Agents take part only if they are configured with disable_remote_exec = false. All output is stored
-        on the servers, so keep it short.
+        Runs a command on all or selected agents of the datacenter, and shows its output. To run a script from standard
+        input, pass - as the command.
 
             $ consul exec -service=web uptime
+
+        Only agents that are configured with disable_remote_exec = false take part. All output is stored on the
+        servers, so keep it short.
         """,
       clientFlags: ClientFlags.query,
       flags: EventTarget.flags + [prefix.any, shell.any, verbose.any, wait.any, replication.any],

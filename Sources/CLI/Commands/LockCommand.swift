@@ -24,15 +24,18 @@ enum LockCommand {
     Command(
       usage: "Usage: consul lock [options] prefix child...",
       about: """
-        Acquires a lock at a prefix of the KV store, runs a program while holding it, and then releases it. Others that
-        request the same prefix have to wait. With -n above 1, up to n programs may run at once; all must use the same
-        number.
+        Acquires a lock on a prefix in the KV store, runs a program while holding the lock, and then releases it. Other
+        callers that use the same prefix have to wait.
 
             $ consul lock service/backup/lock ./backup.sh
 
-        If the lock is lost, or this command is interrupted, the program and all that it has started receive SIGTERM,
-        and SIGKILL five seconds later. Its environment contains CONSUL_LOCK_HELD=true. The token needs key:write for
-        the prefix, and session:write for the agent's node. In the default namespace it also needs agent:read.
+        With -n greater than 1, up to n programs can run concurrently. All callers must pass the same number.
+
+        The program's environment contains CONSUL_LOCK_HELD=true. If the lock is lost or this command is interrupted,
+        the program and all processes that it started receive SIGTERM, and SIGKILL five seconds later.
+
+        The token needs key:write for the prefix and session:write for the agent's node. In the default namespace it
+        also needs agent:read.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [

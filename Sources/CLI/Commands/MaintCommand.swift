@@ -19,7 +19,7 @@ enum MaintCommand {
             $ consul maint -disable
             $ consul maint -enable -service=redis -reason="configuration"
 
-        Without -enable and -disable it shows what is in maintenance mode.
+        Without -enable or -disable, the command shows what is in maintenance mode.
         """,
       clientFlags: ClientFlags.connection,
       flags: ClientFlags.tenancy + [enable.any, disable.any, reason.any, service.any],

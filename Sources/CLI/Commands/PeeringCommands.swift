@@ -7,7 +7,7 @@ enum PeeringCommands {
   static let group = CommandGroup(
     usage: "Usage: consul peering <subcommand> [options] [args]",
     about: """
-      Connects this cluster with independent ones, which then can use the services that it exports to them.
+      Connects this cluster to independent clusters, which can then use the services that it exports to them.
 
       Generate a token in one cluster, and use it in the other:
 
@@ -25,18 +25,22 @@ enum PeeringCommands {
       .command("read", "Shows a peering") { read },
     ])
 
-  private static let name = Flag.string("name", "This cluster's name for the other one (required).")
+  private static let name = Flag.string("name", "Name by which this cluster refers to the peer (required).")
   private static let format = ReportFormat.flag
   private static let meta = Flag.map("meta", "Metadata of the peering. May be given several times.")
   private static let token = Flag.string("peering-token", "Token that the other cluster has generated (required).")
   private static let addresses = Flag.strings(
     "server-external-addresses", placeholder: "host:port",
-    "Where the other cluster reaches the servers' gRPC TLS port, such as a load balancer. Separated by commas.")
+    "Comma-separated addresses at which the other cluster reaches the servers' gRPC TLS port, such as the "
+      + "address of a load balancer.")
 
   private static var generateToken: Command {
     command(
       "generate-token [options] -name <peer name>",
-      "Generates a token with which another cluster can peer with this one. It works once, and replaces an unused one.",
+      """
+      Generates a token that another cluster can use to peer with this cluster. The token works only once, and
+      replaces any unused token for the same peer.
+      """,
       [name.any, meta.any, addresses.any, format.any]
     ) { invocation in
       var request = PeeringGenerateToken()
@@ -55,7 +59,10 @@ enum PeeringCommands {
   private static var establish: Command {
     command(
       "establish [options] -name <peer name> -peering-token <token>",
-      "Peers with the cluster that generated a token. The servers of this cluster then connect to those of the other.",
+      """
+      Establishes a peering with the cluster that generated the token. The servers of this cluster then connect to
+      the servers of the other cluster.
+      """,
       [name.any, token.any, meta.any]
     ) { invocation in
       var request = PeeringEstablish()
@@ -101,7 +108,7 @@ enum PeeringCommands {
 
   private static var read: Command {
     command(
-      "read [options] -name <peer name>", "Shows a peering and, if it has one, what its problem is.",
+      "read [options] -name <peer name>", "Shows a peering, including its current problem if it has one.",
       [name.any, format.any]
     ) { invocation in
       let peer = try required(name, invocation)

@@ -15,7 +15,7 @@ extension CommandTree {
     .command("join", "Makes an agent join a cluster") { MembershipCommands.join },
     .command("keygen", "Generates a gossip encryption key") { KeygenCommand.command },
     .command("keyring", "Manages the gossip encryption keys") { KeyringCommand.command },
-    .group("kubernetes", "Runs the parts of an installation on Kubernetes", KubernetesCommands.group),
+    .group("kubernetes", "Runs the components of a Kubernetes installation", KubernetesCommands.group),
     .group("kv", "Manages the key/value store", KVCommands.group),
     .command("leave", "Makes an agent leave the cluster and exit") { MembershipCommands.leave },
     .command("lock", "Runs a program while holding a lock") { LockCommand.command },

@@ -57,11 +57,13 @@ enum ServicesCommands {
     Command(
       usage: "Usage: consul services register [options] [FILE...]",
       about: """
-        Registers a service defined by flags, or the services defined in HCL or JSON files. A file has "service" blocks,
-        or just the fields of one service. They stay registered, also across restarts, until they are deregistered.
+        Registers services with the agent. Define one service with flags, or pass HCL or JSON files. A file contains
+        either "service" blocks or just the fields of one service.
 
             $ consul services register -name=web -port=80
             $ consul services register web.hcl
+
+        The services stay registered until you deregister them, even if the agent restarts.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [

@@ -5,11 +5,15 @@ import Model
 enum WatchCommand {
   private static let changes = Flag.bool(
     "changes",
-    "Follow every change under -prefix, or of -type=catalog, instead of the latest state. Prints one line of JSON for each."
+    "Follow every change instead of only the latest state, and print one line of JSON for each. Works with "
+      + "-prefix for keys, and with -type=catalog for the catalog."
   )
-  private static let index = Flag<UInt64?>.optionalUInt("index", "Resume -changes after this index; by default now.")
+  private static let index = Flag<UInt64?>.optionalUInt(
+    "index", "With -changes: resume after this index. By default the watch starts from the current state.")
   private static let history = Flag.string(
-    "history", "The CONSUL_HISTORY that came with -index, so that a restore since then is noticed.")
+    "history",
+    "With -index: the CONSUL_HISTORY value that came with that index. It lets the watch detect a snapshot "
+      + "restore that has happened since.")
   private static let filter = Flag.string("filter", "Filter expression for the results.")
   private static let key = Flag.string("key", "Key to watch; for the type key.").offering(.keys)
   private static let name = Flag.string(
@@ -28,7 +32,9 @@ enum WatchCommand {
   private static let tag = Flag.strings(
     "tag", "Show only instances with this tag; for the type service. May be given several times.")
   private static let type = Flag.string(
-    "type", "What to watch: key, keyprefix, services, nodes, service, health, checks or event; with -changes, catalog."
+    "type",
+    "What to watch: key, keyprefix, services, nodes, service, health, checks or event. With -changes, the "
+      + "type can also be catalog."
   ).offering(.fixed(Watch.typeNames))
 
   /// Types supported only in agent configurations.
@@ -38,25 +44,26 @@ enum WatchCommand {
     Command(
       usage: "Usage: consul watch [options] [child...]",
       about: """
-        Without a program, prints the current state of a view as JSON and exits. With a program, runs it now and
-        whenever the view changes. The program receives the view as JSON on standard input and its index in the
-        environment variable CONSUL_INDEX.
+        Runs a program whenever a view of the cluster changes, such as a key or the instances of a service. The program
+        also runs once at the start. It receives the view as JSON on standard input, and the view's index in the
+        environment variable CONSUL_INDEX. Without a program, the command prints the current view as JSON and exits.
 
             $ consul watch -type=key -key=app/settings
             $ consul watch -type=service -service=web ./update-balancer.sh
             $ consul watch -type=health -filter='"public" in Service.Tags' ./update-balancer.sh
 
-        With -changes, it misses no change of the keys under a prefix. A program receives them as a JSON list, and the
-        place to resume from in CONSUL_INDEX and CONSUL_HISTORY. If the servers no longer have the next change, the exit
-        code is 2.
+        With -changes, the command delivers every change to the keys under a prefix. The program receives the changes
+        as a JSON list, and the position to resume from in CONSUL_INDEX and CONSUL_HISTORY. If the servers no longer
+        have the next change, the exit code is 2.
 
             $ consul watch -changes -prefix=app/ -index=844
 
-        The same for the catalog begins with its contents, unless -index is given.
+        You can follow the changes to the catalog in the same way. Unless you pass -index, the output starts with the
+        current contents of the catalog.
 
             $ consul watch -changes -type=catalog
 
-        Otherwise -type is required. The other options depend on the type.
+        Without -changes, -type is required. The other options depend on the type.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [

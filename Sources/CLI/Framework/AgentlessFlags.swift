@@ -8,15 +8,16 @@ import ProconsulTelemetry
 enum AgentlessFlags {
   static let servers = Flag.strings(
     "server", placeholder: "host",
-    "A server to use instead of an agent: an address, a name with the addresses of several, or a provider= or exec= "
-      + "entry as in retry_join. The scheme, and the port unless one is given, are those of -http-addr. May be repeated."
+    "Server to connect to instead of a local agent. Give an address, a DNS name that resolves to several "
+      + "servers, or a provider= or exec= entry as in retry_join. The scheme comes from -http-addr, and so does "
+      + "the port unless you give one. May be repeated."
   )
   static let method = Flag.string("login-method", "Auth method to log in with, instead of using -token.")
   private static let bearerFile = Flag.string(
     "login-bearer-token-file", default: "/var/run/secrets/kubernetes.io/serviceaccount/token",
     "File with the bearer token for -login-method.")
   private static let meta = Flag.map(
-    "login-meta", "Metadata for the description of the login's token. May be repeated.")
+    "login-meta", "Metadata for the description of the token that the login creates. May be repeated.")
 
   static let all = [servers.any, method.any, bearerFile.any, meta.any]
 

@@ -40,12 +40,13 @@ enum ClientFlags {
       + "slightly stale. Ignored for writes.")
   static let namespace = Flag.optional(
     "namespace", placeholder: "default",
-    "Namespace of the request; by default that of the token. "
-      + "Can also be set with CONSUL_NAMESPACE. Rejected by agents without namespaces.")
+    "Namespace of the request. Defaults to the token's namespace. Can also be set with CONSUL_NAMESPACE. "
+      + "Agents without namespaces reject this flag.")
   static let partition = Flag.optional(
     "partition", placeholder: "default",
-    "Admin partition of the request; by default that of the token, or else of the agent. "
-      + "Can also be set with CONSUL_PARTITION. Rejected by agents without partitions.")
+    "Admin partition of the request. Defaults to the token's partition, or to the agent's partition if the "
+      + "token is in the default partition. Can also be set with CONSUL_PARTITION. Agents without partitions "
+      + "reject this flag.")
 
   /// The flags for the connection to the agent.
   static let connection = [

@@ -21,7 +21,7 @@ struct CommandReference {
       "Commands that use an agent's HTTP API take these flags.",
       Self.list(ClientFlags.connection),
       "## Common flags",
-      "Each command names those of these flags that it takes.",
+      "The section of each command lists which of these flags the command accepts.",
       Self.list(Self.common),
     ]
     for entry in tree.entries {

@@ -40,7 +40,8 @@ enum ACLAuthMethodCommands {
     "kubernetes-service-account-jwt", "Service account JWT with access to the TokenReview API. [kubernetes]")
   private static let namespaceSelector = Flag.string(
     "namespace-rule-selector",
-    "Filter expression for the logins that -namespace-rule-bind-namespace applies to; by default all.")
+    "Filter expression that selects the logins to which -namespace-rule-bind-namespace applies; by default "
+      + "all logins.")
   private static let boundNamespace = Flag.string(
     "namespace-rule-bind-namespace", "Namespace of the tokens created by a login, such as ${value.team}.")
   private static let noMerge = Flag.bool(
@@ -180,7 +181,7 @@ enum ACLAuthMethodCommands {
   static var update: Command {
     Command(
       usage: "Usage: consul acl auth-method update -name NAME [options]",
-      about: "Updates an auth method. Fields without a flag keep their value, unless -no-merge is given.",
+      about: "Updates an auth method. Fields that you pass no flag for keep their value, unless you pass -no-merge.",
       clientFlags: ClientFlags.query, flags: output + contents + [noMerge.any]
     ) { invocation in
       let name = invocation[self.name]

@@ -117,7 +117,7 @@ enum ACLBindingRuleCommands {
   static var list: Command {
     Command(
       usage: "Usage: consul acl binding-rule list [options]",
-      about: "Lists all binding rules, or those of one auth method.",
+      about: "Lists all binding rules, or only the rules of one auth method.",
       clientFlags: ClientFlags.query, flags: output + [method.any]
     ) { invocation in
       let format = try ACLFormat(invocation)
@@ -136,7 +136,7 @@ enum ACLBindingRuleCommands {
   static var update: Command {
     Command(
       usage: "Usage: consul acl binding-rule update -id ID [options]",
-      about: "Updates a binding rule. Fields without a flag keep their value, unless -no-merge is given.",
+      about: "Updates a binding rule. Fields that you pass no flag for keep their value, unless you pass -no-merge.",
       clientFlags: ClientFlags.query, flags: output + contents + [id.any, givenBindType.any, noMerge.any]
     ) { invocation in
       if invocation[id].isEmpty {

@@ -38,8 +38,10 @@ enum ACLCommands {
     Command(
       usage: "Usage: consul acl bootstrap [options] [FILE]",
       about: """
-        Bootstraps the ACL system and creates the first management token. This works only once. FILE contains the secret
-        for the token, "-" reads it from standard input; by default it is random.
+        Bootstraps the ACL system and creates the first management token. You can bootstrap only once.
+
+        The token's secret is random by default. To choose it yourself, pass a FILE that contains the secret, or "-" to
+        read it from standard input.
         """,
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [ACLFormat.flag.any]
     ) { invocation in
@@ -66,8 +68,10 @@ enum ACLCommands {
     Command(
       usage: "Usage: consul acl set-agent-token [options] TYPE TOKEN",
       about: """
-        Sets a token of a running agent. TYPE is default (for requests without a token), agent (for the agent's own
-        requests), recovery, replication, config_file_service_registration or dns.
+        Sets one of the tokens that a running agent uses.
+
+        TYPE is default (for requests without a token), agent (for the agent's own requests), recovery, replication,
+        config_file_service_registration or dns.
         """,
       clientFlags: ClientFlags.query
     ) { invocation in

@@ -3,21 +3,24 @@ import Model
 
 extension ACLCommands {
   private static let explainAccessor = Flag.string(
-    "accessor-id", "Accessor id of the token, or anonymous; defaults to the command's own token.")
+    "accessor-id",
+    "Accessor id of the token to examine, or anonymous. Defaults to the token that this command runs with.")
   private static let explainRequest = Flag.string(
-    "request", "Request to check instead of a permission: \"PUT /v1/kv/app/port\".")
+    "request", "HTTP request to check instead of a permission, such as \"PUT /v1/kv/app/port\".")
 
   /// `consul acl explain`: which rule decides about a permission.
   static var explain: Command {
     Command(
       usage: "Usage: consul acl explain [options] [RESOURCE ACCESS [NAME]]",
       about: """
-        Shows whether a token has a permission, which rule of which policy decides it, and the minimal rule that would
-        reverse the decision.
+        Explains why a token has or lacks a permission. The output shows the decision, the policy and rule that decide
+        it, and the smallest rule that would reverse it.
 
             $ consul acl explain -accessor-id 986193 key write app/port
             $ consul acl explain 'key:write on "app/port"'
             $ consul acl explain -request "PUT /v1/kv/app/port"
+
+        The exit code is 0 if the permission is granted, and 2 if it is denied.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [ACLFormat.flag.any, explainAccessor.any, explainRequest.any]

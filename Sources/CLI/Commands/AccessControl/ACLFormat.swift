@@ -7,7 +7,7 @@ enum ACLFormat: Sendable {
   case pretty, json
 
   static let flag = ReportFormat.flag
-  static let meta = Flag.bool("meta", "Also show the content hash and the indexes.")
+  static let meta = Flag.bool("meta", "Also show the content hash and the create and modify indexes.")
 
   init(_ invocation: Invocation) throws {
     switch invocation[Self.flag] {

@@ -15,10 +15,10 @@ enum ACLPolicyCommands {
     entries: [
       .command("create", "Creates a policy") { create },
       .command("delete", "Deletes a policy") { delete },
-      .command("history", "Lists the changes of policies") { history },
+      .command("history", "Lists the changes to policies") { history },
       .command("list", "Lists the policies") { list },
       .command("read", "Shows a policy") { read },
-      .command("rollback", "Returns a policy to an earlier version, even a deleted one") { rollback },
+      .command("rollback", "Restores an earlier version of a policy, even of a deleted policy") { rollback },
       .command("update", "Updates a policy") { update },
     ])
 
@@ -26,11 +26,13 @@ enum ACLPolicyCommands {
   private static let name = Flag.string("name", "Name of the policy.")
   private static let description = Flag.optional("description", placeholder: "string", "Description of the policy.")
   private static let datacenter = Flag.strings(
-    "valid-datacenter", "Datacenter in which the policy is valid; may be given several times. By default all.")
+    "valid-datacenter",
+    "Datacenter in which the policy is valid; may be given several times. By default it is valid in all "
+      + "datacenters.")
   private static let rules = Flag.optional(
-    "rules", placeholder: "string", "The rules; @PATH reads them from a file, - from standard input.")
+    "rules", placeholder: "string", "Rules of the policy. @PATH reads them from a file, and - from standard input.")
   private static let template = Flag.bool(
-    "template", "Create a template, with {{.Name}} in its rules, for -templated-policy.")
+    "template", "Create a policy template for use with -templated-policy. Its rules can contain {{.Name}}.")
   private static let noMerge = Flag.bool(
     "no-merge", "Replace the existing policy instead of merging the flags into it.")
 
@@ -137,10 +139,12 @@ enum ACLPolicyCommands {
     Command(
       usage: "Usage: consul acl policy update [options]",
       about: """
-        Updates a policy. Fields without a flag keep their value, unless -no-merge is given. With -id, -name renames the
-        policy.
+        Updates a policy.
 
             $ consul acl policy update -name web -description "the web service and its workers"
+
+        Fields that you pass no flag for keep their value, unless you pass -no-merge. To rename the policy, select it
+        with -id and pass the new name as -name.
         """,
       clientFlags: ClientFlags.query,
       flags: output + [id.any, name.any, description.any, datacenter.any, rules.any, noMerge.any, LockoutFlag.flag.any]

@@ -7,10 +7,12 @@ enum ACLTemplateCommands {
   static let group = CommandGroup(
     usage: "Usage: consul acl templated-policy <subcommand> [options] [args]",
     about: """
-      Shows the templated policies and the policies they generate. `consul acl policy create -template` adds one.
+      Shows the templated policies and the policies that they generate.
 
           $ consul acl templated-policy list
           $ consul acl templated-policy preview -name builtin/service -var name:api
+
+      To add a template of your own, run `consul acl policy create -template`.
       """,
     entries: [
       .command("list", "Lists the templated policies") { list },

@@ -18,7 +18,7 @@ enum ACLTokenCommands {
       .command("delete", "Deletes a token") { delete },
       .command("disable", "Disables a token without deleting it") { switching(isDisabled: true) },
       .command("enable", "Enables a disabled token") { switching(isDisabled: false) },
-      .command("least-policy", "Shows the smallest policy for what a token has used") {
+      .command("least-policy", "Prints the least-privilege policy for a recorded token") {
         TokenUsageCommands.leastPolicy
       },
       .command("list", "Lists the tokens") { list },
@@ -35,7 +35,7 @@ enum ACLTokenCommands {
   private static let description = Flag.optional("description", placeholder: "string", "Description of the token.")
   private static let local = Flag.bool("local", "Create a local token, valid only in this datacenter.")
   private static let expiresTTL = Flag.duration("expires-ttl", "Lifetime of the token.")
-  private static let isSelf = Flag.bool("self", "Show the command's own token.")
+  private static let isSelf = Flag.bool("self", "Show the token that this command runs with.")
   private static let expanded = Flag.bool("expanded", "Show the full content of all policies and roles of the token.")
   private static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
   private static let contents =
@@ -113,7 +113,7 @@ enum ACLTokenCommands {
   static var clone: Command {
     Command(
       usage: "Usage: consul acl token clone [options]",
-      about: "Creates a token with the same permissions as another one and a new secret.",
+      about: "Creates a copy of a token, with the same permissions and a new secret.",
       clientFlags: ClientFlags.query, flags: output + [accessor.any, oldID.any, description.any]
     ) { invocation in
       let id = try await accessorID(invocation)
@@ -181,7 +181,10 @@ enum ACLTokenCommands {
     Command(
       usage: "Usage: consul acl token list [options]",
       about: """
-        Lists the tokens. With -last-use or -unused-for, it shows a table of when and through which agent each was last used.
+        Lists the tokens.
+
+        To find tokens that are no longer needed, pass -last-use or -unused-for. The output is then a table that shows
+        when each token was last used, and through which agent.
 
             $ consul acl token list -unused-for=30d
         """, clientFlags: ClientFlags.query, flags: output + TokenUseTable.flags
@@ -218,7 +221,7 @@ enum ACLTokenCommands {
     return Command(
       usage: "Usage: consul acl token \(verb) [options] -accessor-id TOKEN",
       about: isDisabled
-        ? "Disables a token: it is refused like an unknown one until it is enabled again."
+        ? "Disables a token. Until you enable it again, agents reject it as if it did not exist."
         : "Enables a disabled token.",
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [accessor.any] + (isDisabled ? [LockoutFlag.flag.any] : [])
@@ -257,10 +260,12 @@ enum ACLTokenCommands {
     Command(
       usage: "Usage: consul acl token update [options]",
       about: """
-        Updates a token. Given policies and roles replace the existing ones; service and node identities are always
-        replaced. The -append flags add to the existing ones instead.
+        Updates a token.
 
             $ consul acl token update -accessor-id 986193 -description "reads all keys" -append-policy-name kv-read
+
+        Policies and roles that you pass replace the existing ones. Service and node identities are always replaced,
+        even if you pass none. To add to what the token already has, use the -append flags.
         """,
       clientFlags: ClientFlags.query,
       flags: output + contents + noMerge.map(\.any) + TemplateChange.flags + [

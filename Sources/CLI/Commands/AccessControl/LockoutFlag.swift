@@ -2,7 +2,8 @@ import ConsulClient
 
 /// The flag without which no command takes away the last management token.
 enum LockoutFlag {
-  static let flag = Flag.bool("allow-lockout", "Make the change even if no lasting management token is left after it.")
+  static let flag = Flag.bool(
+    "allow-lockout", "Make the change even if it leaves no management token without an expiration time.")
 
   /// Runs a change that the servers refuse, unless the flag is given, if it would lock the operators out.
   static func change<Result>(

@@ -5,20 +5,27 @@ import ProconsulSubjects
 
 /// `consul acl token record` and `least-policy`.
 enum TokenUsageCommands {
-  private static let stop = Flag.bool("stop", "End the recording, and keep its result.")
+  private static let stop = Flag.bool("stop", "Stop the recording, and keep what has been recorded.")
   private static let keyDepth = Flag.optional(
-    "key-depth", placeholder: "int", "Name folders of this depth instead of the keys in them: 2 turns a/b/c into a/b/.")
+    "key-depth", placeholder: "int",
+    "Grant access to key prefixes of this depth instead of to single keys. For example, 2 turns a/b/c into a/b/.")
   private static let allNodes = Flag.bool(
-    "all-nodes", "Read all nodes instead of those seen so far, as discovery needs it.")
+    "all-nodes",
+    "Grant read access to all nodes, not only to the nodes seen so far. Service discovery needs this when a "
+      + "service moves to another node.")
   private static let difference = Flag.bool(
-    "diff", "Show how the policy differs from the token's rules, instead of the policy.")
+    "diff", "Instead of the policy, show how it differs from the token's current rules.")
 
   static var record: Command {
     Command(
       usage: "Usage: consul acl token record [options] -accessor-id TOKEN",
       about: """
-        Begins to record the permissions that a token uses, at all agents. An earlier recording of it is discarded.
-        `consul acl token least-policy` shows the result at any time.
+        Starts recording the permissions that a token uses, on all agents. At any time, `consul acl token least-policy`
+        turns the recording into a least-privilege policy.
+
+            $ consul acl token record -accessor-id 986193
+
+        Starting a recording discards any earlier recording of the same token.
         """,
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [ACLTokenCommands.accessor.any, stop.any]
     ) { invocation in
@@ -37,11 +44,13 @@ enum TokenUsageCommands {
     Command(
       usage: "Usage: consul acl token least-policy [options] -accessor-id TOKEN",
       about: """
-        Prints the smallest policy that allows what a token has used since `consul acl token record`. It never grants more than the token has.
-        If the policy may lack something, a warning says why, and the exit code is 2.
+        Prints the least-privilege policy for a token: the smallest policy that allows everything the token has done
+        since `consul acl token record`. The policy never grants more than the token already has.
 
             $ consul acl token least-policy -accessor-id 986193 -diff
             $ consul acl token least-policy -accessor-id 986193 -key-depth 2 -all-nodes > web.hcl
+
+        If the policy might lack a permission that the token needs, a warning explains why, and the exit code is 2.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [

@@ -8,7 +8,7 @@ import ProconsulSubjects
 struct TokenUseTable {
   private static let lastUse = Flag.bool("last-use", "Show when and through which agent each token was last used.")
   private static let unusedFor = Flag.age(
-    "unused-for", "List only the tokens that are known not to have been used for this long, such as 30d.")
+    "unused-for", "List only tokens that are known to have been unused for at least this long, such as 30d.")
   static let flags = [lastUse.any, unusedFor.any]
 
   private var rows: [(token: ACLToken, use: TokenUse?)]

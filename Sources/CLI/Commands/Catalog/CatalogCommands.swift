@@ -16,11 +16,11 @@ enum CatalogCommands {
       """,
     entries: [
       .command("datacenters", "Lists all known datacenters") { datacenters },
-      .command("doctor", "Finds and removes what should not be in the catalog") { DoctorCommand.command },
-      .command("history", "Lists what has happened to a service or a node") {
+      .command("doctor", "Finds stale and conflicting entries in the catalog") { DoctorCommand.command },
+      .command("history", "Lists the changes to a service or a node") {
         CatalogHistoryCommand.command.offering(.services)
       },
-      .command("maint", "Takes a node or an instance out of discovery, without its agent") {
+      .command("maint", "Takes a node or an instance out of discovery, even if its agent is down") {
         CatalogMaintCommand.command
       },
       .command("nodes", "Lists the nodes of a datacenter") { nodes.checkingScope(.readsExports) },
@@ -50,7 +50,7 @@ enum CatalogCommands {
   private static let detailed = Flag.bool("detailed", "Show full ids, all addresses, and metadata.")
   private static let filter = Flag.string("filter", "Filter expression for the nodes.")
   private static let near = Flag.string(
-    "near", "Sort the list by distance from this node; _agent for the agent's own.")
+    "near", "Sort the list by round-trip time from this node. Use _agent for the agent's own node.")
   private static let nodeMeta = Flag.map(
     "node-meta", "Show only nodes with this metadata. May be given several times.")
   private static let service = Flag.string(

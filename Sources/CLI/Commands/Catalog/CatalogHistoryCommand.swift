@@ -3,12 +3,12 @@ import Model
 
 /// `consul catalog history`: the timeline of a service or a node.
 enum CatalogHistoryCommand {
-  private static let before = Flag<UInt64?>.optionalUInt("before", "Only changes with a lower index.")
+  private static let before = Flag<UInt64?>.optionalUInt("before", "List only changes before this index.")
   private static let configEntries = Flag.bool(
-    "config-entries", "Also list the changes of config entries and intentions.")
+    "config-entries", "Also list changes to config entries and intentions.")
   private static let format = ReportFormat.flag
-  private static let limit = Flag.int("limit", default: 50, "How many changes to list.")
-  private static let node = Flag.string("node", "Only what has happened on this node.")
+  private static let limit = Flag.int("limit", default: 50, "Maximum number of changes to list.")
+  private static let node = Flag.string("node", "List only changes on this node.")
 
   /// In characters; -format=json has all of it.
   private static let outputMax = 80
@@ -17,11 +17,13 @@ enum CatalogHistoryCommand {
     Command(
       usage: "Usage: consul catalog history [options] [SERVICE]",
       about: """
-        Lists registrations, deregistrations and changes of status, newest first: of a service and its nodes, or of the
-        whole catalog. Servers keep them as long as their catalog_history option says.
+        Lists registrations, deregistrations and health status changes, newest first. With SERVICE, the list covers
+        that service and its nodes. Otherwise it covers the whole catalog.
 
             $ consul catalog history web
             $ consul catalog history -node=worker-3 -config-entries
+
+        The catalog_history option of the servers sets how long they keep these changes.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [before.any, configEntries.any, format.any, limit.any, node.any]

@@ -3,23 +3,26 @@ import Model
 
 /// `consul catalog maint`: maintenance that the servers keep, and no agent undoes.
 enum CatalogMaintCommand {
-  private static let enable = Flag.bool("enable", "Begin maintenance.")
-  private static let disable = Flag.bool("disable", "End maintenance.")
+  private static let enable = Flag.bool("enable", "Enable central maintenance.")
+  private static let disable = Flag.bool("disable", "Disable central maintenance.")
   private static let node = Flag.string("node", "Name of the node.")
   private static let reason = Flag.string("reason", "Reason shown to other operators; requires -enable.")
-  private static let service = Flag.string("service", "Id of an instance on that node, instead of the whole node.")
+  private static let service = Flag.string(
+    "service", "Id of a service instance on -node. Maintenance then applies to this instance instead of the whole node."
+  )
 
   static var command: Command {
     Command(
       usage: "Usage: consul catalog maint [options]",
       about: """
-        Takes a node, or one instance on it, out of DNS, the mesh and the list of healthy instances. Unlike consul maint,
-        it works through any agent, also if that of the node is dead.
+        Puts a node, or one service instance on it, into central maintenance. This excludes it from DNS, from the
+        service mesh and from the list of healthy instances. Unlike `consul maint`, this command works through any
+        agent, even if the node's own agent is down.
 
             $ consul catalog maint -enable -node=worker-3 -reason="bad disk"
             $ consul catalog maint -disable -node=worker-3
 
-        Without -enable and -disable it lists what is in central maintenance.
+        Without -enable or -disable, the command lists the nodes and instances that are in central maintenance.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [disable.any, enable.any, node.any, reason.any, service.any],

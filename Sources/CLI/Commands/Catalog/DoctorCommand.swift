@@ -8,17 +8,22 @@ import struct ProconsulOperator.Diagnosis
 /// `consul catalog doctor`
 enum DoctorCommand {
   private static let clean = Flag.bool(
-    "clean", "Remove the nodes of client agents that are gone, with their instances.")
+    "clean", "Deregister the nodes whose client agent is gone, together with their service instances.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul catalog doctor [options]",
       about: """
-        Lists what should not be in the catalog of the agent's datacenter: instances whose agent is gone, duplicate ids, and
-        names that differ only in case. Exits with 1 if anything is left.
+        Checks the catalog of the agent's datacenter for entries that should not be there: instances whose agent is
+        gone, duplicate ids, and names that differ only in case.
 
-        -clean never touches servers, external nodes, or what a running agent has registered. It ends the sessions of the
-        nodes that it removes. An agent that comes back registers its services again.
+            $ consul catalog doctor
+            $ consul catalog doctor -clean
+
+        -clean never removes servers, external nodes, or anything that a running agent has registered. Removing a node
+        ends its sessions. If the agent of a removed node returns, it registers its services again.
+
+        The exit code is 1 if any problem remains.
         """,
       clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [clean.any, ReportFormat.flag.any]
     ) { invocation in

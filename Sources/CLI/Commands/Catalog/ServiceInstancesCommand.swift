@@ -11,7 +11,7 @@ enum ServiceInstancesCommand {
     Command(
       usage: "Usage: consul catalog service [options] NAME",
       about: """
-        Lists the instances of a service with their health, and below them the checks that do not pass.
+        Lists the instances of a service with their health. Checks that are not passing are listed below the table.
 
             $ consul catalog service web
         """,

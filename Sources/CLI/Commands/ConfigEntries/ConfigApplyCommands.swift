@@ -7,21 +7,26 @@ import ProconsulSubjects
 extension ConfigCommands {
   static let force = Flag.bool(
     "force", "Also change entries that belong to another set or to the Kubernetes controller.")
-  private static let set = Flag.string("set", "Name for these entries as a whole, by which -prune finds them later.")
-  private static let prune = Flag.bool("prune", "Delete the entries of the -set that no longer have a file.")
+  private static let set = Flag.string(
+    "set", "Name of the set that these entries belong to. -prune uses the name to find them later.")
+  private static let prune = Flag.bool("prune", "Delete the entries in -set that no longer have a file.")
   private static let datacenter = Flag.string(
-    "datacenter", default: "dc1", "Datacenter that the entries are for, which matters to redirects.")
+    "datacenter", default: "dc1", "Datacenter that the entries are meant for. It affects how redirects are checked.")
   private static let sharedFlags = ClientFlags.tenancy + [force.any, ReportFormat.flag.any, prune.any, set.any]
 
   static var validate: Command {
     Command(
       usage: "Usage: consul config validate [options] PATH...",
       about: """
-        Checks config entries without an agent: each entry by itself, and the rules between them. A folder stands for
-        its .hcl and .json files, including those in subfolders. The files must be complete; for example, a router needs
-        the file that sets its service's protocol. To check files against a running datacenter, use "consul config diff".
+        Validates config entries without an agent. The command checks each entry, and whether the entries are
+        consistent with each other. For a directory, it reads all .hcl and .json files, including those in
+        subdirectories.
 
             $ consul config validate mesh/
+
+        The files must include every entry that another one depends on. For example, a service-router needs the file
+        that sets the protocol of its service. To check files against a running datacenter instead, use "consul config
+        diff".
         """,
       flags: ClientFlags.tenancy + [datacenter.any]
     ) { invocation in
@@ -43,12 +48,13 @@ extension ConfigCommands {
     Command(
       usage: "Usage: consul config diff [options] PATH...",
       about: """
-        Shows what "consul config apply" would change, which calls would become denied or allowed, and which traffic
-        would find no healthy instance. It needs only read permissions.
-
-        The exit code is 0 if nothing would change, 2 if something would, and 1 for an error.
+        Previews "consul config apply". The output shows which entries would change, which calls between services would
+        become denied or allowed, and which traffic would have no healthy instance to go to.
 
             $ consul config diff -set=mesh -prune mesh/
+
+        The command needs only read permissions. The exit code is 0 if nothing would change, 2 if something would
+        change, and 1 on an error.
         """,
       clientFlags: ClientFlags.query, flags: sharedFlags
     ) { invocation in
@@ -65,12 +71,14 @@ extension ConfigCommands {
     Command(
       usage: "Usage: consul config apply [options] PATH...",
       about: """
-        Writes the config entries in files and folders: all of them or none. Only the final state has to be valid, so
-        entries that depend on each other can change together. The command prints what "consul config diff" shows, and
-        fails if one of the entries changes before it is written.
+        Writes the config entries in the given files and directories atomically: either all are written, or none. Only
+        the final state has to be valid, so you can change entries that depend on each other in one step.
 
             $ consul config apply mesh/
             $ consul config apply -set=mesh -prune mesh/
+
+        The command first prints the same preview as "consul config diff". It fails if someone else changes one of the
+        entries between the preview and the write.
         """,
       clientFlags: ClientFlags.query, flags: sharedFlags + [PlannedChange.dryRun.any, PlannedChange.unchangedSince.any]
     ) { invocation in

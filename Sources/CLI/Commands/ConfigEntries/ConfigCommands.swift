@@ -14,7 +14,7 @@ enum ConfigCommands {
           $ consul config list -kind service-defaults
           $ consul config delete -kind service-defaults -name web
 
-      To preview, write and undo the entries of a whole folder:
+      To preview, write and undo the entries of a whole directory:
 
           $ consul config diff mesh/
           $ consul config apply mesh/
@@ -22,14 +22,14 @@ enum ConfigCommands {
           $ consul config rollback -undo 844
       """,
     entries: [
-      .command("apply", "Writes the config entries in files and folders, all or none") { apply },
+      .command("apply", "Writes the config entries in files and directories atomically") { apply },
       .command("delete", "Deletes a config entry") { delete },
-      .command("diff", "Shows what an apply would change, and its effects on the mesh") { diff },
-      .command("history", "Lists the changes of config entries") { history },
+      .command("diff", "Previews what apply would change, and the effects on the mesh") { diff },
+      .command("history", "Lists the changes to config entries") { history },
       .command("list", "Lists the config entries of a kind") { list },
       .command("read", "Shows a config entry") { read },
-      .command("rollback", "Returns config entries to an earlier version") { rollback },
-      .command("validate", "Checks files of config entries without an agent") { validate },
+      .command("rollback", "Restores an earlier version of config entries") { rollback },
+      .command("validate", "Validates config entry files without an agent") { validate },
       .command("write", "Creates or updates a config entry") { write },
     ])
 
@@ -55,8 +55,8 @@ enum ConfigCommands {
     Command(
       usage: "Usage: consul config write [options] FILE",
       about: """
-        Creates a config entry from an HCL or JSON file, or replaces the one with the same kind and name. - reads
-        standard input.
+        Writes a config entry from an HCL or JSON file. An existing entry with the same kind and name is replaced. To
+        read standard input, pass - as FILE.
 
             $ consul config write web.hcl
         """,

@@ -4,11 +4,11 @@ import ProconsulSubjects
 
 /// Prints the history of config entries or of policies.
 enum ChangeList {
-  private static let before = Flag<UInt64?>.optionalUInt("before", "Only changes with a lower index.")
+  private static let before = Flag<UInt64?>.optionalUInt("before", "List only changes before this index.")
   private static let diff = Flag.bool("diff", "Show the content of each change.")
-  private static let limit = Flag.int("limit", default: 50, "How many changes to list.")
+  private static let limit = Flag.int("limit", default: 50, "Maximum number of changes to list.")
   static let flags = ClientFlags.tenancy + [before.any, diff.any, ReportFormat.flag.any, limit.any]
-  static let target = Flag<UInt64?>.optionalUInt("to", "The index to go back to.")
+  static let target = Flag<UInt64?>.optionalUInt("to", "Index to roll back to.")
 
   static func print(_ path: String, selectedBy selectors: [Flag<String>], _ invocation: Invocation) async throws {
     try invocation.requireArguments(atMost: 0)
@@ -53,22 +53,27 @@ enum ChangeList {
 }
 
 extension ConfigCommands {
-  private static let selectedSet = Flag.string("set", "Only the entries of this set, in all namespaces.")
-  private static let undo = Flag<UInt64?>.optionalUInt("undo", "The index of one change to take back, instead of -to.")
+  private static let selectedSet = Flag.string("set", "Select only the entries of this set, in all namespaces.")
+  private static let undo = Flag<UInt64?>.optionalUInt(
+    "undo", "Index of a single change to revert. Use it instead of -to.")
   private static let skipKeys = Flag.bool(
-    "skip-private-keys", "Leave the entries as they are whose former version had a private key.")
+    "skip-private-keys", "Skip the entries whose earlier version contained a private key.")
   private static let forceRollback = Flag.bool(
-    "force", "Also change entries of the Kubernetes controller, and with -undo entries that were changed again.")
+    "force",
+    "Also change entries that belong to the Kubernetes controller. With -undo, also revert entries that have "
+      + "changed again since.")
 
   static var history: Command {
     Command(
       usage: "Usage: consul config history [options]",
       about: """
-        Lists the changes of config entries and intentions, newest first. The entries of one apply share an index.
-        Servers keep changes for 30 days, unless their config_history option says otherwise.
+        Lists the changes to config entries and intentions, newest first. All entries that one "consul config apply"
+        wrote have the same index.
 
             $ consul config history
             $ consul config history -diff -kind service-intentions -name db
+
+        Servers keep changes for 30 days by default. Their config_history option changes this period.
         """,
       clientFlags: ClientFlags.query, flags: ChangeList.flags + [kind.any, name.any, selectedSet.any]
     ) { invocation in
@@ -82,15 +87,17 @@ extension ConfigCommands {
     Command(
       usage: "Usage: consul config rollback [options] (-to INDEX | -undo INDEX)",
       about: """
-        Returns config entries to an earlier version: all of them or none. "consul config history" shows the indexes.
+        Restores an earlier version of config entries. The rollback is atomic: either all entries change, or none. To
+        find an index, run "consul config history".
 
-        With -to, entries get the content that they had at the index, and those that did not exist then are deleted.
-        This covers every entry of the namespace, unless -kind, -name or -set selects some.
+        With -to, each entry gets the content that it had at that index, and entries that did not exist yet are
+        deleted. This applies to every entry in the namespace, unless you select entries with -kind, -name or -set.
 
             $ consul config rollback -to=844 -kind service-intentions -name db
             $ consul config rollback -to=844 -set=mesh
 
-        With -undo, only the change at the index is taken back, such as one apply. Later changes of other entries stay.
+        With -undo, only the change at that index is reverted, such as a single apply. Later changes to other entries
+        are kept.
 
             $ consul config rollback -undo=910
         """,
@@ -118,14 +125,14 @@ extension ConfigCommands {
 }
 
 extension ACLPolicyCommands {
-  private static let formerID = Flag.string("id", "Complete id of the policy.")
-  private static let formerName = Flag.string("name", "Name that the policy has or had.")
+  private static let formerID = Flag.string("id", "Full id of the policy.")
+  private static let formerName = Flag.string("name", "Current or former name of the policy.")
 
   static var history: Command {
     Command(
       usage: "Usage: consul acl policy history [options]",
       about: """
-        Lists the changes of policies, newest first, including deleted policies.
+        Lists the changes to policies, newest first. The list includes deleted policies.
 
             $ consul acl policy history -diff -name web
         """,
@@ -140,10 +147,12 @@ extension ACLPolicyCommands {
     Command(
       usage: "Usage: consul acl policy rollback [options] -to INDEX (-id ID | -name NAME)",
       about: """
-        Gives a policy the content that it had at an index. A deleted policy returns with its id, so the tokens and
-        roles that had it get it back, unless they were updated after the deletion.
+        Restores the content that a policy had at an index.
 
             $ consul acl policy rollback -to=844 -name web
+
+        A deleted policy is restored with its original id. The tokens and roles that linked to it therefore regain it,
+        unless they were updated after the deletion.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [

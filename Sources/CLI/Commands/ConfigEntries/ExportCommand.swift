@@ -5,17 +5,18 @@ import Model
 enum ExportCommand {
   private static let name = Flag.string("name", "Name of the service (required).").offering(.services)
   private static let peers = Flag.string(
-    "consumer-peers", "Peers that may use the service, separated by commas (required).")
+    "consumer-peers", "Comma-separated list of the peers that are allowed to use the service (required).")
   private static let partitions = Flag.string(
     "consumer-partitions",
-    "Admin partitions that may use the service, separated by commas; rejected by agents without partitions.")
+    "Comma-separated list of the admin partitions that are allowed to use the service. Agents without "
+      + "partitions reject this flag.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul services export [options] -name <service name> -consumer-peers <other cluster name>",
       about: """
-        Makes a service available to other clusters, by adding them to the exported-services config entry. Consumers that it
-        already has stay.
+        Makes a service available to other clusters by adding them as consumers to the exported-services config entry.
+        Existing consumers of the service are kept.
 
             $ consul services export -name=web -consumer-peers=other-cluster
         """,

@@ -4,9 +4,9 @@ import ProconsulSubjects
 
 /// An apply or a rollback, which the servers first preview and then carry out.
 struct PlannedChange {
-  static let dryRun = Flag.bool("dry-run", "Only show what would change.")
+  static let dryRun = Flag.bool("dry-run", "Show what would change, but write nothing.")
   static let unchangedSince = Flag<UInt64?>.optionalUInt(
-    "unchanged-since", "Write nothing if something that would change has changed after this index.")
+    "unchanged-since", "Write nothing if any of the affected entries or policies has changed after this index.")
 
   let invocation: Invocation
   var request: APIRequest

@@ -4,18 +4,23 @@ import Model
 /// `consul connect certificates`: for programs that take part in the mesh without a proxy, and read their keys from files.
 enum CertificatesCommand {
   private static let service = Flag.string("service", "Name of the service.").offering(.services)
-  private static let folder = Flag.string("dir", placeholder: "path", "Existing folder for the files.")
-  private static let once = Flag.bool("once", "Write the files and exit, as a step before the program starts.")
+  private static let folder = Flag.string(
+    "dir", placeholder: "path", "Directory to write the files to. It must already exist.")
+  private static let once = Flag.bool(
+    "once", "Write the files once and exit, for example just before the application starts.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul connect certificates [options] -service=NAME -dir=PATH",
       about: """
-        Writes the certificate and key of a service to identity.pem, and the roots of the mesh to roots.pem. Until it is
-        interrupted, it replaces each file when a certificate is renewed or a root is added. Only the user that runs it can
-        read them. The token needs service:write.
+        Provides an application with its service mesh certificate as files, so that it can join the mesh without a
+        proxy. The command writes the service's certificate and private key to identity.pem, and the mesh's root
+        certificates to roots.pem.
 
             $ consul connect certificates -service=hello -dir=/run/hello
+
+        The command runs until it is interrupted, and replaces the files when the certificate is renewed or a root is
+        added. Only the user who runs the command can read the files. The token needs service:write.
         """,
       clientFlags: ClientFlags.connection,
       flags: ClientFlags.tenancy + AgentlessFlags.all + [service.any, folder.any, once.any]

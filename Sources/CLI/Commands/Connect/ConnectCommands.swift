@@ -8,12 +8,12 @@ enum ConnectCommands {
     about: "Manages the service mesh.",
     entries: [
       .group("ca", "Manages the Connect CA", CertificateAuthorityCommands.group),
-      .command("certificates", "Keeps the mesh certificate of a service in files") {
+      .command("certificates", "Writes a service's mesh certificate to files, and keeps them current") {
         CertificatesCommand.command.checkingScope(.none)
       },
       .command("envoy", "Starts Envoy as a sidecar or gateway") { EnvoyCommand.command.checkingScope(.none) },
       .command("expose", "Exposes a service through an ingress gateway") { ExposeCommand.command },
-      .command("proxies", "Lists the proxies that an agent serves") { ProxiesCommand.command },
+      .command("proxies", "Lists the proxies that are connected to an agent") { ProxiesCommand.command },
       .command("proxy", "Runs the built-in proxy as a sidecar or gateway") {
         ProxyCommand.command.checkingScope(.none)
       },
@@ -53,7 +53,8 @@ enum CertificateAuthorityCommands {
     "config-file", default: "", "JSON file with the fields Provider and Config.")
   private static let force = Flag.bool(
     "force-without-cross-signing",
-    "Rotate the root even if the current one cannot cross-sign it: services may fail to connect until all have new certificates."
+    "Rotate the root even if the current root cannot cross-sign the new one. Connections between services may "
+      + "fail until all services have new certificates."
   )
 
   static var set: Command {

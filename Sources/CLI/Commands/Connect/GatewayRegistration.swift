@@ -32,20 +32,20 @@ struct GatewayRegistration {
 
   static let gateway = Flag.string("gateway", "Start a gateway: mesh, terminating, ingress or api.")
   private static let meshGateway = Flag.bool("mesh-gateway", "Deprecated: use -gateway=mesh.")
-  static let register = Flag.bool("register", "Register the proxy at the agent first.")
+  static let register = Flag.bool("register", "Register the proxy with the agent before starting it.")
   static let service = Flag.string(
-    "service", "Name of the service that the proxy represents. For a gateway it defaults to its kind.")
+    "service", "Name of the service that the proxy represents. For a gateway, the default is the gateway's kind.")
   private static let lan = Flag.string(
     "address", placeholder: "value",
-    "Address for -register at which the gateway is reached within the datacenter: ip:port, or a template such as "
-      + "{{ GetPrivateIP }}:8443. Ingress and API gateways answer /ready there.")
+    "With -register: the address at which the gateway is reachable within the datacenter. Give ip:port, or a "
+      + "template such as {{ GetPrivateIP }}:8443. Ingress and API gateways serve /ready at this address.")
   private static let wan = Flag.string(
     "wan-address", placeholder: "value",
-    "Address for -register at which other datacenters reach the gateway, in the form of -address.")
+    "With -register: the address at which other datacenters reach the gateway, in the same form as -address.")
   private static let bind = Flag.map(
     "bind-address", placeholder: "<name>=<ip>:<port>",
-    "Address for -register to listen on instead of the gateway's own; ingress and API gateways take the ports from their "
-      + "config entry. May be given several times.")
+    "With -register: an address to listen on instead of the gateway's own address. Ingress and API gateways "
+      + "take the ports from their config entry. May be given several times.")
   private static let servers = Flag.bool(
     "expose-servers", "Let other datacenters reach the servers through this mesh gateway.")
   private static let removalFlag = Flag.string(

@@ -9,11 +9,13 @@ enum ProxiesCommand {
     Command(
       usage: "Usage: consul connect proxies [options]",
       about: """
-        Lists the proxies that get their configuration from the agent. Under each one it shows why the proxy is not up
-        to date: parts that are closed because they cannot be enforced, resources that Envoy rejected or that could not
-        be generated, and data that the agent is still waiting for.
+        Lists the proxies that get their configuration from the agent, and whether each is up to date.
 
             $ consul connect proxies -filter 'Service == "web"'
+
+        If a proxy is not up to date, the lines below it give the reasons: parts of its configuration that it has
+        closed because it cannot enforce them, resources that Envoy rejected or that could not be generated, and data
+        that the agent is still waiting for.
         """,
       clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [ReportFormat.flag.any, filter.any]
     ) { invocation in

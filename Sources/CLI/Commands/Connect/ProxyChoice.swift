@@ -3,13 +3,16 @@ import Model
 
 /// Which of the agent's proxies a command is to run.
 enum ProxyChoice {
-  static let proxyID = Flag.string("proxy-id", "Id of the proxy at the agent. Can also be set with CONNECT_PROXY_ID.")
+  static let proxyID = Flag.string(
+    "proxy-id", "Id of the proxy's registration on the agent. Can also be set with CONNECT_PROXY_ID.")
   private static let sidecarFor = Flag.string(
     "sidecar-for",
-    "Id of a service at the agent that has exactly one sidecar: start that one. Can also be set with CONNECT_SIDECAR_FOR."
+    "Id of the service whose sidecar to start. The service must have exactly one sidecar on the agent. Can "
+      + "also be set with CONNECT_SIDECAR_FOR."
   )
   static let nodeName = Flag.string(
-    "node-name", "Node of a proxy that is registered in the catalog instead of at the agent; needs -proxy-id.")
+    "node-name",
+    "Node of a proxy that is registered directly in the catalog instead of with the agent. Requires -proxy-id.")
 
   static let flags = [proxyID.any, sidecarFor.any]
 

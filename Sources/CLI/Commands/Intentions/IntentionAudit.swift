@@ -8,24 +8,26 @@ import ProconsulSubjects
 enum IntentionAudit {
   private static let path = "/v1/connect/intentions/audit"
   private static let start = Flag.bool("start", "Put default deny into audit mode.")
-  private static let stop = Flag.bool("stop", "End the audit mode of default deny.")
+  private static let stop = Flag.bool("stop", "Take default deny out of audit mode.")
   private static let write = Flag.bool(
-    "write", "Write the intentions that the listed calls need. They allow nothing that is denied now.")
+    "write", "Write intentions that allow the listed calls. They never allow a call that is currently denied.")
   private static let since = Flag.age(
-    "since", "Leave out the calls that were not seen for this long, such as 1h or 7d.")
+    "since", "Omit calls that have not been seen within this period, such as 1h or 7d.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul intention audit [options]",
       about: """
-        Lists the calls that the denials in audit mode would cut. Proxies let those calls pass, and report them. If the
-        list may be incomplete, a warning says why, and the exit code is 2. It covers all namespaces and partitions
-        that the token can see, unless one is named.
+        Shows which calls would be blocked if the denials that are in audit mode were enforced. In audit mode, proxies
+        let these calls through and report them, so you can test a denial before you enforce it.
 
             $ consul intention audit -start
             $ consul intention create -deny -audit web db
             $ consul intention audit
             $ consul intention audit -write
+
+        The list covers all namespaces and partitions that the token can see, unless you name one. If the list might be
+        incomplete, a warning explains why, and the exit code is 2.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [start.any, stop.any, write.any, since.any, ReportFormat.flag.any]

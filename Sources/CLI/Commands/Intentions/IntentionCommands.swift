@@ -14,7 +14,7 @@ enum IntentionCommands {
           $ consul intention match db
       """,
     entries: [
-      .command("audit", "Lists the calls that denials in audit mode would cut") { IntentionAudit.command },
+      .command("audit", "Lists the calls that denials in audit mode would block") { IntentionAudit.command },
       .command("check", "Checks whether one service may connect to another") { check.offering(.services) },
       .command("create", "Creates intentions") { IntentionCreate.command.offering(.services) },
       .command("delete", "Deletes an intention") { delete.offering(.services) },
@@ -27,9 +27,11 @@ enum IntentionCommands {
     Command(
       usage: "Usage: consul intention check [options] SRC DST",
       about: """
-        Checks whether a service may connect to another. The exit code is 0 if it may, 1 if not, and 2 on errors.
+        Checks whether intentions allow one service to connect to another.
 
             $ consul intention check web db
+
+        The exit code is 0 if the connection is allowed, 1 if it is denied, and 2 on an error.
         """,
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy
     ) { invocation in

@@ -7,16 +7,18 @@ enum IntentionCreate {
   private static let allow = Flag.bool("allow", "Allow the connections (default).")
   private static let deny = Flag.bool("deny", "Deny the connections.")
   private static let audit = Flag.bool(
-    "audit", "With -deny: let the calls pass, and report them to `consul intention audit`.")
-  private static let file = Flag.bool("file", "The arguments are JSON files with one intention each.")
+    "audit", "With -deny: put the denial into audit mode. Calls still succeed, and `consul intention audit` lists them."
+  )
+  private static let file = Flag.bool("file", "Treat the arguments as JSON files that contain one intention each.")
   private static let replace = Flag.bool("replace", "Replace existing intentions.")
-  private static let meta = Flag<[String: String]>.map("meta", "Metadata; may be given several times.")
+  private static let meta = Flag<[String: String]>.map("meta", "Metadata of the intention; may be given several times.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul intention create [options] SRC DST\nUsage: consul intention create [options] -file FILE...",
       about: """
-        Creates an intention from the first service to the second, or the intentions in files.
+        Creates an intention from the source service SRC to the destination service DST. With -file, it creates the
+        intentions that the files define.
 
             $ consul intention create web db
             $ consul intention create -deny web db

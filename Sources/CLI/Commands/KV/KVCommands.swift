@@ -26,7 +26,7 @@ enum KVCommands {
       .command("import", "Imports a tree from JSON into the KV store") { `import` },
       .command("purge", "Removes former values from the history") { purge.offering(.keys) },
       .command("put", "Writes an entry of the KV store") { put.offering(.keys) },
-      .command("rollback", "Gives entries the values of an earlier index") { rollback.offering(.keys) },
+      .command("rollback", "Restores the values that entries had at an earlier index") { rollback.offering(.keys) },
     ])
 
   /// Keys do not start with a slash, so a leading one is dropped.

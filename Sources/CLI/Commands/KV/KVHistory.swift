@@ -3,7 +3,7 @@ import Model
 
 /// The commands about the past of keys.
 extension KVCommands {
-  private static let recurse = Flag.bool("recurse", "All keys with the given prefix.")
+  private static let recurse = Flag.bool("recurse", "Apply to all keys with the given prefix.")
 
   private static func selectedKey(_ invocation: Invocation) throws -> String {
     try invocation.requireArguments(atMost: 1)
@@ -21,19 +21,20 @@ extension KVCommands {
 
   // MARK: history
 
-  private static let before = Flag<UInt64?>.optionalUInt("before", "Only changes with a lower index.")
-  private static let limit = Flag.int("limit", default: 50, "How many changes to list.")
+  private static let before = Flag<UInt64?>.optionalUInt("before", "List only changes before this index.")
+  private static let limit = Flag.int("limit", default: 50, "Maximum number of changes to list.")
   private static let format = ReportFormat.flag
 
   static var history: Command {
     Command(
       usage: "Usage: consul kv history [options] KEY_OR_PREFIX",
       about: """
-        Lists the versions of a key, or the changes under a prefix, newest first. Servers keep them as long as their
-        kv_history option says.
+        Lists the versions of a key, or the changes to all keys with a prefix, newest first.
 
             $ consul kv history redis/config/maxconns
             $ consul kv history -recurse redis/
+
+        The kv_history option of the servers sets how long they keep these changes.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [before.any, format.any, limit.any, recurse.any]
@@ -79,14 +80,14 @@ extension KVCommands {
 
   // MARK: diff
 
-  private static let from = Flag<UInt64?>.optionalUInt("from", "The earlier index; required.")
-  private static let until = Flag<UInt64?>.optionalUInt("to", "The later index; by default now.")
+  private static let from = Flag<UInt64?>.optionalUInt("from", "Earlier index to compare (required).")
+  private static let until = Flag<UInt64?>.optionalUInt("to", "Later index to compare. Defaults to the current state.")
 
   static var diff: Command {
     Command(
       usage: "Usage: consul kv diff [options] KEY_OR_PREFIX",
       about: """
-        Compares a key, or all keys with a prefix, at two indexes, in the unified format of diff.
+        Shows how a key, or all keys with a prefix, changed between two indexes. The output is a unified diff.
 
             $ consul kv diff -from=844 redis/config/maxconns
             $ consul kv diff -recurse -from=844 -to=910 redis/
@@ -124,22 +125,24 @@ extension KVCommands {
 
   // MARK: rollback
 
-  private static let target = Flag<UInt64?>.optionalUInt("to", "The index to go back to; required.")
+  private static let target = Flag<UInt64?>.optionalUInt("to", "Index to roll back to (required).")
   private static let unchangedSince = Flag<UInt64?>.optionalUInt(
-    "unchanged-since", "Change nothing if one of the keys has changed after this index.")
-  private static let dryRun = Flag.bool("dry-run", "Only list what would change.")
+    "unchanged-since", "Change nothing if any of the keys has changed after this index.")
+  private static let dryRun = Flag.bool("dry-run", "List what would change, but write nothing.")
   private static let skipPurged = Flag.bool(
-    "skip-purged", "With -recurse, leave the keys whose value at that index was purged.")
+    "skip-purged", "With -recurse, skip the keys whose value at the -to index has been purged.")
 
   static var rollback: Command {
     Command(
       usage: "Usage: consul kv rollback [options] KEY_OR_PREFIX",
       about: """
-        Gives a key, or all keys with a prefix, the values that they had at an index: all of them, or none. Keys that
-        did not exist then are deleted. Under a prefix, keys that belong to a session or have a TTL are skipped.
+        Restores the value that a key, or each key with a prefix, had at an index. Keys that did not exist at that
+        index are deleted. The rollback is atomic: either all keys change, or none.
 
             $ consul kv rollback -to=844 redis/config/maxconns
             $ consul kv rollback -recurse -to=844 -unchanged-since=910 redis/
+
+        With -recurse, keys that belong to a session or have a TTL are skipped.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [dryRun.any, recurse.any, skipPurged.any, target.any, unchangedSince.any]
@@ -172,10 +175,11 @@ extension KVCommands {
     Command(
       usage: "Usage: consul kv purge [options] KEY_OR_PREFIX",
       about: """
-        Removes the former values of a key, or of all keys with a prefix, from the history of every server. The current
-        value stays, and so does who changed the key and when.
+        Removes the former values of a key, or of all keys with a prefix, from the history on every server.
 
             $ consul kv purge db/password
+
+        The current value is kept. The history also still shows who changed the key and when.
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [recurse.any]

@@ -9,75 +9,94 @@ enum ControllerCommand {
     "Name of the webhook's Service and Secret, and of the Lease.")
   private static let webhook = Flag.string(
     "webhook-configuration", "Name of the MutatingWebhookConfiguration; by default -name.")
-  private static let podName = Flag.string("pod-name", "Name of this pod, as the holder of the Lease.")
+  private static let podName = Flag.string("pod-name", "Name of this pod. It identifies the holder of the Lease.")
   private static let cluster = Flag.string(
-    "cluster-name", default: "default", "Tells this cluster's instances and config entries from those of others.")
+    "cluster-name", default: "default",
+    "Name that distinguishes this Kubernetes cluster's instances and config entries from those of other clusters.")
   private static let lifetime = Flag.duration(
-    "certificate-lifetime", default: .hours(720), "Lifetime of the webhook's certificate, which is renewed after half.")
+    "certificate-lifetime", default: .hours(720),
+    "Lifetime of the webhook's certificate. It is renewed halfway through.")
   private static let image = Flag.string("sidecar-image", "Image of the sidecars.")
   private static let pullPolicy = Flag.string("sidecar-pull-policy", "imagePullPolicy of the sidecars.")
-  private static let resources = Flag.string("sidecar-resources", default: "{}", "resources of the sidecars, as JSON.")
+  private static let resources = Flag.string(
+    "sidecar-resources", default: "{}", "Resource requests and limits of the sidecars, as JSON.")
   private static let transparent = Flag.bool(
-    "transparent-proxy", default: true, "Redirect the traffic of pods that do not say otherwise.")
+    "transparent-proxy", default: true, "Use transparent proxy mode for pods that do not choose a mode themselves.")
   private static let defaults = Flag.map(
     "default-annotation", placeholder: "<name>=<value>",
-    "An annotation, without consul.hashicorp.com/, for pods that do not have it. May be repeated.")
-  private static let syncs = Flag.bool("sync-services", "Register Services in the catalog.")
+    "Default value of an annotation, for pods that do not set it. Omit the prefix consul.hashicorp.com/ from "
+      + "the name. May be repeated.")
+  private static let syncs = Flag.bool("sync-services", "Register Kubernetes Services in the catalog.")
   private static let syncsAll = Flag.bool(
-    "sync-by-default", default: true, "With -sync-services: also those without the annotation service-sync.")
+    "sync-by-default", default: true, "With -sync-services: also sync Services that have no service-sync annotation.")
   private static let addsNamespace = Flag.bool(
     "sync-namespace-suffix", default: true, "With -sync-services: append a Service's namespace to its name.")
-  private static let syncPrefix = Flag.string("sync-prefix", "With -sync-services: the start of their names.")
+  private static let syncPrefix = Flag.string(
+    "sync-prefix", "With -sync-services: prefix for the service names in the catalog.")
   private static let syncTag = Flag.string(
-    "sync-tag", default: "k8s", "With -sync-services: the tag of their instances.")
+    "sync-tag", default: "k8s", "With -sync-services: tag to add to the synced instances.")
   private static let syncNamespaces = Flag.strings(
-    "sync-namespace", placeholder: "name", "A namespace whose Services may be synced; by default all. May be repeated.")
+    "sync-namespace", placeholder: "name",
+    "Kubernetes namespace whose Services can be synced; by default all namespaces. May be repeated.")
   private static let syncDenied = Flag.strings(
-    "deny-sync-namespace", placeholder: "name", "A namespace whose Services are never synced. May be repeated.")
+    "deny-sync-namespace", placeholder: "name", "Kubernetes namespace whose Services are never synced. May be repeated."
+  )
   private static let syncsClusterIPs = Flag.bool(
-    "sync-cluster-ip-services", default: true, "With -sync-services: also those of the type ClusterIP.")
+    "sync-cluster-ip-services", default: true, "With -sync-services: also sync Services of type ClusterIP.")
 
-  private static let exports = Flag.bool("export-services", "Make Services for the services of the catalog.")
-  private static let exportPrefix = Flag.string("export-prefix", "With -export-services: the start of their names.")
+  private static let exports = Flag.bool(
+    "export-services", "Create a Kubernetes Service for each service in the catalog.")
+  private static let exportPrefix = Flag.string(
+    "export-prefix", "With -export-services: prefix for the names of the created Services.")
   private static let external = Flag.bool(
-    "external-servers", "No companion sets up the servers: claim -cluster-name there, and create the partition.")
+    "external-servers",
+    "Use servers that this installation does not run. Because no server companion sets them up, the "
+      + "controller claims -cluster-name on the servers and creates the partition.")
   private static let kubernetesURL = Flag.string(
     "kubernetes-url", placeholder: "url",
-    "With -external-servers and ACLs: where they reach the API server. The auth method is then kept with this command's token."
+    "With -external-servers and ACLs: the URL at which the servers reach the Kubernetes API server. The "
+      + "controller then uses its own token to maintain the auth method."
   )
   private static let secondary = Flag.bool("secondary", "Read config entries from the primary datacenter.")
   private static let podsLogIn = Flag.bool(
-    "pods-log-in", "Pods log in at the companions' auth method, although this command has a token of its own.")
+    "pods-log-in",
+    "Make pods log in with the auth method that the server companions create, even though the controller has "
+      + "its own token.")
   private static let entries = Flag.bool(
     "custom-resources", default: true, "Write config entries from custom resources.")
-  private static let peerings = Flag.bool("peerings", "Make peerings from custom resources.")
+  private static let peerings = Flag.bool("peerings", "Create cluster peerings from custom resources.")
   private static let meshGateway = Flag.string(
     "mesh-gateway", placeholder: "name", "Register the pods of this mesh gateway.")
   private static let wanAddress = Flag.string(
-    "mesh-gateway-wan-address", placeholder: "host:port", "Where other networks reach it; by default at its Service.")
+    "mesh-gateway-wan-address", placeholder: "host:port",
+    "Address at which other networks reach the mesh gateway. Defaults to the address of its Service.")
   private static let exposesServers = Flag.bool(
-    "expose-servers", "Federated datacenters reach the servers through the mesh gateway.")
+    "expose-servers", "Let federated datacenters reach the servers through the mesh gateway.")
   private static let ingress = Flag.strings(
     "ingress-gateway", placeholder: "name", "Register the pods of this ingress gateway. May be repeated.")
   private static let terminating = Flag.strings(
     "terminating-gateway", placeholder: "name", "Register the pods of this terminating gateway. May be repeated.")
-  private static let gatewayAPI = Flag.bool("gateway-api", "Run the Gateways of the Gateway API.")
+  private static let gatewayAPI = Flag.bool("gateway-api", "Run the Gateway resources of the Kubernetes Gateway API.")
   private static let gatewayService = Flag.string(
-    "gateway-service-type", default: "LoadBalancer", "Type of their Services.")
-  private static let gatewayReplicas = Flag<Int>.int("gateway-replicas", default: 1, "Number of pods of each.")
+    "gateway-service-type", default: "LoadBalancer", "With -gateway-api: type of each gateway's Service.")
+  private static let gatewayReplicas = Flag<Int>.int(
+    "gateway-replicas", default: 1, "With -gateway-api: number of pods for each gateway.")
   private static let gatewayResources = Flag.string(
-    "gateway-resources", default: "{}", "resources of those pods, as JSON.")
+    "gateway-resources", default: "{}", "With -gateway-api: resource requests and limits of the gateway pods, as JSON.")
   private static let plainBackends = Flag.bool(
-    "gateway-backends-without-sidecar", "Let routes lead to Services without a sidecar, without mutual TLS.")
+    "gateway-backends-without-sidecar",
+    "With -gateway-api: allow routes to Services that have no sidecar. This traffic does not use mutual TLS.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul kubernetes controller [options]",
       about: """
-        Serves the webhook that gives annotated pods a sidecar. The replica that holds the Lease also registers those
-        pods, deletes their tokens when they end, and writes config entries from custom resources. It also runs gateways.
+        Runs the Kubernetes controller. Every replica serves the webhook that injects a sidecar into annotated pods.
+        The replica that holds the Lease also registers these pods in the catalog, deletes their tokens when they
+        terminate, and writes config entries from custom resources. The controller also runs gateways.
 
-        Sidecars get this command's -server, -http-addr, -ca-file, -tls-server-name, -partition and -login-method.
+        Injected sidecars inherit this command's -server, -http-addr, -ca-file, -tls-server-name, -partition and
+        -login-method.
         """,
       clientFlags: ClientFlags.connection,
       flags: AgentlessFlags.all + [

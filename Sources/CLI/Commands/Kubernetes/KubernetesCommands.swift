@@ -9,7 +9,7 @@ import ProconsulTelemetry
 enum KubernetesCommands {
   static let group = CommandGroup(
     usage: "Usage: consul kubernetes <subcommand> [options]",
-    about: "Runs the parts of an installation on Kubernetes. The Helm chart starts them in its pods.",
+    about: "Runs the components of a Kubernetes installation. The Helm chart starts these commands in its pods.",
     entries: [
       .command("controller", "Injects sidecars, and keeps the catalog and config entries current") {
         ControllerCommand.command.checkingScope(.none)
@@ -20,13 +20,15 @@ enum KubernetesCommands {
     ])
 
   static let namespaces = Flag.strings(
-    "mesh-namespace", placeholder: "name", "A namespace whose pods may join the mesh; by default all. May be repeated.")
+    "mesh-namespace", placeholder: "name",
+    "Kubernetes namespace whose pods are allowed to join the mesh; by default all namespaces. May be repeated.")
   static let deniedNamespaces = Flag.strings(
     "deny-mesh-namespace", placeholder: "name",
-    "A namespace whose pods may not join the mesh, or * for all. May be repeated.")
+    "Kubernetes namespace whose pods are not allowed to join the mesh, or * for all. May be repeated.")
   static let mirrors = Flag.bool(
-    "mirror-namespaces", "Give each Kubernetes namespace a namespace at the servers, which need tenancy.enabled.")
-  static let mirrorPrefix = Flag.string("mirror-prefix", "With -mirror-namespaces: the start of their names.")
+    "mirror-namespaces", "Mirror each Kubernetes namespace as a Consul namespace. The servers need tenancy.enabled.")
+  static let mirrorPrefix = Flag.string(
+    "mirror-prefix", "With -mirror-namespaces: prefix for the names of the Consul namespaces.")
   static let level = Flag.string("log-level", default: "INFO", "Log level: trace, debug, info, warn or error.")
     .offering(.logLevels)
   static let json = Flag.bool("log-json", "Log JSON, one record per line.")
@@ -45,7 +47,8 @@ enum KubernetesCommands {
 
   static let namePrefix = Flag.string(
     "name-prefix", default: Placement.usualPrefix,
-    "Start of the names of the auth method and policies. Another than the default is also part of the names of nodes.")
+    "Prefix for the names of the auth method and the policies. If you change the default, the prefix also "
+      + "becomes part of node names.")
 
   /// - Parameter installation: the namespace of this pod.
   static func placement(_ invocation: Invocation, installation: String, usesACLs: Bool) throws(CommandFailure)

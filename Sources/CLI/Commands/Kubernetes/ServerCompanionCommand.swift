@@ -4,47 +4,62 @@ import ProconsulKubernetes
 /// `consul kubernetes server-companion`
 enum ServerCompanionCommand {
   private static let prefix = Flag.string(
-    "prefix", default: "consul", "Start of the names of the Secrets and Services.")
+    "prefix", default: "consul", "Prefix for the names of the Secrets and Services.")
   private static let datacenter = Flag.string("datacenter", default: "dc1", "Datacenter of the server.")
   private static let domain = Flag.string("domain", default: "consul", "DNS domain of the cluster.")
   private static let node = Flag.string("node", "Node name of the server.")
-  private static let folder = Flag.string("config-dir", "Folder for the server's secret configuration and certificate.")
+  private static let folder = Flag.string(
+    "config-dir", "Directory to write the server's secret configuration and certificate to.")
   private static let data = Flag.string(
-    "data-dir", "Data directory of the server. Secrets that its data depends on are not created again.")
+    "data-dir",
+    "Data directory of the server. If its data depends on a Secret that is missing, the companion does not "
+      + "generate a replacement.")
   private static let tls = Flag.bool("tls", default: true, "Create a CA, and issue the server's certificate.")
   private static let acls = Flag.bool("acls", default: true, "Create tokens, policies and the auth method.")
   private static let gossip = Flag.bool("gossip-encryption", default: true, "Create the gossip key.")
   private static let lifetime = Flag.duration(
-    "certificate-lifetime", default: .hours(8760), "Lifetime of the server's certificate, which is renewed after half.")
+    "certificate-lifetime", default: .hours(8760),
+    "Lifetime of the server's certificate. It is renewed halfway through.")
 
   private static let authorityLifetime = Flag.duration(
-    "ca-lifetime", default: .hours(87600), "Lifetime of the CA's certificate, which is renewed after half.")
+    "ca-lifetime", default: .hours(87600), "Lifetime of the CA certificate. It is renewed halfway through.")
   private static let secrets = Flag.map(
     "secret", placeholder: "<usual>=<name>/<key>",
-    "Another Secret for ca-cert, ca-key, gossip-encryption-key or bootstrap-acl-token. May be repeated.")
+    "Use the given Secret and key instead of the usual Secret, which is one of ca-cert, ca-key, "
+      + "gossip-encryption-key and bootstrap-acl-token. May be repeated.")
   private static let client = Flag.bool(
-    "client-agent", "Run beside a client agent, whose certificate is only for its HTTP API.")
+    "client-agent", "Run alongside a client agent instead of a server, and issue a certificate only for its HTTP API.")
   private static let nodeAgent = Flag.bool(
-    "node-agent", "Run beside the client agent of a node, and issue a client's certificate.")
+    "node-agent",
+    "Run alongside the client agent of a Kubernetes node, and issue a certificate that it also presents to "
+      + "the servers.")
   private static let dnsNames = Flag.strings(
-    "additional-dnsname", placeholder: "name", "A further name for the server's certificate. May be repeated.")
+    "additional-dnsname", placeholder: "name", "Additional DNS name for the server's certificate. May be repeated.")
   private static let addresses = Flag.strings(
-    "additional-ipaddress", placeholder: "address", "A further IP address for the certificate. May be repeated.")
-  private static let clientToken = Flag.bool("client-token", "Create a token for the client agents of the nodes.")
-  private static let replicationToken = Flag.bool("replication-token", "Create a token for secondary datacenters.")
+    "additional-ipaddress", placeholder: "address",
+    "Additional IP address for the server's certificate. May be repeated.")
+  private static let clientToken = Flag.bool(
+    "client-token", "Create a token for the client agents on the Kubernetes nodes.")
+  private static let replicationToken = Flag.bool(
+    "replication-token", "Create a replication token for secondary datacenters.")
   private static let federation = Flag.string(
     "federation-secret", placeholder: "gateway",
-    "Keep the Secret for secondary datacenters, with the addresses of this mesh gateway.")
+    "Maintain the federation Secret for secondary datacenters, and put the addresses of this mesh gateway into it.")
   private static let secondary = Flag.bool(
-    "secondary", "The CA, the gossip key and the token are the primary datacenter's, and are never generated.")
+    "secondary",
+    "Run in a secondary datacenter. The CA, the gossip key and the token come from the primary datacenter, "
+      + "and are never generated.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul kubernetes server-companion [options]",
       about: """
-        Runs in the pod of a server. Creates the Secrets that are still missing, writes them into the server's configuration,
-        renews its certificate and the CA, rotates the gossip key, and sets up access control. On port 8080, /started
-        succeeds once the server may start, and /ready once it is a healthy voter.
+        Runs alongside a server in its pod, and manages the server's secrets. The companion creates any missing Secrets
+        and writes them into the server's configuration. It also renews the server's certificate and the CA, rotates
+        the gossip key, and sets up access control.
+
+        The companion serves two probes on port 8080. /started succeeds once the server is allowed to start, and /ready
+        succeeds once the server is a healthy voter.
         """,
       flags: [
         prefix.any, datacenter.any, domain.any, node.any, folder.any, data.any, tls.any, acls.any, gossip.any,

@@ -9,7 +9,8 @@ import ProconsulOutbound
 enum AWSLogin {
   private static let automatic = Flag.bool(
     "aws-auto-bearer-token",
-    "Create the bearer token from AWS credentials, given by flags or found like the AWS tools do. [aws-iam]")
+    "Create the bearer token from AWS credentials. They come from the flags, or from the same sources that "
+      + "the AWS tools use. [aws-iam]")
   private static let accessKeyID = Flag.string("aws-access-key-id", "AWS access key id. [aws-iam]")
   private static let secretKey = Flag.string("aws-secret-access-key", "AWS secret access key. [aws-iam]")
   private static let sessionToken = Flag.string(

@@ -10,7 +10,8 @@ enum LoginCommand {
   private static let bearerFile = Flag.string("bearer-token-file", "File with the bearer token for the auth method.")
   private static let bearer = Flag.string(
     "bearer-token",
-    "The bearer token itself; the ACL token is then also printed. Other users of the machine can see arguments.")
+    "Bearer token for the auth method. With this flag, the command also prints the ACL token. Other users of "
+      + "the machine can see command-line arguments.")
   private static let sinkFile = Flag.string(
     "token-sink-file", "File to write the ACL token to, readable only by its owner.")
   private static let meta = Flag.map(
@@ -71,7 +72,8 @@ enum LoginCommand {
     return Secret(text)
   }
 
-  private static let openBrowser = Flag.bool("open-browser", "Not supported: the session at an OIDC provider stays.")
+  private static let openBrowser = Flag.bool(
+    "open-browser", "Not supported, because a logout cannot end the session at the OIDC provider.")
 
   static var logout: Command {
     Command(

@@ -47,20 +47,22 @@ enum AutopilotCommands {
   private static let cleanup = Flag<Bool?>.optionalBool(
     "cleanup-dead-servers", "Whether to remove dead servers when new ones join.")
   private static let contact = Flag<GoDuration?>.optionalDuration(
-    "last-contact-threshold", "A server without contact to the leader for longer is unhealthy.")
+    "last-contact-threshold", "A server is unhealthy if it has had no contact with the leader for longer than this.")
   private static let trailing = Flag<UInt64?>.optionalUInt(
-    "max-trailing-logs", "A server that trails the leader by more log entries is unhealthy.")
+    "max-trailing-logs", "A server is unhealthy if it trails the leader by more than this many log entries.")
   private static let quorum = Flag<UInt64?>.optionalUInt(
     "min-quorum", "Minimum number of servers to keep when removing dead ones.")
   private static let stabilization = Flag<GoDuration?>.optionalDuration(
     "server-stabilization-time", "How long a new server must be healthy before it becomes a voter.")
   private static let zone = Flag.optional(
-    "redundancy-zone-tag", "Node metadata key with a server's redundancy zone; one server per zone votes.")
+    "redundancy-zone-tag",
+    "Node metadata key that holds a server's redundancy zone. One server in each zone is a voter.")
   private static let migration = Flag<Bool?>.optionalBool(
     "disable-upgrade-migration", "Whether to promote new servers regardless of their version.")
   private static let version = Flag.optional(
     "upgrade-version-tag",
-    "Node metadata key with a server's version; a complete set of newer servers takes over the votes.")
+    "Node metadata key that holds a server's version. Once a complete set of newer servers has joined, they "
+      + "replace the older servers as voters.")
 
   static var set: Command {
     Command(

@@ -11,10 +11,12 @@ enum DiagnosisCommands {
     Command(
       usage: "Usage: consul operator diagnose [options]",
       about: """
-        Examines the agent and the servers of its datacenter: leader and quorum, failed members, releases, disks, clocks,
-        certificates, file descriptors and load. Each problem comes with a remedy. Works without a leader.
+        Checks the agent and the servers of its datacenter for problems, and suggests a remedy for each. The checks
+        cover the leader and quorum, failed members, releases, disks, clocks, certificates, file descriptors and load.
+        The command also works without a leader.
 
-        Exits with 0 if all is well, 2 if a finding is critical, and 1 for warnings or if the agent does not answer.
+        The exit code is 0 if there are no problems, and 2 if a finding is critical. It is 1 if there are warnings, or
+        if the agent does not respond.
         """,
       clientFlags: ClientFlags.connection, flags: [ReportFormat.flag.any]
     ) { invocation in
@@ -27,8 +29,9 @@ enum DiagnosisCommands {
     Command(
       usage: "Usage: consul operator requests [options]",
       about: """
-        Lists the busiest clients of the agent's HTTP API in the last five to ten minutes, those with slow or refused requests
-        first, and the latest slow requests.
+        Shows who is putting load on the agent's HTTP API. The first table lists the busiest clients of the last five
+        to ten minutes, starting with clients that had slow or rejected requests. The second table lists the most
+        recent slow requests.
         """,
       clientFlags: ClientFlags.connection, flags: [ReportFormat.flag.any]
     ) { invocation in

@@ -14,16 +14,16 @@ enum OperatorCommands {
       For the options of a subcommand, use -h.
       """,
     entries: [
-      .command("accept-cluster", "Lets client agents use servers that have started empty") { acceptCluster },
+      .command("accept-cluster", "Lets client agents use servers that have lost all their data") { acceptCluster },
       .group("autopilot", "Manages autopilot", AutopilotCommands.group),
       .command("diagnose", "Finds what is wrong with the datacenter") { DiagnosisCommands.diagnose },
       .group("enrollment", "Rotates keys, expels machines, and adopts enrollment", EnrollmentCommands.group),
-      .group("join-token", "Manages the tokens with which machines join", JoinTokenCommands.group),
+      .group("join-token", "Manages the tokens that machines use to join", JoinTokenCommands.group),
       .command("preflight", "Lists what would not work after a migration from Consul") { PreflightCommand.command },
       .group("raft", "Manages the Raft peers", RaftCommands.group),
       .command("requests", "Lists the busiest clients and slow requests") { DiagnosisCommands.requests },
-      .group("state", "Compares and repairs the states of the servers", StateCommands.group),
-      .group("throttle", "Slows a token or an address", ThrottleCommands.group),
+      .group("state", "Compares and repairs the replicated state of the servers", StateCommands.group),
+      .group("throttle", "Limits the request rate of a token or an address", ThrottleCommands.group),
       .group("usage", "Shows usage statistics", UsageCommands.group),
     ],
     unsupported: [
@@ -38,8 +38,10 @@ enum OperatorCommands {
     Command(
       usage: "Usage: consul operator accept-cluster [options]",
       about: """
-        When all servers have lost their data, client agents go on serving their last good answers until a snapshot is
-        restored. If there is no snapshot, this command tells all client agents to use the new cluster as it is.
+        Tells all client agents to accept servers that have lost all their data.
+
+        After all servers have lost their data, client agents continue to serve their last good answers until you
+        restore a snapshot. If you have no snapshot, run this command to make them use the new cluster as it is.
         """,
       clientFlags: ClientFlags.connection, flags: []
     ) { invocation in

@@ -11,24 +11,25 @@ enum StateCommands {
   static let group = CommandGroup(
     usage: "Usage: consul operator state <subcommand> [options]",
     about: """
-      Compares the replicated state of the servers, and repairs those that differ. The leader also compares them every
-      state_comparison_interval.
+      Compares the replicated state of the servers, and repairs servers whose state differs. The leader also runs the
+      comparison automatically, once every state_comparison_interval.
 
       For the options of a subcommand, use -h.
       """,
     entries: [
-      .command("compare", "Compares the states of the servers") { compare },
-      .command("repair", "Replaces the state of servers that differ") { repair },
+      .command("compare", "Checks that all servers have the same state") { compare },
+      .command("repair", "Replaces the state of servers that differ from the majority") { repair },
     ])
 
   private static var compare: Command {
     Command(
       usage: "Usage: consul operator state compare [options]",
       about: """
-        Has every server hash its tables as of one log index, and compares the hashes. A server that differs from the
-        majority stops answering from its own state.
+        Checks that all servers have the same replicated state. Each server hashes its tables at the same log index,
+        and the hashes are compared. A server that differs from the majority stops answering queries from its own
+        state.
 
-        Exits with 2 if the states differ.
+        The exit code is 2 if the states differ.
         """,
       clientFlags: ClientFlags.connection, flags: [ReportFormat.flag.any]
     ) { invocation in
@@ -44,11 +45,13 @@ enum StateCommands {
     Command(
       usage: "Usage: consul operator state repair [options]",
       about: """
-        Compares the states, sends a snapshot to each server that differs from the majority, and waits until it is equal.
-        No server restarts, and no other server is changed. A repaired server keeps its former state as
+        Repairs the servers whose state differs from the majority. The command compares the states, has a snapshot sent
+        to each server that differs, and waits until the states match.
+
+        No server restarts, and the other servers do not change. A repaired server keeps its former state as
         raft/replaced-INDEX.snap in its data directory.
 
-        Exits with 2 if no majority agrees, or a server is not repaired within ten minutes.
+        The exit code is 2 if no majority of servers agrees, or if a server is not repaired within ten minutes.
         """,
       clientFlags: ClientFlags.connection, flags: []
     ) { invocation in

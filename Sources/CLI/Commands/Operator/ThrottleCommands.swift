@@ -7,25 +7,31 @@ import struct ProconsulKernel.Throttle
 enum ThrottleCommands {
   static let group = CommandGroup(
     usage: "Usage: consul operator throttle <subcommand> [options]",
-    about:
-      "Slows the requests of one token or one address at all servers. `consul operator diagnose` names the busiest.",
+    about: """
+      Manages throttles. A throttle limits the request rate of one token or one IP address on all servers. To find the
+      busiest callers, run `consul operator diagnose`.
+      """,
     entries: [
-      .command("delete", "Lifts a throttle") { delete },
+      .command("delete", "Removes a throttle") { delete },
       .command("list", "Lists the throttles") { list },
-      .command("set", "Slows a token or an address") { set },
+      .command("set", "Throttles a token or an address") { set },
     ])
 
   private static let path = "/v1/operator/throttles"
   private static let accessor = Flag.optional("accessor-id", "The accessor ID of the token.")
-  private static let address = Flag.optional("address", "The IP address, as the servers see it.")
-  private static let rate = Flag<Int>.int("rate", "Requests per second, at each server.")
+  private static let address = Flag.optional("address", "IP address of the caller, as the servers see it.")
+  private static let rate = Flag<Int>.int("rate", "Number of requests per second that each server allows.")
 
   static var set: Command {
     Command(
       usage: "Usage: consul operator throttle set [options] -rate=N -accessor-id=ID|-address=IP",
       about: """
-        Slows a token or an address until the throttle is deleted. A request over the rate waits for up to 5 s, and is \
-        refused with status 429 if it would have to wait longer.
+        Limits the request rate of a token or an IP address until you delete the throttle.
+
+            $ consul operator throttle set -rate=10 -address=10.0.0.7
+
+        A request that exceeds the rate is delayed for up to 5 seconds. If it would have to wait longer, it is rejected
+        with status 429.
         """,
       clientFlags: ClientFlags.query, flags: [accessor.any, address.any, rate.any]
     ) { invocation in
@@ -42,7 +48,7 @@ enum ThrottleCommands {
   static var delete: Command {
     Command(
       usage: "Usage: consul operator throttle delete [options] -accessor-id=ID|-address=IP",
-      about: "Lifts the throttle of a token or an address.", clientFlags: ClientFlags.query,
+      about: "Removes the throttle of a token or an address.", clientFlags: ClientFlags.query,
       flags: [accessor.any, address.any]
     ) { invocation in
       let (throttle, target) = try named(in: invocation)
@@ -56,7 +62,7 @@ enum ThrottleCommands {
 
   static var list: Command {
     Command(
-      usage: "Usage: consul operator throttle list [options]", about: "Lists the tokens and addresses that are slowed.",
+      usage: "Usage: consul operator throttle list [options]", about: "Lists the throttled tokens and addresses.",
       clientFlags: ClientFlags.query, flags: [ReportFormat.flag.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 0)

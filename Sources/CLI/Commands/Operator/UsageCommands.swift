@@ -5,7 +5,7 @@ import Model
 enum UsageCommands {
   static let group = CommandGroup(
     usage: "Usage: consul operator usage <subcommand> [options] [args]",
-    about: "Shows usage statistics for the agent's datacenter, or for all.",
+    about: "Shows usage statistics for the agent's datacenter, or for all datacenters.",
     entries: [.command("instances", "Counts service instances") { instances }])
 
   private static let onlyBillable = Flag.bool("billable", "Show only billable services and nodes.")

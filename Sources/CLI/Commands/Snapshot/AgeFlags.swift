@@ -4,11 +4,12 @@ import ProconsulAge
 /// The keys by which archives are encrypted and decrypted.
 enum AgeFlags {
   static let recipients = Flag.strings(
-    "age-recipient", placeholder: "key", "Encrypt to this public key of age. May be repeated.")
+    "age-recipient", placeholder: "key", "Encrypt the snapshot to this age public key. May be repeated.")
   static let recipientsFile = Flag.string(
-    "age-recipients-file", placeholder: "path", "Encrypt to the public keys in this file, one a line.")
+    "age-recipients-file", placeholder: "path",
+    "Encrypt the snapshot to the age public keys in this file, one key per line.")
   static let identityFile = Flag.string(
-    "age-identity-file", placeholder: "path", "File with private keys of age, for encrypted snapshots.")
+    "age-identity-file", placeholder: "path", "File with the age private keys that decrypt encrypted snapshots.")
 
   static var writing: [AnyFlag] { [recipients.any, recipientsFile.any] }
 

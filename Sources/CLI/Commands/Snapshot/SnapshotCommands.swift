@@ -23,7 +23,7 @@ enum SnapshotCommands {
     entries: [
       .command("agent", "Saves snapshots on a schedule") { SnapshotAgentCommand.command },
       .command("decode", "Shows the records of a snapshot as JSON") { decode },
-      .command("drill", "Proves that the newest stored snapshots can be restored") { drill },
+      .command("drill", "Tests that the newest stored snapshots can be restored") { drill },
       .command("inspect", "Summarises a snapshot file") { inspect },
       .command("restore", "Restores a snapshot to the servers") { restore },
       .command("save", "Saves a snapshot of the servers' state") { save },
@@ -41,17 +41,18 @@ enum SnapshotCommands {
 
   private static let appended = Flag.string(
     "append-filename",
-    "Details to append to the file name, before the extension: a list of version, dc, node and status.")
+    "Details to add to the file name, before the extension: a comma-separated list of version, dc, node and status.")
 
   private static var save: Command {
     Command(
       usage: "Usage: consul snapshot save [options] FILE",
       about: """
-        Saves a snapshot of the servers' state to a file and verifies it. The snapshot comes from the leader, or with
-        -stale from any server, even without a leader.
+        Saves a snapshot of the servers' state to a file, and verifies it.
 
             $ consul snapshot save backup.snap
             $ consul snapshot save -append-filename=dc,status backup.snap
+
+        The snapshot comes from the leader. With -stale, any server can provide it, even if the cluster has no leader.
         """,
       clientFlags: ClientFlags.query,
       flags: [appended.any] + AgeFlags.writing

@@ -7,10 +7,12 @@ extension SnapshotCommands {
     Command(
       usage: "Usage: consul snapshot decode [options] FILE",
       about: """
-        Shows the records of a snapshot file, one JSON object per line: {"Data": …, "Type": "KVS"}. The first one is the
-        header of the snapshot. Records of a namespace other than the default also have "Namespace".
+        Prints the records of a snapshot file, one JSON object per line: {"Data": …, "Type": "KVS"}.
 
             $ consul snapshot decode backup.snap
+
+        The first line is the header of the snapshot. Records outside the default namespace also have a "Namespace"
+        field.
         """,
       flags: [AgeFlags.identityFile.any]
     ) { invocation in

@@ -5,23 +5,26 @@ import ProconsulSnapshotArchive
 
 extension SnapshotCommands {
   private static let newest = Flag.bool(
-    "newest", "Instead of FILE, restore the newest snapshot in the destinations of the snapshot agent.")
+    "newest", "Instead of FILE, restore the newest snapshot that is stored in the snapshot agent's destinations.")
   private static let before = Flag.string(
-    "before", placeholder: "time", "With -newest: only snapshots from before this time, such as 2026-03-01T02:40:00Z.")
-  private static let ageMax = Flag.duration("max-age", "Fail if the newest snapshot of a destination is older.")
+    "before", placeholder: "time",
+    "With -newest: consider only snapshots taken before this time, such as 2026-03-01T02:40:00Z.")
+  private static let ageMax = Flag.duration(
+    "max-age", "Fail if the newest snapshot in any destination is older than this.")
 
   static var restore: Command {
     Command(
       usage: "Usage: consul snapshot restore [options] FILE",
       about: """
-        Replaces the state of the servers of a datacenter with a snapshot. It is meant for disaster recovery in a new
-        cluster. A damaged file is rejected.
-
-        With -newest, it takes the destinations from the flags or files of the snapshot agent. The address and token in
-        those files are not used.
+        Replaces the state of a datacenter's servers with a snapshot. Use it for disaster recovery in a new cluster. A
+        damaged file is rejected.
 
             $ consul snapshot restore backup.snap
             $ consul snapshot restore -newest -config-file=snapshots.hcl -age-identity-file=key.txt
+
+        With -newest, the command fetches the snapshot from the snapshot agent's destinations. Specify them with the
+        same flags or configuration files as for the snapshot agent. The agent address and the token in those files are
+        ignored.
         """,
       clientFlags: ClientFlags.query,
       flags: [newest.any, before.any] + SnapshotAgentFlags.reading
@@ -82,10 +85,12 @@ extension SnapshotCommands {
     Command(
       usage: "Usage: consul snapshot drill [options]",
       about: """
-        Fetches the newest snapshot from each destination of the snapshot agent, and builds its state in memory as a server
-        would. It needs no agent, and changes nothing. The exit code is 1 if a snapshot is missing or cannot be restored.
+        Tests that your backups can be restored. The command fetches the newest snapshot from each destination of the
+        snapshot agent, and loads its state into memory as a server would. It needs no agent, and changes nothing.
 
             $ consul snapshot drill -config-file=snapshots.hcl -age-identity-file=key.txt -max-age=2h
+
+        The exit code is 1 if a snapshot is missing or cannot be restored.
         """,
       flags: [ageMax.any] + SnapshotAgentFlags.reading
     ) { invocation in

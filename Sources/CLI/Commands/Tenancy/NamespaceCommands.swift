@@ -6,28 +6,36 @@ enum NamespaceCommands {
   static let group = CommandGroup(
     usage: "Usage: consul namespace <subcommand> [options] [args]",
     about: """
-      Manages namespaces, in which teams have their own services, keys, tokens and config entries. Agents need
-      tenancy.enabled for them.
+      Manages namespaces. A namespace gives a team its own services, keys, tokens and config entries.
 
           $ consul namespace create -name team-a -max-keys 10000
           $ consul namespace read team-a
           $ consul namespace delete team-a
+
+      To use namespaces, set tenancy.enabled on the agents.
       """,
     entries: TenantCommands<Namespace>.entries)
 }
 
 extension Namespace: ManagedTenant {
 
-  private static let metadata = Flag<[String: String]>.map("meta", "Metadata; may be given several times.")
+  private static let metadata = Flag<[String: String]>.map(
+    "meta", "Metadata of the namespace; may be given several times.")
   private static let policyIDs = Flag.strings(
-    "default-policy-id", "Id of a policy of the default namespace that all tokens get; may be given several times.")
-  private static let policyNames = Flag.strings("default-policy-name", "The same by name.")
+    "default-policy-id",
+    "Id of a policy that applies to all tokens in the namespace. The policy must be in the default namespace. "
+      + "May be given several times.")
+  private static let policyNames = Flag.strings(
+    "default-policy-name", "Like -default-policy-id, but selects the policy by name.")
   private static let roleIDs = Flag.strings(
-    "default-role-id", "Id of a role of the default namespace that all tokens get; may be given several times.")
-  private static let roleNames = Flag.strings("default-role-name", "The same by name.")
+    "default-role-id",
+    "Id of a role that applies to all tokens in the namespace. The role must be in the default namespace. May "
+      + "be given several times.")
+  private static let roleNames = Flag.strings(
+    "default-role-name", "Like -default-role-id, but selects the role by name.")
   private static let mergesDefaults = Flag.bool(
-    "merge-acls", "Add the default policies and roles to those that it has.")
-  private static let mergesMeta = Flag.bool("merge-meta", "Add the metadata to what it has.")
+    "merge-acls", "Add to the namespace's default policies and roles instead of replacing them.")
+  private static let mergesMeta = Flag.bool("merge-meta", "Add to the namespace's metadata instead of replacing it.")
 
   static let contents = "services, keys, sessions, tokens and config entries"
   static let placeFlags = [ClientFlags.partition.any]

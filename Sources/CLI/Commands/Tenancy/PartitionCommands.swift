@@ -7,25 +7,31 @@ enum PartitionCommands {
   static let group = CommandGroup(
     usage: "Usage: consul partition <subcommand> [options] [args]",
     about: """
-      Manages admin partitions, which have their own nodes, namespaces, mesh settings and administrators. Agents need
-      tenancy.enabled for them.
+      Manages admin partitions. Each partition has its own nodes, namespaces, mesh settings and administrators.
 
-        $ consul partition create -name east
-        $ consul partition read east
-        $ consul partition delete east
+          $ consul partition create -name east
+          $ consul partition read east
+          $ consul partition delete east
+
+      To use partitions, set tenancy.enabled on the agents.
       """,
     entries: (TenantCommands<Partition>.entries + [
       .command("rotate-key", "Replaces the gossip key of a partition") { rotateKey }
     ]).sorted { $0.name < $1.name })
 
-  private static let pause = Flag.age("pause", "Time for the agents to follow each step; by default 5s.")
+  private static let pause = Flag.age(
+    "pause", "Time to wait between steps, so that the agents can catch up; by default 5s.")
 
   private static var rotateKey: Command {
     Command(
       usage: "Usage: consul partition rotate-key [options] NAME",
       about: """
-        Replaces the gossip key of a partition in three steps, while its agents keep running. They get each key from the servers
-        with their own token, so first delete the token of an agent that is to be locked out. After an interruption, run it again.
+        Replaces the gossip key of a partition in three steps, while its agents keep running.
+
+            $ consul partition rotate-key east
+
+        Agents fetch each new key from the servers with their own token. To lock an agent out, delete its token before
+        you rotate the key. If the command is interrupted, run it again.
         """,
       clientFlags: ClientFlags.query, flags: [pause.any]
     ) { invocation in
@@ -48,7 +54,8 @@ enum PartitionCommands {
 extension Partition: ManagedTenant {
 
   private static let disablesGossip = Flag.bool(
-    "disable-gossip", "Let no agent join it, as for sidecars without agents.")
+    "disable-gossip",
+    "Allow no agent to join the partition. Use it for a partition that has only sidecars without agents.")
 
   static let contents = "nodes, namespaces and peerings"
   static let placeFlags: [AnyFlag] = []

@@ -21,10 +21,10 @@ enum TenantCommands<Value: ManagedTenant> {
   static var entries: [CommandTree.Entry] {
     [
       .command("create", "Creates a \(kind)") { create },
-      .command("delete", "Deletes a \(kind) with all that it holds") { delete },
+      .command("delete", "Deletes a \(kind) and everything in it") { delete },
       .command("list", "Lists the \(kind)s") { list },
-      .command("read", "Shows a \(kind) and what it holds") { read },
-      .command("restore", "Brings a \(kind) back from a snapshot") { restore },
+      .command("read", "Shows a \(kind) and its usage") { read },
+      .command("restore", "Restores a \(kind) from a snapshot") { restore },
       .command("update", "Updates a \(kind)") { update },
       .command("write", "Creates or replaces a \(kind) from a file") { write },
     ]
@@ -35,19 +35,21 @@ enum TenantCommands<Value: ManagedTenant> {
   private static var description: Flag<String?> {
     .optional("description", placeholder: "string", "Description of the \(kind).")
   }
-  private static var showsIndexes: Flag<Bool> { .bool("show-meta", "Also show the indexes.") }
+  private static var showsIndexes: Flag<Bool> { .bool("show-meta", "Also show the create and modify indexes.") }
   /// Where a command takes metadata, `-meta` is for that.
-  private static var showsIndexesOfRead: Flag<Bool> { .bool("meta", "Also show the indexes.") }
+  private static var showsIndexesOfRead: Flag<Bool> { .bool("meta", "Also show the create and modify indexes.") }
 
   private static var limits: [(flag: Flag<Int>, path: WritableKeyPath<NamespaceBudget, Int>)] {
     let held: WritableKeyPath<NamespaceBudget, NamespaceUsage> = \.limits
     let counts = NamespaceUsage.counts.map { name, path -> (Flag<Int>, WritableKeyPath<NamespaceBudget, Int>) in
       (
-        Flag<Int>.int("max-" + name.replacing(" ", with: "-"), "Budget: \(name) that it may hold; 0 for no limit."),
+        Flag<Int>.int("max-" + name.replacing(" ", with: "-"), "Quota: maximum number of \(name); 0 for no limit."),
         held.appending(path: path)
       )
     }
-    return counts + [(.int("max-writes-per-second", "Budget: writes per second; 0 for no limit."), \.writesPerSecond)]
+    return counts + [
+      (.int("max-writes-per-second", "Quota: maximum number of writes per second; 0 for no limit."), \.writesPerSecond)
+    ]
   }
 
   private static var common: [AnyFlag] { [showsIndexes.any, ReportFormat.flag.any] + Value.placeFlags }
@@ -59,7 +61,7 @@ enum TenantCommands<Value: ManagedTenant> {
   private static var create: Command {
     Command(
       usage: "Usage: consul \(kind) create -name NAME [options]",
-      about: "Creates a \(kind). With ACLs it gets the policy \(kind)-management, for its administrators.",
+      about: "Creates a \(kind). If ACLs are enabled, it gets the policy \(kind)-management for its administrators.",
       clientFlags: ClientFlags.query, flags: fields
     ) { invocation in
       let name = try requiredName(invocation)
@@ -74,7 +76,7 @@ enum TenantCommands<Value: ManagedTenant> {
   private static var update: Command {
     Command(
       usage: "Usage: consul \(kind) update -name NAME [options]",
-      about: "Updates a \(kind). What no flag is given for keeps its value.",
+      about: "Updates a \(kind). Fields that you pass no flag for keep their value.",
       clientFlags: ClientFlags.query, flags: fields + Value.updateFlags
     ) { invocation in
       let old = try await existing(requiredName(invocation), invocation)
@@ -85,8 +87,11 @@ enum TenantCommands<Value: ManagedTenant> {
   private static var write: Command {
     Command(
       usage: "Usage: consul \(kind) write [options] FILE",
-      about:
-        "Creates or replaces the \(kind) in an HCL or JSON file. - reads standard input. A file without a Budget keeps the one in force.",
+      about: """
+        Creates or replaces a \(kind) from an HCL or JSON file. To read standard input, pass - as FILE.
+
+        If the file has no Budget block, the \(kind) keeps its current quota.
+        """,
       clientFlags: ClientFlags.query, flags: output
     ) { invocation in
       let path = try argument(invocation, "the file with the \(kind), or - for standard input")
@@ -104,7 +109,7 @@ enum TenantCommands<Value: ManagedTenant> {
 
   private static var read: Command {
     Command(
-      usage: "Usage: consul \(kind) read [options] NAME", about: "Shows a \(kind), what it holds and its budget.",
+      usage: "Usage: consul \(kind) read [options] NAME", about: "Shows a \(kind) with its usage and its quota.",
       clientFlags: ClientFlags.query, flags: output
     ) { invocation in
       let found = try await existing(argument(invocation, "the name of a \(kind)"), invocation)
@@ -132,8 +137,11 @@ enum TenantCommands<Value: ManagedTenant> {
   private static var delete: Command {
     Command(
       usage: "Usage: consul \(kind) delete [options] NAME",
-      about:
-        "Deletes a \(kind) with its \(Value.contents). Its tokens stop working at once, and the servers remove the rest in the background.",
+      about: """
+        Deletes a \(kind) with its \(Value.contents).
+
+        Its tokens stop working immediately. The servers remove everything else in the background.
+        """,
       clientFlags: ClientFlags.query, flags: Value.placeFlags
     ) { invocation in
       let name = try argument(invocation, "the name of a \(kind)")
@@ -149,11 +157,18 @@ enum TenantCommands<Value: ManagedTenant> {
     Command(
       usage: "Usage: consul \(kind) restore [options] NAME FILE",
       about: """
-        Brings one \(kind) back from a snapshot file, and leaves all others as they are. It adds the keys, tokens, policies, roles,
-        auth methods, config entries, and external nodes and services that are missing, and replaces nothing, so it can be repeated.
+        Restores one \(kind) from a snapshot file, without changing any other \(kind).
 
-        Sessions, their keys, keys with a TTL, disabled tokens, tokens from logins, peerings and what agents had registered do not come back. Run it in
-        the primary datacenter first, and then in each other one with that datacenter's own snapshot.
+            $ consul \(kind) restore team-a backup.snap
+
+        The command adds the missing keys, tokens, policies, roles, auth methods, config entries, and external nodes
+        and services. It never replaces anything, so you can safely run it again.
+
+        It does not restore sessions, keys that belong to a session, keys with a TTL, disabled tokens, tokens from
+        logins, peerings, or anything that agents had registered.
+
+        If you have several datacenters, run the command in the primary datacenter first. Then run it in each other
+        datacenter, with that datacenter's own snapshot.
         """,
       clientFlags: ClientFlags.query, flags: Value.placeFlags + [AgeFlags.identityFile.any]
     ) { invocation in

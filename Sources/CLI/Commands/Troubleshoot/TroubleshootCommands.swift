@@ -8,7 +8,7 @@ enum TroubleshootCommands {
   static let group = CommandGroup(
     usage: "Usage: consul troubleshoot <subcommand> [options]",
     about: """
-      Finds out why services cannot reach each other. "proxy" and "upstreams" ask the proxy on this host.
+      Finds out why services cannot reach each other. "proxy" and "upstreams" query the proxy on this host.
 
           $ consul troubleshoot upstreams
           $ consul troubleshoot proxy -upstream-envoy-id db
@@ -22,7 +22,8 @@ enum TroubleshootCommands {
 
   private static let admin = Flag.string(
     "envoy-admin-endpoint", default: "127.0.0.1:19000",
-    "Address and port of Envoy's admin interface, or the -admin-bind of the built-in proxy. By default, ::1 is tried too."
+    "Address and port of Envoy's admin interface, or the -admin-bind address of the built-in proxy. Without "
+      + "this flag, the command also tries ::1."
   )
 
   /// On an agent that uses IPv6, Envoy's admin interface is on ::1 by default.
@@ -61,8 +62,8 @@ enum TroubleshootCommands {
   }
 
   private static let serverViewHelp = """
-    With -http-addr, -token or another flag for the agent, it also asks the servers how many instances are healthy, and
-    whether intentions allow the calls.
+    If you pass -http-addr, -token or another connection flag, the command also queries the servers for the number of
+    healthy instances, and for whether intentions allow the calls.
     """
 
   private static func showServerView(
@@ -79,8 +80,9 @@ enum TroubleshootCommands {
     Command(
       usage: "Usage: consul troubleshoot upstreams [options]",
       about: """
-        Lists what programs on this host reach through their proxy: upstreams of its registration by name, and for a
-        transparent proxy the addresses of services with their clusters.
+        Lists the services that applications on this host can reach through their proxy. Upstreams from the proxy's
+        registration are listed by name. For a transparent proxy, the list shows the addresses of each service and its
+        clusters.
 
         \(serverViewHelp)
         """,
@@ -118,7 +120,7 @@ enum TroubleshootCommands {
   // MARK: - Proxy
 
   private static let address = Flag.string(
-    "upstream-ip", "Address of the upstream that the program calls, for a transparent proxy.")
+    "upstream-ip", "For a transparent proxy: the upstream address that the application connects to.")
   private static let name = Flag.string(
     "upstream-envoy-id",
     "Name of the upstream in the proxy's registration, as \"consul troubleshoot upstreams\" lists it.")
@@ -127,8 +129,8 @@ enum TroubleshootCommands {
     Command(
       usage: "Usage: consul troubleshoot proxy (-upstream-ip <ip>|-upstream-envoy-id <envoy-id>) [options]",
       about: """
-        Examines certificates, configuration and endpoints of the proxy on this host for one upstream, and asks the
-        agent whether intentions allow the call.
+        Finds out why the proxy on this host cannot reach an upstream. The command checks the proxy's certificates,
+        configuration and endpoints, and asks the agent whether intentions allow the call.
 
             $ consul troubleshoot proxy -upstream-ip 240.0.0.1
 
@@ -161,14 +163,15 @@ enum TroubleshootCommands {
 
   // MARK: - Ports
 
-  private static let host = Flag.string("host", "Host to examine; by default that of CONSUL_HTTP_ADDR.")
-  private static let numbers = Flag.string("ports", "Ports to examine instead of Consul's, separated by commas.")
+  private static let host = Flag.string("host", "Host to check. Defaults to the host in CONSUL_HTTP_ADDR.")
+  private static let numbers = Flag.string(
+    "ports", "Comma-separated list of ports to check instead of Consul's default ports.")
 
   private static var ports: Command {
     Command(
       usage: "Usage: consul troubleshoot ports [options]",
       about: """
-        Shows which TCP ports of a host accept connections from here, by default those of Consul.
+        Shows which TCP ports of a host accept connections from this machine. By default it checks Consul's ports.
 
             $ consul troubleshoot ports -host 10.0.0.7 -ports 8500,8502
         """,

@@ -17,25 +17,26 @@ enum EnvoyCommand {
   // Consul's default, so that -bootstrap prints what Consul prints.
   private static let version = Flag.string(
     "envoy-version", default: "1.34.1",
-    "Envoy version for which -bootstrap generates the configuration. Without this flag, that of an installed Envoy is used."
+    "Envoy version for which -bootstrap generates the configuration. Without this flag, the version of the "
+      + "installed Envoy is used, if there is one."
   )
   private static let anyVersion = Flag.bool(
     "ignore-envoy-compatibility",
-    "Start Envoy even if it is older than what the agent supports, and do not warn of an untested one.")
+    "Start Envoy even if it is older than the agent supports, and do not warn about an untested version.")
   private static let noCentralConfiguration = Flag.bool(
-    "no-central-config", "Do not ask the agent for options of the proxy, such as those in proxy-defaults.")
+    "no-central-config", "Do not read the proxy's options from the agent, such as the options in proxy-defaults.")
   private static let withoutOldTags = Flag.bool(
     "omit-deprecated-tags", "Omit the metric tag names from before Consul 1.9 (consul.service …).")
-  private static let readyAddress = Flag.string("envoy-ready-bind-address", "Address on which Envoy answers /ready.")
-  private static let readyPort = Flag<Int>.int("envoy-ready-bind-port", "Port on which Envoy answers /ready.")
+  private static let readyAddress = Flag.string("envoy-ready-bind-address", "Address on which Envoy serves /ready.")
+  private static let readyPort = Flag<Int>.int("envoy-ready-bind-port", "Port on which Envoy serves /ready.")
   private static let logging = Flag.bool("enable-config-gen-logging", "Report where the configuration comes from.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul connect envoy [options] [-- pass-through options]",
       about: """
-        Starts Envoy as the sidecar of a service or as a gateway. Envoy gets its configuration from the agent, and
-        replaces this command. Options after -- are for Envoy.
+        Starts Envoy as the sidecar of a service or as a gateway. Envoy replaces this command's process, and gets its
+        configuration from the agent. Options after -- are passed to Envoy.
 
             $ consul connect envoy -sidecar-for web
             $ consul connect envoy -gateway mesh -register -address 10.0.0.7:8443 -- -l debug
@@ -45,11 +46,14 @@ enum EnvoyCommand {
             $ consul connect envoy -sidecar-for web -bootstrap > web.json
             $ envoy -c web.json
 
-        With -server, Envoy needs no agent: it gets the configuration of -node-name and -proxy-id from any of the servers.
-        With -login-method, this command stays as Envoy's parent, ends it when it is interrupted, and logs out when Envoy has ended.
+        A printed configuration contains the CA certificates, but no client certificate. Envoy presents -client-cert to
+        the agent only if this command starts it.
 
-        A printed configuration contains the CA certificates, but no client certificate. Only an Envoy that this
-        command starts presents -client-cert to the agent.
+        With -server, Envoy needs no local agent. It connects to any of the servers, and gets the configuration of the
+        proxy that -node-name and -proxy-id identify.
+
+        With -login-method, this command keeps running as Envoy's parent process. It stops Envoy when it is
+        interrupted, and logs out after Envoy has exited.
         """,
       clientFlags: ClientFlags.connection,
       flags: ClientFlags.tenancy + ProxyChoice.flags + GatewayRegistration.flags + AgentPort.flags

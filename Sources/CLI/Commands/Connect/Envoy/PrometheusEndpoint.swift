@@ -47,7 +47,8 @@ struct PrometheusEndpoint: Equatable {
 extension PrometheusEndpoint {
   private static let backendPortFlag = Flag.string(
     "prometheus-backend-port",
-    "Port of a local program that answers at envoy_prometheus_bind_addr instead of Envoy, to add metrics of its own.")
+    "Port of a local application that handles the requests to envoy_prometheus_bind_addr instead of Envoy, so "
+      + "that it can add its own metrics.")
   private static let pathFlag = Flag.string(
     "prometheus-scrape-path", default: "/metrics", "Path of the metrics at envoy_prometheus_bind_addr.")
   private static let authorityFile = Flag.string(

@@ -4,14 +4,15 @@ import Model
 /// A sidecar defined by flags instead of a registration.
 struct DescribedProxy: Sendable {
   private static let listen = Flag.string(
-    "listen", "Address and port on which to accept connections from the mesh; needs -service-addr.")
+    "listen", "Address and port on which to accept connections from the mesh. Requires -service-addr.")
   private static let local = Flag.string("service-addr", "Address and port of the service behind the proxy.")
   private static let suffix = Flag.string(
-    "register-id", "Suffix of the id for -register, where a service has several proxies at the agent.")
+    "register-id",
+    "With -register: a suffix for the proxy's id. Use it if a service has several proxies on the same agent.")
   private static let upstreams = Flag<[Upstream]>(
     name: "upstream", placeholder: "value",
-    help: "A service to reach from a local port: name:port or name:address:port, with name.query for a prepared query. "
-      + "May be given several times.", defaultValue: [], shownDefault: nil
+    help: "Upstream service to make available on a local port, as name:port or name:address:port. For a prepared "
+      + "query, write the name as name.query. May be given several times.", defaultValue: [], shownDefault: nil
   ) { text, all throws(FlagValueError) in all.append(try upstream(text)) }
 
   static let flags = [listen.any, local.any, suffix.any, upstreams.any]

@@ -11,7 +11,7 @@ enum ProxyCommand {
   private static let level = Flag.string("log-level", default: "INFO", "Log level: trace, debug, info, warn or error.")
     .offering(.logLevels)
   private static let json = Flag.bool("log-json", "Log JSON, one record per line.")
-  private static let admin = Flag.string("admin-bind", "Address and port on which /ready and /metrics are answered.")
+  private static let admin = Flag.string("admin-bind", "Address and port on which to serve /ready and /metrics.")
   private static let concurrency = Flag<Int>.int(
     "concurrency", default: 1, "Number of threads that handle connections.")
   private static let drain = Flag.duration(
@@ -20,31 +20,36 @@ enum ProxyCommand {
   )
   private static let handover = Flag.string(
     "handover-socket",
-    "Path of a Unix socket. A proxy that is started with the same path takes over the listeners of this one.")
+    "Path of a Unix socket for restarts. A new proxy that starts with the same path takes over this proxy's "
+      + "listeners.")
   private static let managed = Flag.bool(
     "managed",
-    "Set by the agent: exit when the proxy is deregistered and, without -handover-socket, when the agent stops.")
+    "Set by the agent. The proxy exits when it is deregistered. Without -handover-socket, it also exits when "
+      + "the agent stops.")
   private static let reserved = Flag.strings(
-    "reserved", "Set by the agent: a port, Unix socket or folder in which the proxy must not listen. May be repeated.")
+    "reserved", "Set by the agent. A port, Unix socket or directory that the proxy must not listen on. May be repeated."
+  )
   private static let probed = Flag.strings(
     "probe-port", placeholder: "port",
-    "A local port for which -admin-bind answers /probe/PORT with 200 while it accepts connections. May be repeated.")
+    "Local port to probe. /probe/PORT on -admin-bind returns 200 while this port accepts connections. May be "
+      + "repeated.")
   private static let profile = Flag.string("pprof-addr", "Has no effect.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul connect proxy [options]",
       about: """
-        Runs the built-in proxy until it is interrupted: as the sidecar of a service, or as a gateway.
+        Runs the built-in proxy as the sidecar of a service or as a gateway, until it is interrupted.
 
             $ consul connect proxy -sidecar-for web
             $ consul connect proxy -gateway mesh -register -address 10.0.0.7:8443
 
-        Without a registration, flags configure it. This calls db as web, from local port 5432:
+        You can also configure the proxy with flags instead of a registration. This example forwards local port 5432 to
+        the service db, with the identity of the service web:
 
             $ consul connect proxy -service web -upstream db:5432
 
-        Without an agent, it runs a proxy that is registered in the catalog:
+        With -server, the proxy needs no local agent. It must then be registered in the catalog:
 
             $ consul connect proxy -node-name vm-7 -proxy-id web-proxy -server consul.example.com \\
                 -http-addr https://:8501 -login-method machines -login-bearer-token-file /run/identity

@@ -11,10 +11,13 @@ enum TapCommand {
     Command(
       usage: "Usage: consul connect tap [options] SERVICE",
       about: """
-        Shows the requests to and from a service as they finish, with status and time, until it is interrupted. It connects
-        to all sidecars of the service that run the built-in proxy, and needs service:write for the service.
+        Shows the live requests to and from a service. Each request is printed when it finishes, with its status and
+        duration. The command runs until it is interrupted.
 
             $ consul connect tap web
+
+        The command connects to each sidecar of the service that runs the built-in proxy. The token needs service:write
+        for the service.
         """,
       clientFlags: ClientFlags.connection, flags: ClientFlags.tenancy + [json.any]
     ) { given in

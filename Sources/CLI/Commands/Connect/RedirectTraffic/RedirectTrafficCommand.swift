@@ -7,44 +7,52 @@ import ProconsulSystem
 enum RedirectTrafficCommand {
   private static let proxyUser = Flag.string("proxy-uid", "User that the proxy runs as. Its traffic is not redirected.")
   private static let inboundPort = Flag<Int>.int(
-    "proxy-inbound-port", "Port of the proxy for inbound connections; by default that of -proxy-id.")
+    "proxy-inbound-port",
+    "Port on which the proxy accepts inbound connections. Defaults to the port in the registration of -proxy-id.")
   private static let outboundPort = Flag<Int>.int(
     "proxy-outbound-port", default: 15001, "Port of the proxy for outbound connections from this host.")
   private static let inboundPorts = Flag.strings(
-    "exclude-inbound-port", "Port of this host that others reach without the proxy. May be given several times.")
+    "exclude-inbound-port", "Port on this host whose inbound connections bypass the proxy. May be given several times.")
   private static let outboundPorts = Flag.strings(
-    "exclude-outbound-port", "Port of other hosts that is reached without the proxy. May be given several times.")
+    "exclude-outbound-port", "Destination port whose outbound connections bypass the proxy. May be given several times."
+  )
   private static let networks = Flag.strings(
-    "exclude-outbound-cidr", "Network that is reached without the proxy. May be given several times.")
+    "exclude-outbound-cidr",
+    "Destination network whose outbound connections bypass the proxy. May be given several times.")
   private static let users = Flag.strings(
     "exclude-uid", "Another user whose traffic is not redirected. May be given several times.")
   private static let resolverAddress = Flag.string(
     "consul-dns-ip",
-    "Address of Consul's DNS. Without -consul-dns-port, all DNS queries of the same IP version are sent to its port 53."
+    "Address of Consul's DNS server. Without -consul-dns-port, all DNS queries of the same IP version are "
+      + "redirected to port 53 of this address."
   )
   private static let resolverPort = Flag<Int>.int(
     "consul-dns-port",
-    "Port of Consul's DNS. Queries to port 53 of -consul-dns-ip (127.0.0.1) are sent there; those to other servers are not."
+    "Port of Consul's DNS server. Queries to port 53 of -consul-dns-ip (by default 127.0.0.1) are redirected "
+      + "to this port. Queries to other name servers are not redirected."
   )
   private static let allQueries = Flag.bool(
     "redirect-all-dns",
-    "With -consul-dns-port, redirect the queries to other servers too. A local agent with recursors then needs -exclude-uid."
+    "With -consul-dns-port, also redirect queries to other name servers. If a local agent uses recursors, "
+      + "exclude its user with -exclude-uid."
   )
   private static let namespace = Flag.string(
     "netns", "Path of the network namespace for the rules, such as /var/run/netns/web.")
-  private static let remove = Flag.bool("remove", "Remove the rules instead.")
+  private static let remove = Flag.bool("remove", "Remove the rules instead of adding them.")
 
   static var command: Command {
     Command(
       usage: "Usage: consul connect redirect-traffic [options]",
       about: """
-        Redirects all TCP connections from and to this host to its proxy, for services in transparent proxy mode. The rules
-        replace those of an earlier run. Needs nftables and the capability CAP_NET_ADMIN.
+        Redirects all inbound and outbound TCP connections of this host through its proxy. Use it for services in
+        transparent proxy mode.
 
             $ consul connect redirect-traffic -proxy-uid 1234 -proxy-id web-sidecar-proxy
             $ consul connect redirect-traffic -remove
 
-        With -proxy-id, the ports are those of the proxy's registration, and what it exposes stays reachable.
+        With -proxy-id, the ports come from the proxy's registration, and the paths and checks that the proxy exposes
+        stay reachable. The new rules replace the rules of an earlier run. The command needs nftables and the
+        capability CAP_NET_ADMIN.
         """,
       clientFlags: ClientFlags.connection,
       flags: ClientFlags.tenancy + [

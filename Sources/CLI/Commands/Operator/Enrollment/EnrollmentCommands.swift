@@ -7,26 +7,28 @@ enum EnrollmentCommands {
   static let group = CommandGroup(
     usage: "Usage: consul operator enrollment <subcommand> [options]",
     about: """
-      Manages the machines that get their certificates, gossip keys and ACL tokens from the servers.
+      Manages enrollment. An enrolled machine gets its certificate, gossip key and ACL token from the servers.
 
-      A datacenter that was created with `consul agent -server -init` uses enrollment from the start. Any other datacenter adopts
-      it with `enable`, a join token for each client agent, and `enforce`.
+      A datacenter that you created with `consul agent -server -init` uses enrollment from the start. To adopt
+      enrollment in any other datacenter, run `enable`, restart each client agent with a join token, and then run
+      `enforce`.
       """,
     entries: [
       .command("ca", "Prints the certificate of the agent CA") { authority },
-      .command("enable", "Lets a running datacenter begin to adopt enrollment") { enable },
+      .command("enable", "Starts adopting enrollment in a running datacenter") { enable },
       .command("enforce", "Makes all agents use only their enrolled certificates and keys") { enforce },
       .command("expel", "Removes machines, and replaces the keys that they know") { expel },
       .command("list", "Lists the machines, and whether they are enrolled") { list },
       .command("rotate-ca", "Replaces the agent CA and all certificates") { rotateAuthority },
       .command("rotate-gossip-key", "Replaces the gossip key") { rotateGossipKey },
-      .command("status", "Shows the stage of enrollment, and how far a rotation is") { status },
+      .command("status", "Shows the stage of enrollment and the progress of a rotation") { status },
     ])
 
   static let path = "/v1/operator/enrollment"
   private static let partition = Flag.optional("partition", placeholder: "name", "The admin partition of the machines.")
   private static let keepsKeys = Flag.bool(
-    "keep-keys", "Do not replace the gossip key and the CA, because the disks of the machines were erased.")
+    "keep-keys", "Do not replace the gossip key and the CA. Use this flag only if the machines' disks have been erased."
+  )
 
   // MARK: Reading
 
@@ -42,7 +44,7 @@ enum EnrollmentCommands {
   private static var status: Command {
     Command(
       usage: "Usage: consul operator enrollment status [options]",
-      about: "Shows whether the datacenter enforces enrollment, and how far a rotation is.",
+      about: "Shows whether the datacenter enforces enrollment, and the progress of any rotation.",
       clientFlags: ClientFlags.query,
       flags: [ReportFormat.flag.any]
     ) { invocation in
@@ -58,8 +60,8 @@ enum EnrollmentCommands {
     Command(
       usage: "Usage: consul operator enrollment ca [options]",
       about: """
-        Prints the certificate of the agent CA in PEM, for programs that verify an agent's HTTPS port. During a rotation it
-        prints both CAs.
+        Prints the certificate of the agent CA in PEM format. Clients need it to verify an agent's HTTPS port. During a
+        rotation, the command prints both the old and the new CA.
         """,
       clientFlags: ClientFlags.query, flags: []
     ) { invocation in
@@ -75,8 +77,8 @@ enum EnrollmentCommands {
     Command(
       usage: "Usage: consul operator enrollment list [options]",
       about: """
-        Lists the enrolled machines, and the members that are not enrolled. A machine is absent if it has left the cluster; it
-        can come back until it is expelled.
+        Lists the enrolled machines, and the cluster members that are not enrolled. A machine that has left the cluster
+        is shown as absent. It can rejoin until you expel it.
         """,
       clientFlags: ClientFlags.query, flags: [ReportFormat.flag.any]
     ) { invocation in
@@ -102,8 +104,10 @@ enum EnrollmentCommands {
     Command(
       usage: "Usage: consul operator enrollment enable [options]",
       about: """
-        Creates the agent CA of a running datacenter. The servers enroll themselves, and join tokens can be created. Agents go on
-        using their own TLS files and gossip key until `consul operator enrollment enforce`.
+        Starts adopting enrollment in a running datacenter. The command creates the agent CA, and the servers enroll
+        themselves. You can then create join tokens.
+
+        Agents continue to use their own TLS files and gossip key until you run `consul operator enrollment enforce`.
         """,
       clientFlags: ClientFlags.query, flags: []
     ) { invocation in
@@ -126,8 +130,8 @@ enum EnrollmentCommands {
     change(
       .enforcement,
       about: """
-        Makes all agents use mutual TLS with their enrolled certificates, and encrypted gossip with a key from the servers. All
-        live agents have to be enrolled. It does not change ACLs.
+        Makes all agents use mutual TLS with their enrolled certificates, and encrypt gossip with a key from the
+        servers. All live agents must be enrolled first. The command does not change ACLs.
         """,
       afterwards: """
         Next, run `consul operator enrollment rotate-gossip-key`, and remove `encrypt` and the TLS files for internal RPC from the agents.
@@ -139,20 +143,24 @@ enum EnrollmentCommands {
     change(
       .authority,
       about: """
-        Replaces the agent CA and the certificates of all agents. Machines that are off catch up when they return. The CA of the
-        service mesh is separate, and stays as it is.
+        Replaces the agent CA and the certificates of all agents. Machines that are offline catch up when they return.
+        The CA of the service mesh is separate, and does not change.
         """)
   }
 
   private static var rotateGossipKey: Command {
-    change(.gossipKey, about: "Replaces the gossip key of all agents. Machines that are off catch up when they return.")
+    change(
+      .gossipKey,
+      about: """
+        Replaces the gossip key of all agents. Machines that are offline catch up when they return.
+        """)
   }
 
   private static func change(_ change: KeyChange, about: String, afterwards: String? = nil) -> Command {
     Command(
       usage: "Usage: consul operator enrollment \(change.rawValue) [options]",
       about: about
-        + "\n\nThe agents keep running. The leader carries out the steps, so they go on if this command is interrupted.",
+        + "\n\nThe agents keep running. The leader performs the steps, so they continue if this command is interrupted.",
       clientFlags: ClientFlags.query, flags: []
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
@@ -168,8 +176,12 @@ enum EnrollmentCommands {
     Command(
       usage: "Usage: consul operator enrollment expel [options] NODE...",
       about: """
-        Removes machines from the datacenter: the servers refuse their certificates, delete their ACL tokens, and replace the
-        gossip key. For a server, they also replace the agent CA. The names are free for other machines afterwards.
+        Removes machines from the datacenter. The servers reject the machines' certificates, delete their ACL tokens,
+        and replace the gossip key. If you expel a server, they also replace the agent CA.
+
+            $ consul operator enrollment expel web-1
+
+        Afterwards, other machines can use the node names of the expelled machines.
         """,
       clientFlags: ClientFlags.query, flags: [partition.any, keepsKeys.any]
     ) { invocation in

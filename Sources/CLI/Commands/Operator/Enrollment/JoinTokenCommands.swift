@@ -7,7 +7,8 @@ enum JoinTokenCommands {
   static let group = CommandGroup(
     usage: "Usage: consul operator join-token <subcommand> [options]",
     about: """
-      Manages the tokens with which machines join a datacenter that was created with `consul agent -server -init`.
+      Manages join tokens. A machine uses a join token to enroll in a datacenter, such as one that you created with
+      `consul agent -server -init`.
 
           $ consul operator join-token create
           $ consul agent -join-token=TOKEN -data-dir=/opt/consul
@@ -20,29 +21,34 @@ enum JoinTokenCommands {
 
   private static let path = "/v1/operator/join-tokens"
   private static let server = Flag.bool(
-    "server", "Create a token for servers. It gives full control of the datacenter.")
+    "server", "Create a token for servers. Anyone who has this token can take full control of the datacenter.")
   private static let lifetime = Flag.duration(
-    "ttl", "How long machines can join with the token: by default 24h, or 1h with -server, and at most 8760h.")
-  private static let uses = Flag<Int>.int("uses", "How many machines can join with the token; by default any number.")
+    "ttl", "How long machines can join with the token. The default is 24h, or 1h with -server. The maximum is 8760h.")
+  private static let uses = Flag<Int>.int(
+    "uses", "Maximum number of machines that can join with the token. By default there is no limit.")
   private static let node = Flag.optional(
-    "node", placeholder: "name", "The only node name that can join with the token.")
+    "node", placeholder: "name", "Allow only the machine with this node name to join with the token.")
   private static let partition = Flag.optional(
-    "partition", placeholder: "name", "The admin partition that the machines join; by default the default partition.")
+    "partition", placeholder: "name",
+    "Admin partition that the machines join. Without this flag, they join the default partition.")
   private static let addresses = Flag.strings(
     "address", placeholder: "host",
-    "Host name or IP address at which new machines reach a server, with or without its RPC port. By default the token names "
-      + "the present servers. May be given several times.")
-  private static let description = Flag.optional("description", placeholder: "text", "A note for the list of tokens.")
+    "Host name or IP address at which new machines reach a server, optionally with the RPC port. By default "
+      + "the token contains the addresses of the current servers. May be given several times.")
+  private static let description = Flag.optional(
+    "description", placeholder: "text", "Description to show in the list of join tokens.")
 
   private static var create: Command {
     Command(
       usage: "Usage: consul operator join-token create [options]",
       about: """
-        Prints a new join token, which cannot be shown again. The token names the servers and their CA, so a new machine needs
-        nothing else. A machine that has joined stays enrolled after the token has expired.
+        Creates a join token and prints it. The token identifies the servers and their CA, so a new machine needs
+        nothing else to join.
 
             $ consul operator join-token create -server -uses=2
             $ consul operator join-token create -node=web-1 -ttl=10m
+
+        The token cannot be shown again. A machine that has joined stays enrolled after the token expires.
         """,
       clientFlags: ClientFlags.query,
       flags: [
@@ -80,7 +86,7 @@ enum JoinTokenCommands {
   private static var list: Command {
     Command(
       usage: "Usage: consul operator join-token list [options]",
-      about: "Lists the join tokens without their secrets, including those that have expired in the last week.",
+      about: "Lists the join tokens without their secrets. The list includes tokens that expired within the last week.",
       clientFlags: ClientFlags.query, flags: [ReportFormat.flag.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
@@ -105,8 +111,10 @@ enum JoinTokenCommands {
     Command(
       usage: "Usage: consul operator join-token revoke [options] ID",
       about: """
-        Revokes a join token, given its ID or the token itself. Machines that have joined with it stay enrolled: to remove one,
-        run `consul operator enrollment expel`.
+        Revokes a join token. Pass either its ID or the whole token.
+
+        Machines that have already joined with the token stay enrolled. To remove a machine, run
+        `consul operator enrollment expel`.
         """,
       clientFlags: ClientFlags.query, flags: []
     ) { invocation in

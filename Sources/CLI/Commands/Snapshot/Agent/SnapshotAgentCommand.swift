@@ -12,13 +12,16 @@ enum SnapshotAgentCommand {
     Command(
       usage: "Usage: consul snapshot agent [options]",
       about: """
-        Saves snapshots on a schedule, verifies each, and deletes the oldest. Of several instances, the one with the lock
-        saves. Each registers a service, whose checks say that it runs and when its last good snapshot was saved.
-        SIGHUP makes it read its configuration files again.
+        Saves snapshots on a schedule, verifies each snapshot, and deletes the oldest ones.
 
             $ consul snapshot agent -interval=30m -retain=48 -local-path=/var/backups/consul
             $ consul snapshot agent -aws-s3-bucket=backups -aws-s3-region=eu-west-1
             $ consul snapshot agent -gcs-bucket=backups -age-recipients-file=operators.txt
+
+        You can run several instances. Only the instance that holds the lock saves snapshots. Each instance registers a
+        service, whose checks show that the instance is running and when it last saved a good snapshot.
+
+        To reload the configuration files, send SIGHUP.
         """,
       clientFlags: ClientFlags.query,
       flags: SnapshotAgentFlags.all,
