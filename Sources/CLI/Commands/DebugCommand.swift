@@ -110,7 +110,8 @@ enum DebugCommand {
     guard wanted.contains("logs") else { throw CommandFailure("-since applies to the log: add -capture=logs") }
     guard DebugHistory.isLocal(agent) else {
       throw CommandFailure(
-        "-since reads logs on this machine: run it beside the agent, with an IP address or localhost in -http-addr")
+        "-since reads logs on this machine: run it on the agent's machine, with an IP address or localhost in "
+          + "-http-addr")
     }
     return DebugHistory(start: Timestamp(unixSeconds: WallClock.seconds - since.nanoseconds / 1_000_000_000))
   }

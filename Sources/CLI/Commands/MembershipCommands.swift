@@ -14,7 +14,7 @@ enum MembershipCommands {
       flags: [ClientFlags.partition.any, joinWAN.any]
     ) { invocation in
       guard !invocation.arguments.isEmpty else {
-        throw CommandFailure("Missing address: pass that of any member of the cluster", showsHelp: true)
+        throw CommandFailure("Missing address: pass the address of any member of the cluster", showsHelp: true)
       }
       let agent = try invocation.client().agent
       var joined = 0

@@ -47,7 +47,8 @@ enum ServicesCommands {
     }
     guard own == wanted.lowercased() else {
       throw CommandFailure(
-        "The agent is in datacenter \(own.goQuoted), not \(wanted.goQuoted): pass an agent of that one as -http-addr")
+        "The agent is in datacenter \(own.goQuoted), not \(wanted.goQuoted): set -http-addr to an agent in "
+          + "that datacenter")
     }
   }
 

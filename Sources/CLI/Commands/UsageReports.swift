@@ -10,7 +10,7 @@ extension ReportGaps {
         "Some agents report nothing, because they run an earlier release: \(silentAgents.joined(separator: ", "))")
     }
     if !missingDatacenters.isEmpty {
-      console.warn("Some datacenters gave no answer: \(missingDatacenters.joined(separator: ", "))")
+      console.warn("Some datacenters did not respond: \(missingDatacenters.joined(separator: ", "))")
     }
     for caveat in caveats { console.warn(caveat) }
   }

@@ -80,7 +80,7 @@ enum WatchCommand {
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     if invocation[changes] { return try await Interrupts.cancelling { try await followChanges(invocation) } }
     guard invocation[index] == nil, invocation[history].isEmpty else {
-      throw CommandFailure("-index and -history resume -changes: add -changes")
+      throw CommandFailure("-index and -history work only with -changes: add -changes")
     }
     let watch = try watch(invocation)
     let client = try invocation.client()
@@ -144,7 +144,8 @@ enum WatchCommand {
     let isCatalog = invocation[type] == "catalog" && invocation[prefix].isEmpty
     guard others.allSatisfy(\.isEmpty), isCatalog || ["", "keyprefix"].contains(invocation[type]) else {
       throw CommandFailure(
-        "-changes follows the keys under -prefix, or with -type=catalog the catalog: remove the other options")
+        "-changes follows either the keys under -prefix, or the catalog with -type=catalog: remove the other "
+          + "options")
     }
     let client = try invocation.client()
     let options = invocation.queryOptions

@@ -11,7 +11,8 @@ struct Advice {
   private static let fixed: [(phrase: String, advice: String)] = [
     (
       "anonymous token lacks",
-      "No token was given: pass -token, or set CONSUL_HTTP_TOKEN. A server that was started with -init has one in the file management-token of its data directory."
+      "No token was given: pass -token, or set CONSUL_HTTP_TOKEN. A server that was started with -init keeps "
+        + "a token in the file management-token in its data directory."
     ),
     (
       "server gave HTTP response to HTTPS client",
@@ -23,10 +24,10 @@ struct Advice {
     ),
     (
       "No path to datacenter",
-      "The servers know no datacenter of that name: \"consul catalog datacenters\" lists theirs."
+      "The servers know no datacenter of that name: \"consul catalog datacenters\" lists the known datacenters."
     ),
-    ("No cluster leader", "\"consul operator diagnose\" says why there is none."),
-    ("No known Consul servers", "The agent has joined no server: see \"consul members\", and check retry_join."),
+    ("No cluster leader", "\"consul operator diagnose\" shows why there is no leader."),
+    ("No known Consul servers", "The agent has not joined any server: see \"consul members\", and check retry_join."),
     (
       "are managed as a service-intentions config entry",
       "\"consul config read -kind=service-intentions -name=NAME\" prints the entry. Add the source, and store it with "
@@ -61,13 +62,14 @@ struct Advice {
         "No agent answers on this machine. Start one, for example with \"consul agent -dev\", or name another with "
         + "-http-addr or CONSUL_HTTP_ADDR."
     }
-    return "No agent answers at the address from \(source). Check that it runs, and its client_addr and ports."
+    return "No agent answers at the address from \(source). Check that the agent is running, and check its "
+      + "client_addr and ports."
   }
 
   private var unknownToken: String? {
     source(flags: ["token-file", "token"], variables: ["CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_TOKEN"]).map {
-      "The token comes from \($0). It has to be the SecretID, not the AccessorID, of a token that is neither expired nor disabled; "
-        + "\"consul acl token read -self\" tries it."
+      "The token comes from \($0). It has to be the SecretID, not the AccessorID, of a token that is neither "
+        + "expired nor disabled. To test it, run \"consul acl token read -self\"."
     }
   }
 
@@ -80,7 +82,8 @@ struct Advice {
   static func misplacedFlag(among arguments: [String], flags: [AnyFlag]) -> String? {
     let names = arguments.filter { $0.hasPrefix("-") }.map { String($0.drop { $0 == "-" }.prefix { $0 != "=" }) }
     return names.first { name in flags.contains { $0.name == name } }.map {
-      "-\($0) is taken as an argument, not as a flag. Put flags before the arguments, or -- if this was meant."
+      "-\($0) is taken as an argument, not as a flag. Put flags before the arguments. If you meant it as an "
+        + "argument, put -- before the arguments."
     }
   }
 

@@ -89,7 +89,8 @@ extension Invocation {
       if await client.seesAllTenants() { throw CommandFailure(text) }
       if check == .readsExports { return }
       throw CommandFailure(
-        "\(MatchedPhrase.permissionDenied): the token has no permission in the \(flag.name) \(name.goQuoted), or there is none"
+        "\(MatchedPhrase.permissionDenied): the token has no permission in the \(flag.name) \(name.goQuoted), "
+          + "or it does not exist"
       )
     }
   }
@@ -148,7 +149,7 @@ extension Invocation {
       let namespaces = try? await client.namespaces.list(queryOptions).value, let scope = try? await resolvedScope()
     else { return }
     if namedScope.namespace == nil, namespaces.count > 1 {
-      console.warn("This covers only the namespace \(scope.namespace.goQuoted); add -namespace for another")
+      console.warn("This covers only the namespace \(scope.namespace.goQuoted); add -namespace to select another")
     }
     if namedScope.partition == nil, let all = try? await client.partitions.list(queryOptions).value, all.count > 1 {
       let remedy = isAboutAgent ? "for another, ask one of its agents" : "add -partition for another"

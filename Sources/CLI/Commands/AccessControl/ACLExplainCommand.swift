@@ -29,7 +29,7 @@ extension ACLCommands {
       let words = rightWords(invocation.arguments)
       let request = invocation[explainRequest]
       guard request.isEmpty ? (2...3).contains(words.count) : words.isEmpty else {
-        throw CommandFailure("Must specify either -request, or a resource and an access", showsHelp: true)
+        throw CommandFailure("Pass either -request, or a resource and an access level", showsHelp: true)
       }
       var body = DynamicObject()
       if !invocation[explainAccessor].isEmpty {

@@ -237,7 +237,7 @@ enum ACLTokenCommands {
         try await $0.update(token)
       }
       guard changed.isDisabled == isDisabled else {
-        throw CommandFailure("Failed to \(verb) token \(id): the servers run Consul, which cannot")
+        throw CommandFailure("Failed to \(verb) token \(id): the servers run Consul, which cannot disable tokens")
       }
       invocation.console.out("Token \(id.goQuoted) \(verb)d")
       return 0

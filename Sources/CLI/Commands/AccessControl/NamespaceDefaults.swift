@@ -20,6 +20,8 @@ struct NamespaceDefaults {
 
   func warnOfLoss(on console: Console) {
     if names.isEmpty { return }
-    console.warn("All tokens of these namespaces had it by default, and have lost it: \(names.joined(separator: ", "))")
+    console.warn(
+      "The deleted policy or role applied by default to all tokens of these namespaces, which have now lost it: "
+        + "\(names.joined(separator: ", "))")
   }
 }

@@ -64,12 +64,14 @@ enum TokenUsageCommands {
       if let depth = invocation[keyDepth] { request.add("key-depth", depth) }
       if invocation[allNodes] { request.add("all-nodes", "true") }
       let report = try await invocation.record(
-        LeastPolicyReport.self, request, orFail: "Error reading the least policy")
+        LeastPolicyReport.self, request, orFail: "Error reading the least-privilege policy")
       let head = "# What token \(id) has used since \(report.since)\n"
       let text = head + (invocation[difference] ? differences(report.policy) : report.policy.rules)
       format.print(ACLFormat.json(report), text.trimmed, invocation.console)
       report.gaps.warn(on: invocation.console)
-      if report.isIncomplete { invocation.console.warn("The token has used more than a recording can hold") }
+      if report.isIncomplete {
+        invocation.console.warn("The token has used more than a recording can hold, so the policy may lack permissions")
+      }
       return report.isIncomplete || !report.gaps.isEmptyValue ? 2 : 0
     }
   }

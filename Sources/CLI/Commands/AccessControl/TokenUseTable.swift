@@ -25,12 +25,12 @@ struct TokenUseTable {
     guard let age = invocation[Self.unusedFor] else { return }
     let now = WallClock.now()
     if all.trackedSince.isUnset {
-      invocation.console.warn("No token is known to be unused until all datacenters have reported")
+      invocation.console.warn("Unused tokens cannot be identified until all datacenters have reported")
     } else if now < all.trackedSince {
-      invocation.console.warn("After a restore, no token is known to be unused until \(all.trackedSince)")
+      invocation.console.warn("A snapshot was restored, so no token is known to be unused until \(all.trackedSince)")
     } else if now.since(all.trackedSince) < age {
       invocation.console.warn(
-        "No token is known to be unused for that long: uses are tracked since \(all.trackedSince)")
+        "No token is known to be unused for that long: uses have only been tracked since \(all.trackedSince)")
     }
     rows.removeAll { token, use in all.unusedSince(token, last: use).map { now.since($0) < age } ?? true }
   }

@@ -40,7 +40,7 @@ enum CatalogHistoryCommand {
       if invocation[format] == "json" {
         invocation.console.out(Dynamic.array(page.elements.map(\.json)).prettyText)
       } else if page.elements.isEmpty {
-        invocation.console.err("The history has no such change.")
+        invocation.console.err("The history has no matching changes.")
       } else {
         let head = ["Index", "Time", "Node", "Subject", "Change", "Cause", "Token", "Output"]
         invocation.console.out(Columns.render([head] + page.elements.map(row)))

@@ -34,7 +34,8 @@ enum DoctorCommand {
       var checkup = try await explaining("Error reading the catalog") { try await read(client, invocation.console) }
       let removable = invocation[clean] ? checkup.abandoned.filter { !checkup.isServer($0) } : []
       if !removable.isEmpty, ![nil, "*", Scope.defaultName].contains(invocation.namedScope.namespace) {
-        throw CommandFailure("-clean removes nodes with the instances of all namespaces: name no namespace")
+        throw CommandFailure(
+          "-clean removes nodes with the instances of all namespaces: run it without -namespace and CONSUL_NAMESPACE")
       }
       let members = Set(checkup.members.map(\.name))
       for node in removable {
@@ -61,9 +62,9 @@ enum DoctorCommand {
     let response = try await client.perform(APIRequest("GET", "/v1/internal/ui/nodes"))
     let nodes = try [CatalogCheckup.Entry](from: response.json(), DecodingContext(.api)).filter(\.peerName.isEmpty)
     // Requests without a token are not told that results were filtered, but every catalog has a server.
-    guard !nodes.isEmpty else { throw CommandFailure("The token may not read any node.") }
+    guard !nodes.isEmpty else { throw CommandFailure("The token is not allowed to read any node.") }
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
-      console.err("[WARN] The token may not read all nodes and services; the others are not examined.")
+      console.err("[WARN] The token may not read all nodes and services, so only those that it can read are examined.")
     }
     let members = try await client.agent.members().map {
       CatalogCheckup.Member(name: $0.name, status: $0.status, id: $0.tags["id"], role: $0.tags["role"])

@@ -61,7 +61,8 @@ extension ConfigCommands {
       let change = try await plan(invocation)
       let report = try await change.preview()
       let summary =
-        "\(report.counts). To apply only while the stored entries are as shown, pass -unchanged-since=\(report.index)."
+        "\(report.counts). To apply this only if the stored entries have not changed since, pass "
+        + "-unchanged-since=\(report.index)."
       try change.finish(report, report.changes.isEmpty ? "No differences." : summary)
       return report.changes.isEmpty ? 0 : 2
     }
@@ -92,11 +93,11 @@ extension ConfigCommands {
       throw CommandFailure("-prune deletes only the entries of a named set: add -set")
     }
     if invocation.namedScope.namespace == "*" {
-      throw CommandFailure("Name one namespace instead of *; each file can name its own")
+      throw CommandFailure("The namespace * is not allowed here. Name one namespace; each file can also name its own")
     }
     let files = try ConfigFiles(invocation)
     if invocation[prune], let folder = files.emptyFolders.first {
-      throw CommandFailure("There is no .hcl or .json file in \(folder), and -prune refuses an empty folder")
+      throw CommandFailure("There is no .hcl or .json file in \(folder), and -prune refuses an empty directory")
     }
     var checked: Set<NamedScope> = []
     for file in files.files where checked.insert(file.scope).inserted {

@@ -35,7 +35,7 @@ struct ConfigFiles {
   /// - Throws: with all problems of all files.
   init(_ invocation: Invocation) throws {
     guard !invocation.arguments.isEmpty else {
-      throw CommandFailure("Name at least one file or folder", showsHelp: true)
+      throw CommandFailure("Name at least one file or directory", showsHelp: true)
     }
     for path in invocation.arguments {
       let count = path == "-" ? add(file: path, invocation) : add(path, isNamed: true, invocation)

@@ -19,7 +19,7 @@ extension ConfigChange {
     if let before, let after, before.owningSet != after.owningSet {
       lines.append(after.owningSet.map { "The entry joins the set \($0)." } ?? "The entry leaves its set.")
     }
-    return lines.isEmpty ? ["The versions differ only in what is not shown, such as a private key."] : lines
+    return lines.isEmpty ? ["The versions differ only in fields that are not shown, such as a private key."] : lines
   }
 }
 
@@ -82,7 +82,7 @@ extension CallChange {
     let path = ([caller, upstream?.label, destination.label].compactMap(\.self)).joined(separator: " -> ")
     let verdict =
       before == after
-      ? "other requests are allowed than before"
+      ? "the set of allowed requests changes"
       : "becomes \(Self.words[after] ?? after), was \(Self.words[before] ?? before)"
     return "  \(path): \(verdict)" + (isRegistered ? " (in use)" : "")
   }

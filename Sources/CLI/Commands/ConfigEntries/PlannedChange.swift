@@ -47,7 +47,7 @@ struct PlannedChange {
     request.add("cas", String(preview.index))
     var report = preview
     let written = try await send(
-      request, advice: "If the servers gave no answer, the history shows whether the change was made.")
+      request, advice: "If the servers did not respond, check the history to see whether the change was made.")
     report.index = written.index
     report.changes = written.changes
     // Somebody else may have made the same change in the meantime.

@@ -106,7 +106,8 @@ struct GatewayRegistration {
       }
       if isOwn == true { continue }
       console.warn(
-        "\(host) is no IP address of this machine, so the gateway cannot listen on it here. Say where it listens with -bind-address"
+        "\(host) is not an IP address of this machine, so the gateway cannot listen on it here. Set the "
+          + "listen address with -bind-address"
       )
     }
   }

@@ -61,8 +61,9 @@ enum IntentionAudit {
       for call in report.calls where call.hasUnnamedRequests {
         isComplete = false
         invocation.console.warn(
-          "\(call.shownSource) => \(call.destination.label) has requests whose path or method is not listed, and enforcing may "
-            + "cut them. Allow them by a prefix, or wait for further reports; -since hides a pair that is no longer reported"
+          "\(call.shownSource) => \(call.destination.label) has requests whose path or method is not listed, "
+            + "and enforcing the denial may block them. Allow them with a path prefix, or wait for more reports. "
+            + "To hide a pair of services that is no longer reported, pass -since"
         )
       }
       return isComplete ? 0 : 2
@@ -97,7 +98,7 @@ enum IntentionAudit {
     var request = APIRequest("PUT", "/v1/config", body: Array(Dynamic.object(entry).json.utf8))
     request.add("cas", String(entry["ModifyIndex"]?.int ?? 0))
     guard try await client.perform(request).json().bool == true else {
-      throw CommandFailure("it was changed at the same time, or this is not the primary datacenter")
+      throw CommandFailure("someone else changed the entry at the same time, or this is not the primary datacenter")
     }
   }
 

@@ -30,7 +30,7 @@ enum IntentionCreate {
         throw CommandFailure("-allow and -deny conflict: pass only one")
       }
       if invocation[audit], !invocation[deny] || invocation[file] {
-        throw CommandFailure("-audit goes with -deny; in a file, set AuditDeny")
+        throw CommandFailure("-audit requires -deny, and does not work with -file. In a file, set AuditDeny instead")
       }
       let client = try invocation.client()
       var intentions = try intentions(invocation)

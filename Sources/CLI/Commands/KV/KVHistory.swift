@@ -187,7 +187,7 @@ extension KVCommands {
       let key = try selectedKey(invocation)
       let kv = try invocation.client().kv
       if key.hasSuffix("/"), !invocation[recurse] {
-        throw CommandFailure("Error! Did not purge \(key): add -recurse for the keys below it")
+        throw CommandFailure("Error! Did not purge \(key): add -recurse to purge the keys under this prefix")
       }
       let matches = try await explaining("Error! Did not purge \(key)") {
         try await kv.purgeHistory(key, recurse: invocation[recurse])

@@ -29,7 +29,7 @@ enum OperatorCommands {
     unsupported: [
       "area":
         "There are no network areas: connect datacenters with \"consul peering\", or federate them with retry_join_wan.",
-      "feature": "There are no feature gates: whatever this release supports is on.",
+      "feature": "There are no feature gates: every feature that this release supports is enabled.",
       "utilization":
         "There is no licence to report on. For the numbers of services, run \"consul operator usage instances\".",
     ])

@@ -84,7 +84,7 @@ enum ThrottleCommands {
     throttle.accessorID = invocation[accessor] ?? ""
     throttle.address = invocation[address] ?? ""
     guard let target = throttle.target else {
-      throw CommandFailure("Give either the -accessor-id of a token or an IP -address")
+      throw CommandFailure("Pass either -accessor-id with the accessor ID of a token, or -address with an IP address")
     }
     return (throttle, target)
   }

@@ -39,7 +39,7 @@ extension SnapshotCommands {
 
   private static func givenArchive(_ invocation: Invocation) async throws -> [UInt8] {
     guard invocation[before].isEmpty, !SnapshotAgentFlags.namesDestination(invocation) else {
-      throw CommandFailure("-before and destinations need -newest, instead of FILE")
+      throw CommandFailure("-before and the destination flags work only with -newest: pass -newest instead of FILE")
     }
     let file = try file(invocation)
     let stored = try await explaining("Error opening snapshot file") { try FileReader.read(file) }
@@ -57,7 +57,7 @@ extension SnapshotCommands {
   private static func newestArchive(_ invocation: Invocation) async throws -> [UInt8] {
     try invocation.requireArguments(atMost: 0)
     guard let limit = invocation[before].isEmpty ? StoredSnapshot.present : Timestamp(invocation[before]) else {
-      throw CommandFailure("-before is not a time such as 2026-03-01T02:40:00Z")
+      throw CommandFailure("-before must be a time such as 2026-03-01T02:40:00Z")
     }
     let settings = try SnapshotAgentFlags.settings(invocation)
     let decryptor = try settings.encryption.decryptor()
@@ -78,7 +78,8 @@ extension SnapshotCommands {
         invocation.console.err(describe(error))
       }
     }
-    throw CommandFailure("Nothing was restored. For the snapshot before this one, add -before=\(latest.takenAt)")
+    throw CommandFailure(
+      "Nothing was restored. To restore the previous snapshot instead, add -before=\(latest.takenAt)")
   }
 
   static var drill: Command {

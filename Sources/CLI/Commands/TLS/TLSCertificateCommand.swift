@@ -83,7 +83,7 @@ enum TLSCertificateCommand {
     let wanted: [Holder] =
       (invocation[server] ? [.server] : []) + (invocation[client] ? [.client] : []) + (invocation[cli] ? [.cli] : [])
     guard wanted.count == 1, let holder = wanted.first else {
-      throw CommandFailure("Say whom the certificate is for: pass exactly one of -server, -client and -cli")
+      throw CommandFailure("Missing certificate type: pass exactly one of -server, -client and -cli")
     }
     if !invocation[node].isEmpty, holder != .server { throw CommandFailure("-node requires -server") }
     return holder

@@ -66,7 +66,7 @@ enum TenantCommands<Value: ManagedTenant> {
     ) { invocation in
       let name = try requiredName(invocation)
       guard try await find(name, invocation) == nil else {
-        throw CommandFailure("The \(kind) \(name.goQuoted) exists already: change it with \"consul \(kind) update\"")
+        throw CommandFailure("The \(kind) \(name.goQuoted) already exists: change it with \"consul \(kind) update\"")
       }
       return try await store(
         applying(invocation, to: Value(name: name)), invocation, showsIndexes: invocation[showsIndexes])

@@ -109,7 +109,8 @@ extension TenantRestore {
     new.policies = []
     new.roles = []
     func leaveOut(_ kind: String, _ link: ACLLink) {
-      console.warn("The namespace \(namespace.goQuoted) had the default \(kind) \(link.name.goQuoted), which is gone")
+      console.warn(
+        "The namespace \(namespace.goQuoted) had the default \(kind) \(link.name.goQuoted), which no longer exists")
     }
     for link in defaults.policies {
       var id = policies.first { $0.id == link.id }?.id
@@ -139,7 +140,7 @@ extension TenantRestore {
     guard let link = all.first(where: { displaced.contains($0.id) }) else { return false }
     fail(
       kind, name,
-      "the policy or role \(link.name.goQuoted) now grants other permissions than in the snapshot; rename it")
+      "the policy or role \(link.name.goQuoted) now grants different permissions than in the snapshot; rename it")
     return true
   }
 }

@@ -53,7 +53,7 @@ final class TenantRestore {
     let target = (client.configuration.datacenter ?? own ?? "").folded
     guard let origin = origins.min(), !origins.contains(target) else { return }
     throw CommandFailure(
-      "The snapshot is of datacenter \(origin.goQuoted), not of \(target.goQuoted): add -datacenter=\(origin)")
+      "The snapshot is from datacenter \(origin.goQuoted), not from \(target.goQuoted): add -datacenter=\(origin)")
   }
 
   func add(partition name: String) async throws {

@@ -46,13 +46,13 @@ struct ProxyDiagnosis {
           "Certificates are expired or not valid yet: \(invalid)",
           advice: [
             "Compare the clocks of this host and of the servers",
-            "Check in the agent's log why they were not renewed",
+            "Check in the agent's log why the certificates were not renewed",
           ]),
       refused == 0
         ? .good("\(name) has 0 rejected configurations")
         : .problem(
           "\(name) has \(refused) rejected configurations",
-          advice: proxy.refusals + ["Run \"consul connect proxies\" to see whether it is still behind"]),
+          advice: proxy.refusals + ["Run \"consul connect proxies\" to see whether the proxy is still behind"]),
       failed == 0
         ? .good("\(name) has detected 0 connection failure(s)")
         : .problem(
@@ -64,7 +64,7 @@ struct ProxyDiagnosis {
   private static func path(to target: Target, in proxy: some ProxyFacts) -> [Finding] {
     let found = proxy.upstreams.first(where: target.matches)
     guard let found else {
-      let advice = "Run \"consul troubleshoot upstreams\" to see which there are"
+      let advice = "Run \"consul troubleshoot upstreams\" to list the proxy's upstreams"
       switch target {
       case .name(let name):
         return [

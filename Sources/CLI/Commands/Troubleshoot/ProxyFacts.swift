@@ -36,7 +36,9 @@ struct BuiltInProxyReport: ProxyFacts {
 
   var service: String? { condition.service }
   var rejectedConfigurations: Int64 { Int64(condition.closedParts) }
-  var refusals: [String] { ["It has closed these parts, because it cannot enforce them; its log has the reasons"] }
+  var refusals: [String] {
+    ["The proxy has closed these parts of its configuration, because it cannot enforce them; its log has the reasons"]
+  }
   var connectFailures: Int64 { Int64(condition.connectFailures) }
 
   var upstreams: [EnvoyReport.Upstream] {

@@ -66,7 +66,7 @@ struct ServerView {
           .unknown(
             "Intentions for \(target.service) were not checked: \(error)",
             advice: [
-              "Name an agent with -http-addr, and with -token a token that has service:read for \(target.service)"
+              "Pass an agent as -http-addr, and set -token to a token that has service:read for \(target.service)"
             ]))
       }
     }
@@ -80,7 +80,7 @@ struct ServerView {
     if try await client.intentions.check(source: caller, destination: callee, options) {
       return .good("Intentions allow \(call)")
     }
-    let inspect = "Run \"consul intention match \(callee)\" to see them"
+    let inspect = "Run \"consul intention match \(callee)\" to see the intentions"
     guard let all = try? await client.intentions.match(callee, by: "destination", options) else {
       return .problem("Intentions do not allow \(call), or only some of its requests", advice: [inspect])
     }

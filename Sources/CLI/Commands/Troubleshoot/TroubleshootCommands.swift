@@ -153,7 +153,7 @@ enum TroubleshootCommands {
           """
           This proxy looks healthy. If requests still fail:
           -> Run "consul connect tap" or read the upstream's log to see how they end
-          -> With a transparent proxy, compare the address that the program resolves with -upstream-ip
+          -> With a transparent proxy, compare the address that the application resolves with -upstream-ip
           """)
       }
       try await showServerView(of: upstreams, in: envoy, invocation)

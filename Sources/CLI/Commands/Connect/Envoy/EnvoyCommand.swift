@@ -99,8 +99,8 @@ enum EnvoyCommand {
       return installed.version
     }
     invocation.console.warn(
-      "There is no CA for the agent's gRPC port, so trusted_ca is empty, and Envoy 1.40 will not start. Pass -envoy-version, "
-        + "-grpc-ca-file, or a port without TLS as -grpc-addr")
+      "There is no CA for the agent's gRPC port, so trusted_ca is empty, and Envoy 1.40 will not start. Pass "
+        + "-envoy-version or -grpc-ca-file, or set -grpc-addr to a port without TLS")
     return given
   }
 

@@ -50,7 +50,7 @@ struct ChangeProgress {
       } catch let failure as CommandFailure {
         guard ContinuousClock.now < deadline else {
           throw CommandFailure(
-            "\(failure.text)\nThe change goes on. `consul operator enrollment status` shows how far it is.")
+            "\(failure.text)\nThe change continues. `consul operator enrollment status` shows its progress.")
         }
         try await Task.sleep(for: .seconds(1))
       }

@@ -114,7 +114,7 @@ enum EnrollmentCommands {
       try invocation.requireArguments(atMost: 0)
       let request = APIRequest("PUT", path, invocation.queryOptions, ["change": "enable"])
       guard try await invocation.perform(request, "Error enabling enrollment").bool == true else {
-        invocation.console.out("This datacenter uses enrollment already.")
+        invocation.console.out("This datacenter already uses enrollment.")
         return 0
       }
       invocation.console.out(
@@ -134,8 +134,9 @@ enum EnrollmentCommands {
         servers. All live agents must be enrolled first. The command does not change ACLs.
         """,
       afterwards: """
-        Next, run `consul operator enrollment rotate-gossip-key`, and remove `encrypt` and the TLS files for internal RPC from the agents.
-        Then restart the servers one at a time, because connections from before stay open until one of their ends restarts.
+        Next, run `consul operator enrollment rotate-gossip-key`, and remove `encrypt` and the TLS files for internal
+        RPC from the agents' configuration. Then restart the servers one at a time, because existing connections stay
+        open until one of their ends restarts.
         """)
   }
 
@@ -214,10 +215,12 @@ extension Expulsion {
     }
     if hasServers {
       lines.append(
-        "A server has a copy of all ACL tokens and of the mesh's CA. If it was stolen or broken into, replace those, too."
+        "A server has a copy of all ACL tokens and of the mesh's CA. If the expelled server was stolen or "
+          + "compromised, replace the tokens and the mesh's CA too."
       )
       lines.append(
-        "Programs that verify HTTPS still trust the old agent CA. Give them the output of `consul operator enrollment ca`."
+        "Clients that verify HTTPS still trust the old agent CA. Give them the output of `consul operator "
+          + "enrollment ca`."
       )
     } else if !Scope(partition: order.partition).isDefault {
       lines.append("Replace the gossip key of the partition with `consul partition rotate-key \(order.partition)`.")

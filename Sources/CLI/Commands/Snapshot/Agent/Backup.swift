@@ -117,7 +117,7 @@ struct Backup: Sendable {
         }
       }
     } catch {
-      failures.append("Error listing the snapshots beside \(store.place(of: new)): \(describe(error))")
+      failures.append("Error listing the snapshots in the destination of \(store.place(of: new)): \(describe(error))")
     }
     for failure in failures { logger.warning("\(failure)") }
     return failures

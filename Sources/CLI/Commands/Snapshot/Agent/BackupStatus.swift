@@ -72,15 +72,21 @@ struct BackupStatus: Sendable {
         "last_success_timestamp_seconds", "gauge", "When the last good snapshot was taken; 0 if none is known.",
         newest?.time.unixSeconds ?? 0
       ),
-      ("last_index", "gauge", "Raft index of the last snapshot that it saved.", Int64(clamping: saved?.index ?? 0)),
-      ("last_size_bytes", "gauge", "Size of the state in that snapshot, before compression.", saved?.size ?? 0),
+      (
+        "last_index", "gauge", "Raft index of the last snapshot that this instance saved.",
+        Int64(clamping: saved?.index ?? 0)
+      ),
+      (
+        "last_size_bytes", "gauge", "Size of the state in the last saved snapshot, before compression.",
+        saved?.size ?? 0
+      ),
       ("failures_total", "counter", "Failed attempts to save a snapshot.", Int64(failures)),
       (
-        "deletion_failures", "gauge", "Failures to delete old snapshots after the last one.",
+        "deletion_failures", "gauge", "Failures to delete old snapshots after the last save.",
         Int64(saved?.deletionFailures.count ?? 0)
       ),
       (
-        "last_drill_success_timestamp_seconds", "gauge", "When its last drill passed; 0 if none has.",
+        "last_drill_success_timestamp_seconds", "gauge", "When this instance's last drill passed; 0 if none has.",
         drillPassedAt?.unixSeconds ?? 0
       ),
       ("drill_failures_total", "counter", "Failed drills.", Int64(drillFailures)),

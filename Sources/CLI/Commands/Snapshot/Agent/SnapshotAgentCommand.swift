@@ -113,7 +113,10 @@ enum SnapshotAgentCommand {
         guard new.schedule.interval != .zero, new.log == current.settings.log,
           new.datacenter == current.settings.datacenter,
           new.metricsAddress == current.settings.metricsAddress
-        else { throw CommandFailure("log, datacenter, metrics_addr and an interval of 0 take a restart") }
+        else {
+          throw CommandFailure(
+            "changing log, datacenter or metrics_addr, or setting the interval to 0, requires a restart")
+        }
         let setup = try Setup(new, invocation, logger)
         logger.info("Caught SIGHUP; reloading the configuration")
         return setup

@@ -196,10 +196,11 @@ struct SnapshotAgentSettings: Record {
       return "an aws_storage has no s3_bucket"
     }
     if buckets.contains(where: { $0.role.isEmpty != $0.webIdentityTokenFile.isEmpty }) {
-      return "role_arn and web_identity_token_file go together; to assume a role with keys, use a profile of AWS"
+      return "role_arn and web_identity_token_file must be set together; to assume a role with access keys, use an "
+        + "AWS profile"
     }
     if buckets.contains(where: { $0.accessKeyID.isEmpty != $0.secretAccessKey.isEmpty }) {
-      return "access_key_id and secret_access_key go together"
+      return "access_key_id and secret_access_key must be set together"
     }
     return nil
   }
@@ -207,17 +208,19 @@ struct SnapshotAgentSettings: Record {
   /// A setting that does nothing, while somebody may rely on it.
   private func ineffective(_ flags: Set<String>) -> String? {
     if hasTopLevelBucket, flags.contains("local_storage.path") || !["", "."].contains(folder.path) {
-      return "the local path has no effect beside a bucket: remove it, or list both under backup_destinations"
+      return "the local path has no effect when a bucket is configured: remove the path, or list both under "
+        + "backup_destinations"
     }
     for bucket in buckets {
       let hasPrefix = flags.contains("aws_storage.s3_key_prefix") || bucket.keyPrefix != S3Settings().keyPrefix
       if !bucket.staticName.isEmpty, !bucket.keyPrefix.isEmpty, hasPrefix {
         let whole = (bucket.keyPrefix.split(separator: "/") + [bucket.staticName[...]]).joined(separator: "/")
         return
-          "the key prefix has no effect beside a static name, which is the whole key: remove the prefix, and make the name \(whole.goQuoted) to save below it"
+          "the key prefix has no effect with a static name, because the name is the whole key: remove the "
+          + "prefix, and set the name to \(whole.goQuoted) to save under that prefix"
       }
       if !bucket.accessKeyID.isEmpty, !bucket.role.isEmpty {
-        return "role_arn has no effect beside access_key_id: remove one"
+        return "role_arn has no effect when access_key_id is set: remove one of them"
       }
       if bucket.accessKeyID.isEmpty, !bucket.sessionToken.isEmpty {
         return "session_token has no effect without access_key_id"

@@ -85,10 +85,10 @@ struct AzureSettings: Record {
     if account.isEmpty || container.isEmpty { return "an azure_blob_storage needs account_name and container_name" }
     // It becomes part of a host name, which gets the credentials.
     if account.wholeMatch(of: #/[a-z0-9]{3,24}/#) == nil {
-      return "account_name has 3 to 24 lower-case letters and digits"
+      return "account_name must consist of 3 to 24 lower-case letters and digits"
     }
     if !key.isEmpty, !(tenant + principal).isEmpty || !principalSecret.isEmpty {
-      return "a service principal has no effect beside account_key: remove one"
+      return "a service principal has no effect when account_key is set: remove one of them"
     }
     if !principalSecret.isEmpty, tenant.isEmpty || principal.isEmpty {
       return "service_principal_secret needs service_principal_id and tenant_id"
@@ -112,7 +112,7 @@ struct GoogleSettings: Record {
   }
 
   var problem: String? {
-    if name.contains("/") { return "bucket is only a name, without gs://; a folder in it is key_prefix" }
+    if name.contains("/") { return "bucket must be only a name, without gs:// or a path; put the path in key_prefix" }
     return name.isEmpty ? "a google_storage has no bucket" : endpointProblem(endpoint)
   }
 }

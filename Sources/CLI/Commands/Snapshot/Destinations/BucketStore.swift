@@ -99,7 +99,9 @@ struct BucketStore: SnapshotStore {
       let (objects, next) = try await bucket.list(prefix: prefix, after: cursor)
       found += objects
       guard let next, !next.isEmpty else { return found }
-      guard next != cursor else { throw CommandFailure("the store names a page as its own successor") }
+      guard next != cursor else {
+        throw CommandFailure("the store returned the same page cursor twice, so the listing cannot continue")
+      }
       cursor = next
     }
   }

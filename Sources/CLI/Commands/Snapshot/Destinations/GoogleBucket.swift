@@ -32,7 +32,7 @@ struct GoogleBucket: Bucket {
     begin.headers += [("Content-Type", "application/json"), ("X-Upload-Content-Length", String(file.size))]
     begin.body = Array(metadata.json.utf8)
     guard let session = try await begin.sendToStorage().location else {
-      throw CommandFailure("the store has not begun an upload")
+      throw CommandFailure("the store did not start an upload session")
     }
     var offset: Int64 = 0
     var furthest: Int64 = 0
@@ -47,7 +47,7 @@ struct GoogleBucket: Bucket {
       // It may have kept less than it got. Without a range, it has kept nothing at all.
       guard let last = response.range.map({ Int64($0.split(separator: "-").last ?? "") }) ?? -1, last < file.size - 1
       else {
-        throw CommandFailure("the store has kept a range that was not sent")
+        throw CommandFailure("the store reports having received bytes that were not sent")
       }
       let start = exchange(&offset, with: last + 1)
       if offset > furthest {

@@ -57,7 +57,7 @@ struct S3Bucket: Bucket {
     var begin = StorageRequest(.post, key, ["uploads": ""])
     begin.headers = encryption
     guard let upload = try await document(begin)["UploadId"]?.text else {
-      throw CommandFailure("the store has not begun an upload")
+      throw CommandFailure("the store did not start a multipart upload")
     }
     do {
       var parts = ""
