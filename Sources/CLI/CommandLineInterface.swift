@@ -17,7 +17,8 @@ import ProconsulTelemetry
 package enum CommandLineInterface {
   /// Runs the command given on the command line and exits with its exit code.
   package static func main() async -> Never {
-    // A closed socket, pipe or log is an error of one write. `Console` decides whether it ends the process.
+    // Ignoring SIGPIPE turns a closed socket, pipe or log into an error of one write. `Console` decides whether that
+    // error ends the process.
     Signal.brokenPipe.ignore()
     let code = await run(
       arguments: CurrentProcess.arguments.map { String(wire: $0) }, environment: .ofProcess(), console: .standard)

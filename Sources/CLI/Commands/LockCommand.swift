@@ -59,7 +59,8 @@ enum LockCommand {
     let prefix = invocation.arguments[0].split(separator: "/").joined(separator: "/")
     let words = Array(invocation.arguments.dropFirst())
     let client = try invocation.quietClient()
-    // Check that the agent is reachable first. No policy of a team's namespace can grant agent:read.
+    // Check that the agent is reachable first. A denial is fine outside the default namespace, where no policy can
+    // grant agent:read.
     try await explaining("Error querying Consul agent") {
       do { _ = try await client.agent.describe() } catch {
         guard case ClientError.unexpectedStatus(403, _) = error,
@@ -81,7 +82,7 @@ enum LockCommand {
     var child = ChildProcess(
       words: words, shell: invocation[shell] ? invocation.environment.shell : nil,
       environment: ["CONSUL_LOCK_HELD": "true"])
-    // Nothing of it may run on beside the next holder.
+    // No descendant of the program may still be running when the next holder acquires the lock.
     child.program.endsDaemons = true
     return try await Interrupts.cancelling { [child] in
       try await LockedRun(

@@ -135,7 +135,8 @@ enum ServicesCommands {
     return ["Address": .string(place.host), "Port": .int(Int64(place.port))]
   }
 
-  /// Each with the agent in its namespace. All files are checked before the first is used.
+  /// The services in the files, each with an agent endpoint for its namespace. All files are validated before any
+  /// service is used.
   private static func servicesInFiles(_ invocation: Invocation, _ check: ScopeCheck = .refuses) async throws -> [(
     ServiceDefinition, AgentEndpoint
   )] {

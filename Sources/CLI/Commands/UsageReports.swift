@@ -3,7 +3,7 @@ import Model
 import ProconsulSubjects
 
 extension ReportGaps {
-  /// Says on standard error what the report may lack.
+  /// Prints warnings on standard error about what may be missing from the report.
   func warn(on console: Console) {
     if !silentAgents.isEmpty {
       console.warn(
@@ -30,7 +30,7 @@ extension Flag where Value == GoDuration? {
 }
 
 extension Invocation {
-  /// Sends a request, and decodes the record in its answer.
+  /// Sends a request, and decodes a record from its response.
   func record<Value: Record>(_ type: Value.Type, _ request: APIRequest, orFail failure: String) async throws -> Value {
     let client = try client()
     return try await explaining(failure) {

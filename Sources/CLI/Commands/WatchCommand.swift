@@ -84,7 +84,8 @@ enum WatchCommand {
     }
     let watch = try watch(invocation)
     let client = try invocation.client()
-    // Any response shows that the agent is there. This route needs no server, so a watch also starts during an outage.
+    // Any response shows that the agent is reachable. This route needs no server, so a watch also starts during an
+    // outage.
     _ = try await explaining("Error querying Consul agent") {
       try await client.send(APIRequest("GET", "/v1/agent/version"))
     }

@@ -2,7 +2,8 @@ import ConsulClient
 import Model
 import ProconsulSystem
 
-/// What to do about a failure, for the line after its message. The messages themselves keep the phrases that scripts match.
+/// Advice on how to fix a failure, printed on the line after the error message. It is separate so that the messages
+/// keep the phrases that scripts match.
 struct Advice {
   var environment: [String: String] = [:]
   /// The names of the flags that were given.
@@ -73,12 +74,13 @@ struct Advice {
     }
   }
 
-  /// Both lists are in the order of their precedence.
+  /// The flag or variable that a setting comes from. Both lists are in order of precedence.
   private func source(flags names: [String], variables: [String]) -> String? {
     names.first(where: flags.contains).map { "-\($0)" } ?? variables.first { environment[$0]?.isEmpty == false }
   }
 
-  /// A warning for the first argument that is the name of a flag. Its value is left out, since it may be a secret.
+  /// A warning for the first argument that looks like one of the command's flags. The warning omits the value, which
+  /// may be a secret.
   static func misplacedFlag(among arguments: [String], flags: [AnyFlag]) -> String? {
     let names = arguments.filter { $0.hasPrefix("-") }.map { String($0.drop { $0 == "-" }.prefix { $0 != "=" }) }
     return names.first { name in flags.contains { $0.name == name } }.map {
@@ -87,7 +89,7 @@ struct Advice {
     }
   }
 
-  /// A warning for text that is the name of a file.
+  /// A warning for an argument that is used as literal text but looks like a file name.
   static func fileName(givenAsText text: String) -> String? {
     let endings = [".hcl", ".json", ".pem", ".crt"]
     guard text.utf8.allSatisfy({ $0 > 32 && $0 != UInt8(ascii: "\"") }),

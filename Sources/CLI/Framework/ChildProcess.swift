@@ -40,7 +40,7 @@ struct ChildProcess: Sendable {
   /// - Parameters:
   ///   - words: the program with its arguments, or the words of a shell command.
   ///   - shell: runs the words, joined by spaces, as a command; nil to start the program directly.
-  ///   - environment: is added to that of this process.
+  ///   - environment: variables to add to this process's environment.
   init(words: [String], shell: String?, environment: [String: String] = [:]) {
     executable = shell ?? words.first ?? ""
     program = ChildProgram(shell.map { [$0, "-c", words.joined(separator: " ")] } ?? words)
@@ -76,7 +76,8 @@ struct ChildProcess: Sendable {
     }.terminationStatus
   }
 
-  /// The program may not read all of its input, which the library's own input types take for an error.
+  /// Writes the input itself, because the program may not read all of it, and Subprocess's input types treat that as
+  /// an error.
   private static func start(
     _ configuration: Configuration, writing bytes: [UInt8], _ began: ChildProgram.Began
   ) async throws -> TerminationStatus {

@@ -67,7 +67,7 @@ struct Command: Sendable {
     return command
   }
 
-  /// The same command, with another rule for unknown namespaces.
+  /// The same command, with a different check for unknown namespaces and partitions.
   func checkingScope(_ check: ScopeCheck) -> Command {
     var command = self
     command.scopeCheck = check
@@ -90,7 +90,8 @@ struct Invocation: Sendable {
   let console: Console
   let hiddenResults: HiddenResults
   let pipedToken = PipedToken()
-  /// Takes precedence over flags and environment; see `within(file:)` and `placing(service:)`.
+  /// The scope that a file or a service label names. It takes precedence over flags and the environment; see
+  /// `within(file:)` and `placing(service:)`.
   var fileScope = NamedScope()
 
   init(values: FlagValues, arguments: [String], environment: Environment, console: Console) {

@@ -2,7 +2,8 @@ import ConsulClient
 import Model
 import ProconsulAgent
 
-/// The namespace and the partition that a flag, a variable or a file names. What is nil is left to the token and the agent.
+/// The namespace and the partition that a flag, an environment variable or a file names. Where a name is nil, the
+/// token and the agent determine it.
 struct NamedScope: Sendable, Hashable {
   var namespace: String?
   var partition: String?
@@ -13,23 +14,25 @@ struct NamedScope: Sendable, Hashable {
     self.partition = partition?.isEmpty == false ? partition?.folded : nil
   }
 
-  /// What a record in a file names as its own.
+  /// Reads the `Namespace` and `Partition` fields of a record in a file.
   init(membersOf record: Dynamic) {
     func member(_ name: String) -> String? { record.object?.first { $0.key.isSameName(as: name) }?.value.string }
     self.init(namespace: member("Namespace"), partition: member("Partition"))
   }
 }
 
-/// What a command does about a namespace or partition that the servers do not show to its token.
+/// How a command treats a namespace or partition that does not exist, or that its token cannot see.
 enum ScopeCheck {
   case refuses
-  /// It can read what is exported from there, so it refuses only a name that is known not to exist.
+  /// The command can read services that are exported from that scope, so it rejects only a name that is known not to
+  /// exist.
   case readsExports
-  /// It may run before the namespace exists, after its deletion, or without a token.
+  /// No check. The command may run before the namespace exists, after its deletion, or without a token.
   case none
 }
 
-// Where a command acts. A flag overrides the environment, a file must agree with both, and the token decides the rest.
+// The namespace and partition that a command acts in. A flag overrides the environment, a file must agree with both,
+// and the token determines whatever is not named.
 extension Invocation {
   private static let checkTimeout = Duration.seconds(2)
 
@@ -39,15 +42,15 @@ extension Invocation {
       partition: fileScope.partition ?? self[ClientFlags.partition] ?? environment.all["CONSUL_PARTITION"])
   }
 
-  /// The same invocation for the record in a file.
+  /// A copy of this invocation that acts in the scope that a file names.
   ///
-  /// - Throws: if the file contradicts a flag or the environment, or names what does not exist.
+  /// - Throws: if the file contradicts a flag or the environment, or names a scope that does not exist.
   func within(file: NamedScope, _ check: ScopeCheck = .refuses) async throws -> Invocation {
     for (flag, path) in [(ClientFlags.namespace, \NamedScope.namespace), (ClientFlags.partition, \.partition)] {
       guard let own = file[keyPath: path], let given = namedScope[keyPath: path], own != given, given != "*" else {
         continue
       }
-      // The intentions for all namespaces are stored in the default.
+      // Intentions whose destination is all namespaces are stored in the default namespace.
       if own == "*", given == Scope.defaultName { continue }
       let source = self[flag] == nil ? "CONSUL_\(flag.name.uppercased())" : "-\(flag.name)"
       throw CommandFailure(
@@ -64,7 +67,7 @@ extension Invocation {
     return placed
   }
 
-  /// A client for each of the records in some files; see `within(file:)`.
+  /// One client for each record's scope, in the order of `scopes`; see `within(file:)`.
   func clients(forRecordsIn scopes: [NamedScope], _ check: ScopeCheck = .refuses) async throws -> [ConsulClient] {
     let usual = try client()
     var clients: [NamedScope: ConsulClient] = [:]
@@ -75,7 +78,8 @@ extension Invocation {
     return scopes.map { clients[$0] ?? usual }
   }
 
-  /// Fails for a name that the servers do not know. If they cannot be asked, the command's own request has the last word.
+  /// Fails for a namespace or partition that the servers do not know. If the servers are unreachable, the check
+  /// passes, and the command's own request reports any error.
   func checkScope(_ check: ScopeCheck, includesNamespace: Bool = true) async throws {
     let named = namedScope
     let names = [
@@ -95,7 +99,8 @@ extension Invocation {
     }
   }
 
-  /// For the other end of an export or an intention, which may be meant for later.
+  /// Warns about unknown scopes at the other end of an export or an intention. This is not an error, because they may
+  /// be created later.
   func warn(ofUnknownScopes scopes: [NamedScope]) async {
     for scope in Set(scopes) where scope != NamedScope() {
       var placed = self
@@ -108,7 +113,7 @@ extension Invocation {
 
   func hasTenancy() async throws -> Bool { try await quietClient().hasTenancy() }
 
-  /// The namespace that the agent chooses for this command's requests; nil if it has no tenancy.
+  /// The scope that the agent applies to this command's requests; nil if the agent has no tenancy.
   func resolvedScope() async throws -> Scope? {
     guard try await hasTenancy() else { return nil }
     let client = try quietClient()
@@ -120,7 +125,7 @@ extension Invocation {
     return Scope(namespace: namedScope.namespace, partition: namedScope.partition, token: own, agent: agent)
   }
 
-  /// For a summary: the same invocation for all namespaces, unless one is named.
+  /// A copy of this invocation that covers all namespaces, unless the user named one. Commands that summarise use it.
   func acrossNamespaces() async throws -> Invocation {
     guard namedScope.namespace == nil, try await hasTenancy() else { return self }
     var wide = self
@@ -128,7 +133,7 @@ extension Invocation {
     return wide
   }
 
-  /// For a summary: one invocation for each partition that the token can see, unless a namespace or partition is named.
+  /// One invocation for each partition that the token can see, unless the user named a namespace or partition.
   func acrossPartitions() async throws -> [Invocation] {
     let wide = try await acrossNamespaces()
     guard wide.namedScope == NamedScope(namespace: "*") else { return [wide] }
@@ -140,7 +145,7 @@ extension Invocation {
     return all.isEmpty ? [wide] : all
   }
 
-  /// Says what a list leaves out, if the user has not chosen that.
+  /// Warns that a list omits other namespaces or partitions, unless the user chose the scope.
   ///
   /// - Parameter isAboutAgent: whether the list comes from the agent itself, which knows only its own partition.
   func noteOtherScopes(isAboutAgent: Bool = false) async {
@@ -157,13 +162,14 @@ extension Invocation {
     }
   }
 
-  /// For commands that know only the default namespace, or only the default partition.
+  /// Rejects any name but the default, for commands that support only the default namespace or the default partition.
   func requireDefault(_ path: KeyPath<NamedScope, String?>) throws {
     guard let name = namedScope[keyPath: path], name != Scope.defaultName else { return }
     throw CommandFailure("This command works only in \"default\", but the environment names \(name.goQuoted)")
   }
 
-  /// For commands about the agent's node or its gossip pool, whose routes ignore the partition.
+  /// Rejects a partition other than the agent's. Commands about the agent's node or gossip pool need this check,
+  /// because their routes ignore the partition.
   func requirePartitionOfAgent() async throws {
     guard namedScope.partition != nil,
       let response = try? await quietClient().send(APIRequest("GET", "/v1/agent/checks"))
@@ -177,7 +183,8 @@ extension ConsulClient {
     try await inNamespace("").inPartition("").send(APIRequest("OPTIONS", "/v1/namespaces")).status == 200
   }
 
-  /// Only the leader's denial counts, since a follower may not know a new name yet.
+  /// Whether a namespace or partition is not found. The leader must confirm a 404, because a follower may not know a
+  /// new name yet.
   fileprivate func lacks(_ kind: String, named name: String) async -> Bool {
     for allowsStale in [true, false] {
       var options = QueryOptions()

@@ -32,7 +32,8 @@ struct Console: Sendable {
   /// Writes the text and a line break to standard error.
   func err(_ text: String) { writeText(text, to: .err) }
 
-  /// For something that works, but hardly as it was meant.
+  /// Writes a warning to standard error. Use it when a command succeeds, but probably does not do what the user
+  /// intended.
   func warn(_ text: String) { err("[WARN] " + text) }
 
   private func writeText(_ text: String, to stream: Stream) {

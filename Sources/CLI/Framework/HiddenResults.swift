@@ -2,7 +2,7 @@ import ConsulClient
 import Model
 import Synchronization
 
-/// Tells the user, once, that ACLs have kept results from a command, or that its results may be old.
+/// Warns the user, once, that ACLs have hidden some of a command's results, or that the results may be stale.
 ///
 /// The agent reports that in a header, except to the anonymous token. For that one, its permissions are looked up.
 final class HiddenResults: Sendable {

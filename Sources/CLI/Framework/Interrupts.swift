@@ -4,13 +4,13 @@ import Synchronization
 
 /// Converts the signals that end a process to task cancellation, for commands that have to clean up.
 enum Interrupts {
-  /// Is told the signal. Nil while no work runs.
+  /// Receives the signal that interrupts the current work; nil while no work is running.
   private static let listener = Mutex<(@Sendable (Signal) -> Void)?>(nil)
-  /// Kept for the life of the process.
+  /// The handlers of `SIGHUP`, which are kept for the life of the process.
   private static let hangupTraps = Mutex<[SignalTrap]>([])
 
-  /// Runs `work` and cancels it when a signal arrives, or the reader of the output is gone. After `SIGHUP` and `SIGPIPE` the
-  /// process then ends by that signal, as shells expect.
+  /// Runs `work`, and cancels it when a signal arrives or the output pipe is closed. After `SIGHUP` or `SIGPIPE`, the
+  /// process then terminates with that signal, as shells expect.
   static func cancelling<Result: Sendable>(
     _ work: @escaping @Sendable () async throws -> Result
   ) async throws -> Result {
@@ -21,7 +21,7 @@ enum Interrupts {
       task.cancel()
     }
     listener.withLock { $0 = interrupt }
-    // `nohup` and `onHangup` have already said what that signal means.
+    // Leave `SIGHUP` alone if `nohup` or `onHangup` has already set its action.
     let signals: [Signal] = [.interrupt, .terminate] + (Signal.hangup.hasDefaultAction ? [.hangup] : [])
     let traps = signals.map { signal in signal.trap { interrupt(signal) } }
     defer {
@@ -36,18 +36,19 @@ enum Interrupts {
     }
   }
 
-  /// Ends the process like other tools in `… | head -1`, after the work has cleaned up.
+  /// Ends the process when its output is closed, as in `… | head -1`. Any running work cleans up first.
   static func outputClosed() {
     guard let listener = listener.withLock({ $0 }) else { return Signal.brokenPipe.endProcess() }
     listener(.brokenPipe)
   }
 
-  /// For commands that run as services, to which `systemctl reload` sends `SIGHUP`: from now on it does not end the process.
+  /// Calls `handler` on `SIGHUP` instead of ending the process. Commands that run as services need this, because
+  /// `systemctl reload` sends that signal.
   static func onHangup(_ handler: @escaping @Sendable () -> Void) {
     hangupTraps.withLock { $0.append(Signal.hangup.trap(handler)) }
   }
 
-  /// The same for those that have no configuration files.
+  /// Logs and ignores `SIGHUP`, for services that have no configuration files to reload.
   static func ignoreHangups(_ logger: Logger) {
     onHangup { logger.info("caught SIGHUP; there is nothing to reload") }
   }

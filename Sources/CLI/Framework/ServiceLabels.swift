@@ -2,13 +2,15 @@ import ConsulClient
 import Model
 
 extension ServiceName {
-  /// `PARTITION/NAMESPACE/NAME`, which no flag, variable or token can change. Only agents with tenancy read this form.
+  /// `PARTITION/NAMESPACE/NAME`, whose meaning does not depend on any flag, variable or token. Only agents with
+  /// tenancy accept this form.
   var fullLabel: String { "\(partition)/\(namespace)/\(name)" }
 }
 
-// Commands print services as `[[PARTITION/]NAMESPACE/]NAME`, so they read that form, too.
+// Commands print services as `[[PARTITION/]NAMESPACE/]NAME`, so they also accept that form.
 extension Invocation {
-  /// The name in a label, and the same invocation in the label's namespace and partition.
+  /// Splits a label into the service name and a copy of this invocation that acts in the label's namespace and
+  /// partition.
   ///
   /// A slash is part of the name if the agent has no tenancy, or if the command's namespace has a service of that name.
   ///
@@ -27,7 +29,8 @@ extension Invocation {
     return (name, placed)
   }
 
-  /// The same for a command that is about one service, so that a flag has nothing else to apply to.
+  /// Like `placing(service:)`, for a command that takes only one service. A scope flag can then only refer to that
+  /// service.
   ///
   /// - Throws: also if the label contradicts a flag.
   func placing(onlyService label: String, _ check: ScopeCheck = .refuses) async throws -> (

@@ -1,7 +1,8 @@
 import ConsulClient
 import Model
 
-/// Warnings about names that were accepted although nothing has them. They may be meant for later, so no command fails.
+/// Warnings about names that the servers accepted although no such service or peer exists. They may be created later,
+/// so the command does not fail.
 extension Invocation {
   func warn(ofUnknownServices names: [String]) async {
     guard let known = await list("/v1/catalog/services")?.object?.map(\.key) else { return }
@@ -32,7 +33,7 @@ extension Invocation {
     }
   }
 
-  /// Nil unless it is complete. The anonymous token is not told if it is not.
+  /// Fetches a list; nil if ACLs may have filtered it. The agent does not report filtering to the anonymous token.
   private func list(_ path: String) async -> Dynamic? {
     guard let client = try? impatientClient(.seconds(2)),
       let response = try? await client.perform(APIRequest("GET", path)),

@@ -58,7 +58,7 @@ enum ACLFormat: Sendable {
     return lines
   }
 
-  /// Nothing for the defaults.
+  /// The Partition and Namespace lines of a record; empty in the default namespace of the default partition.
   static func namespace(_ scope: Scope, indent: String = "", width: Int = 14) -> [String] {
     let names =
       (scope.isDefaultPartition ? [] : [("Partition:", scope.partition)])

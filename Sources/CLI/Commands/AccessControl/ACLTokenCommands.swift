@@ -57,7 +57,7 @@ enum ACLTokenCommands {
 
   private static let hint = "-id is deprecated: use -accessor-id"
 
-  /// The whole accessor id of the token that the flags name.
+  /// The full accessor id of the token that the flags select, with a prefix expanded.
   static func accessorID(_ invocation: Invocation) async throws -> String {
     let word = accessorWord(invocation, warning: hint)
     guard !word.isEmpty else {

@@ -7,7 +7,7 @@ enum ACLWarnings {
     guard let parsed = try? PolicyRules(rules, readsBlocks: true), !parsed.blocks.isEmpty,
       (try? await client.namespaces.read("default")) != nil
     else {
-      // Without namespaces, their blocks grant nothing.
+      // On an agent without namespaces, namespace and partition blocks grant nothing.
       return (try? PolicyRules(rules))?.warnings ?? []
     }
     return parsed.warnings

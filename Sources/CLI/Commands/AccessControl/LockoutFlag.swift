@@ -1,11 +1,11 @@
 import ConsulClient
 
-/// The flag without which no command takes away the last management token.
+/// `-allow-lockout`. Without this flag, commands do not remove the last management token.
 enum LockoutFlag {
   static let flag = Flag.bool(
     "allow-lockout", "Make the change even if it leaves no management token without an expiration time.")
 
-  /// Runs a change that the servers refuse, unless the flag is given, if it would lock the operators out.
+  /// Runs an ACL change. Unless the flag is given, the servers reject the change if it would lock the operators out.
   static func change<Result>(
     _ failure: String, _ invocation: Invocation, _ work: (AccessControlEndpoint) async throws -> Result
   ) async throws -> Result {

@@ -1,13 +1,14 @@
 import ConsulClient
 import Model
 
-/// Tells who loses a policy or role without having a link to it: all tokens of the namespaces that have it as a default.
+/// Warns when a deleted policy or role was a default of some namespaces. All tokens of those namespaces lose it,
+/// although they have no link to it.
 struct NamespaceDefaults {
   private var names: [String] = []
 
-  /// Has to be made before the deletion, which removes the links.
+  /// Finds the affected namespaces. Call this before the deletion, because the deletion removes the links.
   ///
-  /// - Parameter id: of a policy or a role.
+  /// - Parameter id: the id of the policy or role that is about to be deleted.
   init(with id: String, _ invocation: Invocation) async {
     guard (try? await invocation.hasTenancy()) == true, let client = try? invocation.quietClient(),
       let namespaces = try? await client.namespaces.list().value

@@ -4,7 +4,7 @@ import Model
 import ProconsulBaseSubjects
 import ProconsulSubjects
 
-/// The last uses in `consul acl token list`.
+/// The table in `consul acl token list` that shows when each token was last used.
 struct TokenUseTable {
   private static let lastUse = Flag.bool("last-use", "Show when and through which agent each token was last used.")
   private static let unusedFor = Flag.age(
@@ -13,7 +13,7 @@ struct TokenUseTable {
 
   private var rows: [(token: ACLToken, use: TokenUse?)]
 
-  /// Nil unless a flag asks for it.
+  /// Returns nil unless `-last-use` or `-unused-for` is given.
   init?(of tokens: [ACLToken], _ invocation: Invocation) async throws {
     guard invocation[Self.lastUse] || invocation[Self.unusedFor] != nil else { return nil }
     let request = APIRequest("GET", "/v1/acl/token-uses", invocation.queryOptions)

@@ -10,7 +10,7 @@ enum CatalogHistoryCommand {
   private static let limit = Flag.int("limit", default: 50, "Maximum number of changes to list.")
   private static let node = Flag.string("node", "List only changes on this node.")
 
-  /// In characters; -format=json has all of it.
+  /// The maximum number of characters of a check's output in the table. `-format=json` shows the whole output.
   private static let outputMax = 80
 
   static var command: Command {

@@ -1,7 +1,7 @@
 import ConsulClient
 import Model
 
-/// `consul catalog maint`: maintenance that the servers keep, and no agent undoes.
+/// `consul catalog maint`: maintenance mode that is stored on the servers, so that no agent can undo it.
 enum CatalogMaintCommand {
   private static let enable = Flag.bool("enable", "Enable central maintenance.")
   private static let disable = Flag.bool("disable", "Disable central maintenance.")

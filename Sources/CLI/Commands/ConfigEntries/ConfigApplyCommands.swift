@@ -3,7 +3,7 @@ import Model
 import ProconsulMeshRules
 import ProconsulSubjects
 
-/// The commands for whole folders of config entries.
+/// The commands that work on whole directories of config entries.
 extension ConfigCommands {
   static let force = Flag.bool(
     "force", "Also change entries that belong to another set or to the Kubernetes controller.")

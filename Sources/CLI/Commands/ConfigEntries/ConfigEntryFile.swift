@@ -6,7 +6,7 @@ import ProconsulMeshRules
 /// Reads config entries from HCL or JSON files.
 enum ConfigEntryFile {
   /// - Parameter path: `-` is standard input.
-  /// - Returns: also the invocation in the entry's namespace and partition.
+  /// - Returns: the entry, and a copy of the invocation that acts in the entry's namespace and partition.
   static func load(_ path: String, _ invocation: Invocation) async throws -> (
     entry: ConfigEntry, invocation: Invocation
   ) {

@@ -5,7 +5,7 @@ import ProconsulMeshRules
 import ProconsulSubjects
 import ProconsulSystem
 
-/// The config entries in some files and folders, one in each file.
+/// The config entries in a list of files and directories. Each file holds one entry.
 struct ConfigFiles {
   struct File {
     let path: String
@@ -13,7 +13,7 @@ struct ConfigFiles {
     let entry: ConfigEntry
     let scope: NamedScope
 
-    /// `PATH:LINE: MESSAGE`, for each of the problems in a message.
+    /// Formats each problem in `message` as `PATH:LINE: MESSAGE`.
     func located(_ message: String, entry title: String = "") -> [String] {
       let nameLine = document.entries.first { $0.key.isSameName(as: "Name") }?.position.line ?? 1
       return ConfigFiles.parts(of: message).map {
@@ -23,16 +23,16 @@ struct ConfigFiles {
   }
 
   private(set) var files: [File] = []
-  /// The folders among the arguments that have no such file, and the subfolders that have nothing at all, such as a Git submodule
-  /// that was not checked out.
+  /// The directory arguments that contain no entry file, and the subdirectories that are completely empty, such as a
+  /// Git submodule that was not checked out.
   private(set) var emptyFolders: [String] = []
   private var problems: [String] = []
-  /// The devices and inodes of the visited paths, since links can form a loop.
+  /// The device and inode of each visited path. Symbolic links can form a loop.
   private var visited: Set<[UInt64]> = []
 
-  /// Reads the arguments of a command.
+  /// Reads the files and directories that the command's arguments name.
   ///
-  /// - Throws: with all problems of all files.
+  /// - Throws: one `CommandFailure` that lists the problems of all files.
   init(_ invocation: Invocation) throws {
     guard !invocation.arguments.isEmpty else {
       throw CommandFailure("Name at least one file or directory", showsHelp: true)
@@ -47,8 +47,8 @@ struct ConfigFiles {
     }
   }
 
-  /// - Parameter isNamed: whether the path is an argument, which may have any ending.
-  /// - Returns: how many files there are; at least 1 for a path that was visited before.
+  /// - Parameter isNamed: whether the user passed the path as an argument, in which case it can have any extension.
+  /// - Returns: the number of entry files found; 1 for a file or an argument that was already visited.
   private mutating func add(_ path: String, isNamed: Bool, _ invocation: Invocation) -> Int {
     do throws(SystemError) {
       let status = try FileSystem.status(of: path)
@@ -62,7 +62,8 @@ struct ConfigFiles {
       if names.isEmpty, !isNamed { emptyFolders.append(path) }
       return names.filter { !$0.hasPrefix(".") }.reduce(0) { $0 + add(prefix + $1, isNamed: false, invocation) }
     } catch {
-      // A broken link may have led to entries, which must not look as if they had been removed.
+      // A broken link may have pointed to entries. Report it, or those entries would look as if they had been
+      // removed.
       problems.append("\(path): \(describe(error))")
       return 1
     }
@@ -91,10 +92,11 @@ struct ConfigFiles {
     return listed.isEmpty ? [message.trimmed] : listed.map { String($0.dropFirst(2)) }
   }
 
-  /// For `PUT /v1/config-apply`.
+  /// The request body for `PUT /v1/config-apply`.
   var body: [UInt8] {
     let entries = files.map { file in
-      // The record leaves out a default name, which the file may have spelled out to overrule that of the token.
+      // The encoded record omits a default namespace or partition, but the file may name it explicitly to override
+      // the token's.
       let names = [("Namespace", file.scope.namespace), ("Partition", file.scope.partition)]
       let defaults = names.filter { $0.1 == Scope.defaultName }.map { "\"\($0.0)\":\"\(Scope.defaultName)\"," }
       return "{" + defaults.joined() + file.entry.record.json.dropFirst()
@@ -102,7 +104,7 @@ struct ConfigFiles {
     return Array("{\"Entries\":[\(entries.joined(separator: ","))]}".utf8)
   }
 
-  /// The servers' problems, with their files and lines.
+  /// Formats the problems that the servers reported, each with the file and line that it refers to.
   func lines(of problems: [ConfigReport.Problem]) -> [String] {
     problems.flatMap { problem -> [String] in
       guard let position = problem.position, files.indices.contains(position) else { return [problem.sentence] }

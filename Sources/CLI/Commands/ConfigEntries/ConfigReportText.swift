@@ -11,7 +11,7 @@ extension ConfigChange {
     return after == nil && policyAfter == nil ? "delete" : "update"
   }
 
-  /// Both versions, in the unified format of diff.
+  /// The difference between the old and the new version, as a unified diff.
   var diff: [String] {
     let old = before?.shownText ?? policyBefore?.value.shownText ?? ""
     let new = after?.shownText ?? policyAfter?.value.shownText ?? ""
@@ -26,7 +26,7 @@ extension ConfigChange {
 extension ConfigEntry {
   private static let hiddenFields: Set = ["CreateIndex", "ModifyIndex", "Hash", "Status"]
 
-  /// What its author has written, as JSON.
+  /// The entry as JSON, without the fields that the servers add.
   fileprivate var shownText: String {
     var entry = self
     entry.record.common.meta[Self.setKey] = nil
@@ -53,7 +53,7 @@ extension ACLPolicy {
 }
 
 extension ConfigReport {
-  /// The changes, and then their effects, where a terminal leaves them in sight.
+  /// The changes, followed by their effects. The effects come last, so that they stay visible in a terminal.
   var text: String {
     var sections = changes.map { ["\($0.operation) \($0.title)"] + $0.diff }
     if !calls.isEmpty {
@@ -66,7 +66,7 @@ extension ConfigReport {
     return sections.map(Lines.join).joined(separator: "\n\n")
   }
 
-  /// Such as `2 to create, 1 to delete`.
+  /// A summary of the changes, such as `2 to create, 1 to delete`.
   var counts: String {
     let byOperation = Dictionary(grouping: changes, by: \.operation)
     return ["create", "update", "delete"].compactMap { verb in byOperation[verb].map { "\($0.count) to \(verb)" } }

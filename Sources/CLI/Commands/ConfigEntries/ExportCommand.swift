@@ -30,7 +30,7 @@ enum ExportCommand {
       }
       let (service, invocation) = try await given.placing(onlyService: given[name])
       let scope = try await explaining("Error finding the namespace") { try await invocation.resolvedScope() }
-      // The entry is in the default namespace, whichever the service is in.
+      // The exported-services entry is always in the default namespace, regardless of the service's namespace.
       let client = try scope == nil ? invocation.client() : invocation.client().inNamespace(Scope.defaultName)
       let partition = scope?.partition ?? Scope.defaultName
       var entry = ExportedServices()
@@ -70,8 +70,10 @@ enum ExportCommand {
 }
 
 extension ExportedServices {
-  /// - Parameter scope: nil without tenancy, where the namespace of an export is ignored.
-  /// - Returns: whether that changed anything.
+  /// Adds consumers to the export of a service.
+  ///
+  /// - Parameter scope: the service's scope; nil without tenancy, where the namespace of an export is ignored.
+  /// - Returns: whether any consumer was new.
   mutating func export(_ name: String, in scope: Scope? = nil, toPeers peers: [String], partitions: [String]) -> Bool {
     let place =
       services.firstIndex { $0.name == name && scope?.with(namespace: $0.namespace) == scope } ?? services.count

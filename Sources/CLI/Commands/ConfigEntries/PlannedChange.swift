@@ -2,7 +2,7 @@ import ConsulClient
 import Model
 import ProconsulSubjects
 
-/// An apply or a rollback, which the servers first preview and then carry out.
+/// An apply or a rollback. The command first requests a preview from the servers, and then the change itself.
 struct PlannedChange {
   static let dryRun = Flag.bool("dry-run", "Show what would change, but write nothing.")
   static let unchangedSince = Flag<UInt64?>.optionalUInt(
@@ -10,7 +10,7 @@ struct PlannedChange {
 
   let invocation: Invocation
   var request: APIRequest
-  /// Words the servers' problems.
+  /// Formats the problems that the servers report.
   var lines: ([ConfigReport.Problem]) -> [String] = { $0.map(\.sentence) }
 
   /// - Parameter switches: the flags that are passed on as parameters of the same name.
@@ -23,7 +23,7 @@ struct PlannedChange {
 
   /// Prints the changes and their effects.
   ///
-  /// - Throws: if the change would be refused.
+  /// - Throws: if the servers would reject the change.
   func preview() async throws -> ConfigReport {
     var request = request
     request.add("dry-run", "")
@@ -36,9 +36,10 @@ struct PlannedChange {
     return report
   }
 
-  /// Previews the change and, unless that is all that the user wants, makes it if nobody else has been faster.
+  /// Previews the change and, unless `-dry-run` is given, writes it. The write fails if an affected record has
+  /// changed since the preview.
   ///
-  /// - Parameter undo: the command that takes back the written change.
+  /// - Parameter undo: returns the command line that reverts the written change.
   func run(undo: (ConfigReport) -> String) async throws {
     let preview = try await preview()
     guard !preview.changes.isEmpty else { return try finish(preview, "Nothing to change.") }
@@ -84,9 +85,9 @@ struct PlannedChange {
 }
 
 extension APIRequest {
-  /// Adds flags as parameters of the same name.
+  /// Adds the given flags as query parameters of the same name.
   ///
-  /// - Throws: for an empty flag, such as an unset variable of a script, which must not widen a selection.
+  /// - Throws: if a flag is empty. An unset variable in a script must not widen the selection.
   mutating func add(_ flags: [Flag<String>], of invocation: Invocation) throws {
     for flag in flags where invocation.values.names.contains(flag.name) {
       if invocation[flag].isEmpty { throw CommandFailure("-\(flag.name) is empty: give it a value, or omit it") }

@@ -1,7 +1,8 @@
 import ConsulClient
 import Model
 
-/// `consul connect certificates`: for programs that take part in the mesh without a proxy, and read their keys from files.
+/// `consul connect certificates`: for applications that join the mesh without a proxy, and read their keys from
+/// files.
 enum CertificatesCommand {
   private static let service = Flag.string("service", "Name of the service.").offering(.services)
   private static let folder = Flag.string(
@@ -38,7 +39,7 @@ enum CertificatesCommand {
                 $0.roots.map(\.rootCert)
               }
             }
-            // One file, so that nobody reads a certificate with the key of another.
+            // Certificate and key share one file, so that a reader never sees a certificate with the wrong key.
             tasks.addTask {
               try await keep("identity.pem", invocation, connection.client, { try await mesh.leaf(for: name, $0) }) {
                 [$0.certPEM, $0.privateKeyPEM.revealed]

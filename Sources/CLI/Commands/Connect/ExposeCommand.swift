@@ -42,12 +42,12 @@ enum ExposeCommand {
     }
   }
 
-  /// The gateway or the service.
+  /// One end of the exposed connection: the gateway or the service.
   private struct End {
     let name: String
-    /// Nil without tenancy.
+    /// The namespace and partition of this end; nil without tenancy.
     let scope: Scope?
-    /// Works in that namespace.
+    /// A client whose requests go to `scope`.
     let client: ConsulClient
 
     init(_ label: String, _ invocation: Invocation) async throws {
@@ -108,7 +108,7 @@ enum ExposeCommand {
 }
 
 extension IngressGateway {
-  /// - Parameter scope: that of the gateway; nil without tenancy, where the namespace of a service is ignored.
+  /// - Parameter scope: the gateway's scope; nil without tenancy, where the namespace of a service is ignored.
   /// - Returns: whether the listener already had the service.
   fileprivate mutating func expose(_ service: IngressService, from scope: Scope?, port: Int, transport: String) -> Bool
   {

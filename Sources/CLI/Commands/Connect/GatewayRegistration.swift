@@ -96,7 +96,8 @@ struct GatewayRegistration {
       || text.allSatisfy { $0.isLetter || $0.isNumber || "-._".contains($0) }
   }
 
-  /// Only a warning: the proxy may run on another machine than this command, or the address may appear later.
+  /// Warns about listen addresses that this machine does not have. This is not an error, because the proxy may run on
+  /// another machine, or the address may appear later.
   private func warnOfForeignAddresses(_ console: Console) {
     let interfaces = NetworkInterface.ofThisHost()
     let places = bindings.isEmpty ? [address].compactMap(\.self) : Array(bindings.values)

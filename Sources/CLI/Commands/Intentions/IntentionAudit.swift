@@ -102,9 +102,9 @@ enum IntentionAudit {
     }
   }
 
-  /// Goes on after a call that no intention can be written for.
+  /// Writes an intention for each call. If one write fails, the remaining calls are still processed.
   ///
-  /// - Returns: false after a failure, except for calls that no permission can name.
+  /// - Returns: false if a write failed. Failures for calls that no permission can express do not count.
   private static func allow(_ calls: [AuditedCall], _ invocation: Invocation) async throws -> Bool {
     let client = try invocation.client()
     var hasFailed = false

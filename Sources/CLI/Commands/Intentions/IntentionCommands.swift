@@ -171,7 +171,7 @@ enum IntentionCommands {
       }
       let client = try invocation.client()
       let side = invocation[bySource] ? "source" : "destination"
-      // A source may be in a namespace that is made later.
+      // A source is not checked, because its namespace may be created later.
       if !invocation[bySource] { _ = try await invocation.placing(service: service, .readsExports) }
       let found = try await explaining("Error matching the connection") {
         try await client.intentions.match(service, by: side, invocation.queryOptions)
@@ -183,7 +183,7 @@ enum IntentionCommands {
 }
 
 extension Intention {
-  /// With their namespaces, unless both are in the default or name none.
+  /// The source and destination for display. They include their namespaces, unless both are in the default namespace.
   var shownEnds: (source: String, destination: String) {
     if source.scope.isDefault, destination.scope.isDefault { return (sourceName, destinationName) }
     if !source.scope.isDefaultPartition || !destination.scope.isDefaultPartition {

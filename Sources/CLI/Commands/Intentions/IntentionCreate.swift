@@ -59,7 +59,7 @@ enum IntentionCreate {
         })
       await invocation.warn(
         ofUnknownServices: intentions.flatMap { intention in
-          // Names are looked up in the command's namespace.
+          // The lookup covers only the command's namespace, so skip intentions that name another one.
           guard intention.source.scope.isDefault, intention.destination.scope.isDefault else { return [String]() }
           return [intention.destinationName] + (intention.sourcePeer.isEmpty ? [intention.sourceName] : [])
         })
@@ -84,7 +84,8 @@ enum IntentionCreate {
     return [intention]
   }
 
-  /// Reads names as `[[PARTITION/]NAMESPACE/]SERVICE`. To an agent without namespaces, a slash is part of the name.
+  /// Parses the source and destination as `[[PARTITION/]NAMESPACE/]SERVICE`. Call this only with tenancy: an agent
+  /// without namespaces treats a slash as part of the name.
   private static func withNamespaces(_ intention: Intention) -> Intention {
     func split(_ name: inout String, _ namespace: inout String, _ partition: inout String) {
       var parts = name.split(separator: "/", maxSplits: 2).map(String.init)
@@ -98,11 +99,12 @@ enum IntentionCreate {
     return intention
   }
 
-  /// The source and the destination, spelled so that `default/web` is not taken for the `web` of the command's namespace.
+  /// The source and destination as full labels, so that `default/web` is not mistaken for the `web` in the command's
+  /// namespace.
   private struct Ends {
     let source: String
     let destination: String
-    /// For messages.
+    /// The intention as messages show it.
     let summary: String
 
     /// - Parameter own: the command's namespace; nil without tenancy.
@@ -113,7 +115,7 @@ enum IntentionCreate {
       source = label(intention.sourceName, intention.sourceNS, intention.sourcePartition)
       destination = label(intention.destinationName, intention.destinationNS, intention.destinationPartition)
       var placed = intention
-      // The summary names both partitions if it names one.
+      // If either end is in a partition other than the default, the summary shows the partitions of both.
       if own != nil, !intention.source.scope.isDefaultPartition || !intention.destination.scope.isDefaultPartition {
         placed.source = ServiceName(label: source)
         placed.destination = ServiceName(label: destination)
@@ -146,7 +148,8 @@ enum IntentionCreate {
     }
   }
 
-  /// A denial in audit mode lets calls pass, so this refuses one that would take the place of an enforced denial.
+  /// Creates a denial in audit mode. Such a denial lets calls through, so this fails if it would override an enforced
+  /// denial.
   private static func createAudited(_ intention: Intention, at ends: Ends, _ client: ConsulClient) async throws {
     let (source, destination) = (ends.source, ends.destination)
     try await explaining("Error creating intention \(intention.summary.goQuoted)") {

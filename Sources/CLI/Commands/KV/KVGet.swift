@@ -68,7 +68,7 @@ struct KVFormat {
 
   var isDetailed: Bool
   var asBase64: Bool
-  /// For a list of several namespaces, which may have equal keys.
+  /// Whether each entry shows its namespace. A list across namespaces can contain the same key several times.
   var showsNamespaces = false
 
   /// A single entry requested by key.

@@ -67,12 +67,14 @@ extension KVCommands {
     }
   }
 
-  /// The flags move an export into another namespace or partition, but never merge several into one.
+  /// The scope that each entry is imported into. The flags can move an export to another namespace or partition, but
+  /// they never merge several into one.
   private static func destinations(of pairs: [KVPair], _ invocation: Invocation) throws -> [NamedScope] {
     var scopes = pairs.map { NamedScope(namespace: $0.namespace, partition: $0.partition) }
     for (flag, path) in [(ClientFlags.namespace, \NamedScope.namespace), (ClientFlags.partition, \.partition)] {
       let isMixed = Set(scopes.map { $0[keyPath: path] }).count > 1
-      // An export leaves the default unnamed. Beside other names, that must not stand for the token's.
+      // An export omits the name of the default scope. If other entries name a scope, an omitted name must mean the
+      // default, not the token's scope.
       for place in scopes.indices where isMixed && scopes[place][keyPath: path] == nil {
         scopes[place][keyPath: path] = Scope.defaultName
       }

@@ -66,7 +66,7 @@ enum KubernetesCommands {
     return placement
   }
 
-  /// The flags of both commands.
+  /// The flags that `controller` and `server-companion` share.
   static var common: [AnyFlag] {
     [namespaces.any, deniedNamespaces.any, mirrors.any, mirrorPrefix.any, namePrefix.any, level.any, json.any]
   }

@@ -103,7 +103,7 @@ enum LoginCommand {
 enum SecretFile {
   static func write(_ secret: Secret, to path: String) throws {
     let temporary = "\(path).tmp-\(CurrentProcess.id)"
-    // One that was left behind may have other permissions.
+    // A leftover temporary file may have different permissions.
     try? FileSystem.removeFile(temporary)
     do {
       try FileSystem.replace(path, by: Array(secret.revealed.utf8), through: temporary)

@@ -56,9 +56,9 @@ enum OperatorCommands {
 }
 
 extension Invocation {
-  /// Sends a request, and returns the JSON of its answer.
+  /// Sends a request, and returns the JSON body of the response.
   ///
-  /// - Parameter failure: begins the message if it fails.
+  /// - Parameter failure: the prefix of the error message if the request fails.
   func perform(_ request: APIRequest, _ failure: String) async throws -> Dynamic {
     let client = try client()
     return try await explaining(failure) { try await client.perform(request).json() }

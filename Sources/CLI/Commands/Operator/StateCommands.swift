@@ -4,7 +4,7 @@ import Model
 import ProconsulComparison
 import struct ProconsulComparison.StateComparison
 
-/// `consul operator state …`: finds and repairs servers whose state differs from that of the others.
+/// `consul operator state …`: finds and repairs servers whose state differs from the majority.
 enum StateCommands {
   private static let repairTimeout = Duration.seconds(600)
 
@@ -63,7 +63,7 @@ enum StateCommands {
       if !differing.isEmpty { invocation.console.out("Repairing \(differing.sorted().joined(separator: ", "))") }
       while !differing.isEmpty, ContinuousClock.now < deadline {
         try await Task.sleep(for: .seconds(1))
-        // A leader that differs hands over first, and a request can fail meanwhile.
+        // If the leader itself differs, it transfers leadership first, and a request can fail during the transfer.
         guard let next = try? await request("repair", client).comparison else { continue }
         comparison = next
         differing.subtract(comparison.servers(.equal).map(\.node))

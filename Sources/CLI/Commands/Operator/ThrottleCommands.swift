@@ -3,7 +3,7 @@ import Model
 
 import struct ProconsulKernel.Throttle
 
-/// `consul operator throttle …`: slows a caller that overloads the servers.
+/// `consul operator throttle …`: limits the request rate of a caller that overloads the servers.
 enum ThrottleCommands {
   static let group = CommandGroup(
     usage: "Usage: consul operator throttle <subcommand> [options]",

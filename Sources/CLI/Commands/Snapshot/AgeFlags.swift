@@ -1,7 +1,7 @@
 import ConsulClient
 import ProconsulAge
 
-/// The keys by which archives are encrypted and decrypted.
+/// The flags for the age keys that encrypt and decrypt snapshot archives.
 enum AgeFlags {
   static let recipients = Flag.strings(
     "age-recipient", placeholder: "key", "Encrypt the snapshot to this age public key. May be repeated.")
@@ -22,7 +22,7 @@ enum AgeFlags {
 
 /// The files are read at each use, so that keys can be replaced while the snapshot agent runs.
 extension SnapshotAgentSettings.Encryption {
-  /// Empty if archives are not encrypted.
+  /// The public keys to encrypt to; empty if archives are not encrypted.
   func readRecipients() throws -> [AgeRecipient] {
     let listed = try Self.keys(in: recipientsFile, AgeRecipient.all)
     do throws(AgeError) {
@@ -34,10 +34,13 @@ extension SnapshotAgentSettings.Encryption {
 
   func readIdentities() throws -> [AgeIdentity] { try Self.keys(in: identityFile, AgeIdentity.all) }
 
-  /// Nil without an identity.
+  /// A decryptor with the keys in the identity file; nil if there is no such file.
   func decryptor() throws -> AgeDecryptor? { identityFile.isEmpty ? nil : AgeDecryptor(with: try readIdentities()) }
 
-  /// - Parameter drills: whether what is encrypted has to be decrypted here, too.
+  /// Validates the configured keys.
+  ///
+  /// - Parameter drills: whether drills are enabled, in which case this process must also be able to decrypt the
+  ///   archives.
   func check(drills: Bool) throws {
     let recipients = try readRecipients()
     guard drills, !recipients.isEmpty, try !readIdentities().contains(where: { recipients.contains($0.recipient) })

@@ -9,7 +9,7 @@ import ProconsulSystem
 /// that its size does not matter.
 struct SnapshotFile {
   let path: String
-  /// Nil without a key.
+  /// Decrypts an encrypted archive; nil if no key was given.
   private let decryptor: AgeDecryptor?
 
   init(_ path: String, _ decryptor: AgeDecryptor? = nil) {
@@ -19,7 +19,7 @@ struct SnapshotFile {
 
   /// Saves a snapshot of the servers in this file, and verifies what is on disk. After a failure there is no file.
   ///
-  /// - Parameter recipients: if there are any, nothing reaches the disk unencrypted.
+  /// - Parameter recipients: the public keys to encrypt to. If there are any, no unencrypted data reaches the disk.
   func download(_ client: ConsulClient, _ options: QueryOptions, for recipients: [AgeRecipient]) async throws
     -> SnapshotArchiveMetadata
   {

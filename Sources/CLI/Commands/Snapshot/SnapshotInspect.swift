@@ -64,7 +64,8 @@ final class SnapshotStatistics {
     self.prefix = prefix
   }
 
-  /// Counts one record, or those of a namespace that it wraps. The header is counted with the first one.
+  /// Counts one record, including the records that a namespace's record wraps. The size of the header is added to the
+  /// first record.
   func add(_ element: SnapshotRecordReader.Element) throws {
     total += element.size
     guard let type = element.type else { return }

@@ -53,7 +53,8 @@ extension SnapshotCommands {
     return archive
   }
 
-  /// Never an older one than asked for: a destination that cannot be listed, or an archive without a good copy, is an error.
+  /// Fetches the newest archive, and never falls back to an older one. It is an error if a destination cannot be
+  /// listed, or if the newest archive has no intact copy.
   private static func newestArchive(_ invocation: Invocation) async throws -> [UInt8] {
     try invocation.requireArguments(atMost: 0)
     guard let limit = invocation[before].isEmpty ? StoredSnapshot.present : Timestamp(invocation[before]) else {

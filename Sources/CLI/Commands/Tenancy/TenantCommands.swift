@@ -2,17 +2,17 @@ import ConsulClient
 import Model
 import ProconsulHCL
 
-/// What the commands for namespaces and for partitions differ in.
+/// The parts in which the commands for namespaces and for partitions differ.
 protocol ManagedTenant: TenantRecord {
-  /// What a deletion removes.
+  /// What is deleted together with the tenant, as a phrase for the help text.
   static var contents: String { get }
-  /// The flags that say where it is.
+  /// The flags that select the tenant's parent, such as `-partition` for a namespace.
   static var placeFlags: [AnyFlag] { get }
-  /// The flags for the fields that only this kind has.
+  /// The flags for the fields that only this kind of tenant has.
   static var recordFlags: [AnyFlag] { get }
   static var updateFlags: [AnyFlag] { get }
   mutating func apply(_ invocation: Invocation)
-  /// The lines for those fields.
+  /// The output lines for the fields that only this kind of tenant has.
   var ownDetails: [String] { get }
 }
 
@@ -36,7 +36,7 @@ enum TenantCommands<Value: ManagedTenant> {
     .optional("description", placeholder: "string", "Description of the \(kind).")
   }
   private static var showsIndexes: Flag<Bool> { .bool("show-meta", "Also show the create and modify indexes.") }
-  /// Where a command takes metadata, `-meta` is for that.
+  /// A second name for `-show-meta`. `create` and `update` do not have it, because their `-meta` sets metadata.
   private static var showsIndexesOfRead: Flag<Bool> { .bool("meta", "Also show the create and modify indexes.") }
 
   private static var limits: [(flag: Flag<Int>, path: WritableKeyPath<NamespaceBudget, Int>)] {
@@ -218,7 +218,7 @@ enum TenantCommands<Value: ManagedTenant> {
   }
 
   private static func store(_ record: Value, _ invocation: Invocation, showsIndexes: Bool) async throws -> Int32 {
-    // An invalid format must not be noticed only after the write.
+    // Parse the format first, so that an invalid format fails before the write.
     let format = try ACLFormat(invocation)
     let stored = try await call("Error writing \(kind) \(record.name.goQuoted)", invocation) {
       try await $0.write(record)

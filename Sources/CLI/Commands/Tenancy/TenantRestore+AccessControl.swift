@@ -6,7 +6,8 @@ import ProconsulKernel
 import ProconsulStore
 
 extension TenantRestore {
-  /// The servers give policies and roles new ids, so links go by name. Tokens keep their accessors and secrets.
+  /// Restores the ACL records of one namespace. The servers assign new ids to policies and roles, so links are
+  /// restored by name. Tokens keep their accessor ids and secrets.
   func addAccessControl(of state: StateSnapshot, _ acl: AccessControlEndpoint) async throws {
     for var policy in state.aclPolicies().value.map(\.value) {
       let other = try await explaining("Error reading the policy \(policy.name.goQuoted)") {
@@ -94,11 +95,12 @@ extension TenantRestore {
 
   /// Links the defaults of a namespace to the same policies and roles, or to restored copies of them.
   ///
-  /// A default that was deleted is left out, since its deletion would have removed it from the namespace, too.
+  /// A default that has since been deleted is omitted, because its deletion would also have removed it from the
+  /// namespace.
   ///
   /// - Parameters:
   ///   - state: the saved default namespace of the partition, which holds the policies and roles.
-  ///   - acl: works in that namespace.
+  ///   - acl: an endpoint whose requests go to that default namespace.
   func relinked(
     _ defaults: Namespace.Defaults, of namespace: String, _ state: StateSnapshot, _ acl: AccessControlEndpoint
   ) async throws -> Namespace.Defaults {
@@ -132,7 +134,8 @@ extension TenantRestore {
     return new
   }
 
-  /// Reports a record that would come back with other permissions than it had.
+  /// Whether a record links to a displaced policy or role. Restoring it would change its permissions, so it is
+  /// reported as a failure.
   private func hasDisplacedLink(
     _ kind: String, _ name: String, _ links: [ACLLink], _ templates: [ACLTemplatedPolicy] = []
   ) -> Bool {

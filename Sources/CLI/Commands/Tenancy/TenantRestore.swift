@@ -8,12 +8,13 @@ import ProconsulMeshRules
 import ProconsulStore
 import ProconsulSubjects
 
-/// Writes what a snapshot has of a namespace or partition through the HTTP API, so permissions, budgets and validation apply.
+/// Restores one namespace or partition from a snapshot. It writes through the HTTP API, so permissions, quotas and
+/// validation apply.
 final class TenantRestore {
   private let saved: StateSnapshot
   private let client: ConsulClient
   let console: Console
-  /// By the kind of record.
+  /// The number of records that were added, by kind of record.
   private var added: [String: Int] = [:]
   private var failures = 0
   /// The saved ids of the policies and roles whose names now belong to records with other permissions.
@@ -33,6 +34,8 @@ final class TenantRestore {
     console = invocation.console
   }
 
+  /// Prints what was added.
+  ///
   /// - Returns: the exit code.
   func report(of title: String) -> Int32 {
     let rows = added.sorted { $0.key < $1.key }.map { [$0.key, String($0.value)] }
@@ -45,7 +48,7 @@ final class TenantRestore {
     return 0
   }
 
-  /// Keys and local tokens belong to one datacenter.
+  /// Rejects a snapshot from another datacenter, because keys and local tokens belong to one datacenter.
   func requireSameDatacenter() async throws {
     let origins = Set(saved.healthServiceNodes("consul").value.map(\.node.value.datacenter.folded)).subtracting([""])
     // The list begins with the agent's datacenter.
@@ -81,7 +84,7 @@ final class TenantRestore {
       let client = client(in: state.scope)
       if !state.scope.isDefaultNamespace { try await addRecord(of: state) }
       try await addAccessControl(of: state, client.acl)
-      // The record of a default namespace links to the policies in it.
+      // The record of a default namespace links to policies in that same namespace, so it is written after them.
       if state.scope.isDefaultNamespace { try await addRecord(of: state) }
     }
     // Intentions come before the services that they protect.
@@ -113,7 +116,8 @@ final class TenantRestore {
       }
       try await endpoint.write(record)
       added[Value.kind, default: 0] += 1
-      // A secondary datacenter gets it from the primary. If that takes longer, the writes into it say so.
+      // A secondary datacenter replicates the record from the primary. If that takes longer than this loop, the
+      // writes that follow report the error.
       for _ in 0..<100 {
         if try await endpoint.read(record.name) != nil { return }
         try await Task.sleep(for: .milliseconds(100))
@@ -126,8 +130,8 @@ final class TenantRestore {
     failures += 1
   }
 
-  /// Writes the entries in their former order. An entry may depend on a later one, so refused entries are tried again for as
-  /// long as any of them succeeds.
+  /// Writes the config entries in their original order. An entry may depend on a later one, so rejected entries are
+  /// retried until a round makes no progress.
   private func addConfigEntries(of scopes: [Scope]) async throws {
     var remaining = scopes.flatMap { scope in
       saved.in(scope).configEntries(
@@ -157,11 +161,11 @@ final class TenantRestore {
     }
   }
 
-  /// Intentions with ids return through the API that made them, since it refuses a destination that was written as a config entry.
-  /// They get new ids.
+  /// Restores intentions that have ids through the legacy intention API, because that API rejects a destination that
+  /// was written as a config entry. The intentions get new ids.
   private func addEach(of entry: ServiceIntentions) async throws {
     let client = client(in: entry.scope)
-    // Without the denials, a wildcard would allow too much.
+    // Denials go first, and a failure stops the rest. Without the denials, a wildcard would allow too much.
     let isDenial = { (intention: Intention) in intention.knownAction == .deny }
     let failuresBefore = failures
     for var intention in entry.intentions.filter(isDenial) + entry.intentions.filter({ !isDenial($0) }) {
@@ -178,7 +182,8 @@ final class TenantRestore {
     }
   }
 
-  /// An agent would remove an instance on its node that it does not know.
+  /// Restores only nodes without an agent, and their services. An agent would deregister any instance on its node
+  /// that it does not know.
   private func addExternalServices(of state: StateSnapshot, _ client: ConsulClient) async throws {
     // Nodes belong to the default namespace of their partition.
     for details in state.nodeDetails().value where !details.services.isEmpty || state.scope.isDefaultNamespace {
@@ -215,7 +220,7 @@ final class TenantRestore {
       if try await exists() { return false }
       do { _ = try await create() } catch {
         guard case ClientError.unexpectedStatus(500, _) = error else { throw error }
-        // The primary may have it already, and this datacenter not yet.
+        // The record may already exist in the primary datacenter, and not yet have been replicated to this one.
         for _ in 0..<15 {
           try await Task.sleep(for: .milliseconds(200))
           if try await exists() { return false }
@@ -226,7 +231,8 @@ final class TenantRestore {
     }
   }
 
-  /// Goes on after a refusal, but not without an answer.
+  /// Performs one write. If the servers reject it, the failure is counted and the restore continues. Any other error,
+  /// such as a missing response, ends the restore.
   ///
   /// - Parameter write: returns false if the record exists.
   private func attempt(_ kind: String, _ name: String, _ write: () async throws -> Bool) async throws {
@@ -237,7 +243,7 @@ final class TenantRestore {
     }
   }
 
-  /// Keeps to the writes per second of the budget.
+  /// Retries a write that is rate limited, so that the restore stays within the quota's writes per second.
   private func patiently(_ write: () async throws -> Bool) async throws -> Bool {
     for _ in 0..<100 {
       do { return try await write() } catch ClientError.unexpectedStatus(429, _) {
@@ -249,7 +255,7 @@ final class TenantRestore {
 }
 
 extension ConfigEntry {
-  /// Without what only the servers may set. Intentions of the older API lose their ids.
+  /// The entry without the fields that only servers can set. Legacy intentions lose their ids.
   fileprivate var asWrittenByUsers: ConfigEntry {
     var entry = self
     entry.forgetStatus()

@@ -32,11 +32,12 @@ struct ServerView {
   init(_ invocation: Invocation) async throws {
     client = try invocation.impatientClient(.seconds(5))
     options = invocation.queryOptions
-    // An agent that does not answer fails the questions that follow, too.
+    // The error can be ignored here: if the agent does not respond, the requests that follow fail too.
     hasTenancy = (try? await client.hasTenancy()) == true
   }
 
-  /// A proxy's labels leave the defaults out. In a request, the namespace of the token would take their place.
+  /// Expands a label to its full form. A proxy's labels omit the default namespace and partition, but a request would
+  /// fill in the token's instead.
   private func spelledOut(_ label: String) -> String { hasTenancy ? ServiceName(label: label).fullLabel : label }
 
   /// Whether a flag names the agent or the query.

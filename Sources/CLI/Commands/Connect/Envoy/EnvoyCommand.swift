@@ -90,7 +90,8 @@ enum EnvoyCommand {
     }
   }
 
-  /// The version matters only for TLS without a CA, which Consul writes in a way that Envoy 1.40 refuses.
+  /// The Envoy version for which `-bootstrap` prints the configuration. It matters only for TLS without a CA, which
+  /// Consul writes in a form that Envoy 1.40 rejects.
   private static func printedVersion(for agent: EnvoyBootstrap.Agent, _ invocation: Invocation) async -> EnvoyVersion {
     // Scripts pass arbitrary values here, because Consul ignores the flag.
     let given = EnvoyVersion(invocation[version]) ?? .oldest

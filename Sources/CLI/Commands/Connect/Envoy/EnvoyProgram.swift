@@ -82,11 +82,11 @@ struct EnvoyProgram {
     }
   }
 
-  /// Cancelling the task ends Envoy.
+  /// Runs Envoy as a child process. Cancelling the task terminates Envoy.
   ///
-  /// - Returns: its exit status, as a shell reports it.
+  /// - Returns: Envoy's exit status, as a shell reports it.
   func runAsChild(_ configuration: Dynamic, options: [String]) async throws -> Int32 {
-    // The library passes on no descriptors but the standard ones.
+    // Subprocess passes only the standard descriptors to the child, so the configuration goes on standard input.
     let file = try Self.file(with: configuration)
     let program = ChildProgram([path] + Self.words(configuration: "/dev/fd/0", options: options).dropFirst())
     let status = try await explaining("Couldn't start \(path)") {
@@ -102,8 +102,9 @@ struct EnvoyProgram {
     }
   }
 
-  /// The configuration contains a token, so it is not passed as an argument, which other users could read. Envoy inherits an
-  /// in-memory file that is unlinked before anything is written to it.
+  /// A file that holds the configuration. The configuration contains a token, so it is not passed as an argument,
+  /// which other users could read. Envoy inherits an in-memory file that is unlinked before anything is written to
+  /// it.
   private static func file(with configuration: Dynamic) throws(CommandFailure) -> OpenFile {
     do throws(SystemError) {
       let file = try unnamedFile()

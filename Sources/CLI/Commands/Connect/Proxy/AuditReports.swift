@@ -3,16 +3,16 @@ import Model
 import ProconsulDataPlane
 import ProconsulMeshRules
 
-/// Tells the agent of the calls that a denial in audit mode would cut.
+/// Reports to the agent the calls that a denial in audit mode would have blocked.
 struct AuditReports: Sendable {
   private static let interval = Duration.seconds(2)
-  /// So many fit the agent's limit for a request, even with long paths.
+  /// This many calls fit within the agent's request size limit, even with long paths.
   private static let callsPerRequest = 12
 
   let proxy: MeshProxy
   let client: ConsulClient
 
-  /// Runs until it is cancelled. What the agent does not take is sent again.
+  /// Runs until the task is cancelled. Calls that could not be delivered are sent again in the next round.
   func run() async throws {
     var unsent = AuditedCalls()
     while true {
@@ -21,7 +21,9 @@ struct AuditReports: Sendable {
     }
   }
 
-  /// - Returns: what is left.
+  /// Sends the `earlier` calls and the proxy's new calls.
+  ///
+  /// - Returns: the calls that could not be delivered.
   @discardableResult
   func send(after earlier: AuditedCalls = AuditedCalls()) async -> AuditedCalls {
     var calls = earlier
@@ -31,7 +33,7 @@ struct AuditReports: Sendable {
       let body = "[" + rest.prefix(Self.callsPerRequest).map(\.json).joined(separator: ",") + "]"
       var request = APIRequest("POST", "/v1/agent/connect/audit", body: Array(body.utf8))
       request.timeout = Self.interval
-      // A refusal would only be repeated.
+      // Only transient failures are retried. The agent would reject any other failed batch again.
       guard let status = try? await client.send(request).status, status < 500, status != 429 else { break }
       rest = rest.dropFirst(Self.callsPerRequest)
     }

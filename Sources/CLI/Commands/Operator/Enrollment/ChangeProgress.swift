@@ -2,12 +2,12 @@ import Model
 import ProconsulEnrollment
 import ProconsulKernel
 
-/// Reports the steps of key changes while the leader takes them.
+/// Prints the steps of key changes while the leader performs them.
 struct ChangeProgress {
   private static let pollInterval = Duration.milliseconds(200)
-  /// How long a step may take before the agents that delay it are named, and how often they are named again.
+  /// How long a step can take before the agents that delay it are listed. The list is repeated at the same interval.
   private static let patience = Duration.seconds(5)
-  /// An election may interrupt the reports, but not the change.
+  /// How long to keep retrying a failed status request. An election interrupts the reports, but not the change.
   private static let outageMax = Duration.seconds(60)
 
   private let invocation: Invocation

@@ -161,7 +161,7 @@ enum EnrollmentCommands {
     Command(
       usage: "Usage: consul operator enrollment \(change.rawValue) [options]",
       about: about
-        + "\n\nThe agents keep running. The leader performs the steps, so they continue if this command is interrupted.",
+        + "\n\nThe agents keep running. The leader runs the steps, so they continue if this command is interrupted.",
       clientFlags: ClientFlags.query, flags: []
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
@@ -201,13 +201,13 @@ enum EnrollmentCommands {
       for advice in expulsion.advice(order) { invocation.console.out(advice) }
       return 0
     }
-    // The machines of a deleted partition are still enrolled.
+    // Skip the scope check, because the machines of a deleted partition are still enrolled.
     .checkingScope(.none)
   }
 }
 
 extension Expulsion {
-  /// What the machines may still know.
+  /// Advice on the secrets that the expelled machines may still know.
   fileprivate func advice(_ order: ExpulsionOrder) -> [String] {
     if order.keepsKeys { return [] }
     var lines = validJoinTokens.map {

@@ -66,7 +66,8 @@ enum JoinTokenCommands {
     }
   }
 
-  /// A limit that a script has left empty must not result in a token without that limit.
+  /// Builds the request from the flags. An empty or zero limit is an error, so that an unset variable in a script
+  /// cannot create a token without that limit.
   private static func order(_ invocation: Invocation) throws -> JoinTokenOrder {
     if invocation.values.has(uses), invocation[uses] < 1 { throw CommandFailure("-uses must be at least 1") }
     if invocation.values.has(lifetime), invocation[lifetime] <= .zero { throw CommandFailure("-ttl must be positive") }
@@ -119,7 +120,7 @@ enum JoinTokenCommands {
       clientFlags: ClientFlags.query, flags: []
     ) { invocation in
       try invocation.requireArguments(atMost: 1)
-      // Only the ID of a whole token is sent, since paths end up in logs.
+      // If the argument is a whole token, send only its ID, because request paths end up in logs.
       let parts = invocation.arguments.first?.split(separator: ".") ?? []
       guard let id = parts.count > 1 ? parts[1] : parts.first else {
         throw CommandFailure("Give the ID of a join token, as `consul operator join-token list` shows it")

@@ -12,12 +12,12 @@ struct Backup: Sendable {
     var index: UInt64
     /// Of the state, in bytes.
     var size: Int64
-    /// Why old archives are still there.
+    /// The errors that prevented the deletion of old archives.
     var deletionFailures: [String] = []
   }
 
   private static let unverified = ".unverified"
-  /// In one store, after one snapshot.
+  /// The number of failed deletions in one store after which pruning stops until the next snapshot.
   private static let deletionFailuresMax = 10
 
   let client: ConsulClient
@@ -55,7 +55,9 @@ struct Backup: Sendable {
     return saved
   }
 
-  /// - Returns: a line for each archive that has passed.
+  /// Runs a restore drill on all stores.
+  ///
+  /// - Returns: one line for each archive that passed.
   @discardableResult
   func drill() async throws -> String {
     var lines: [String] = []
@@ -93,7 +95,9 @@ struct Backup: Sendable {
     return due.isEmpty ? stores : due
   }
 
-  /// - Returns: what has failed.
+  /// Deletes the archives in `store` that exceed the retention.
+  ///
+  /// - Returns: a message for each failure.
   private func prune(_ store: any SnapshotStore, after new: ArchiveID) async -> [String] {
     guard schedule.retain > 0 else { return [] }
     var failures: [String] = []
@@ -112,7 +116,7 @@ struct Backup: Sendable {
             "Deleted snapshot", metadata: ["file": "\(store.place(of: old))", "retain": "\(schedule.retain)"])
         } catch {
           failures.append("Error deleting \(store.place(of: old)): \(describe(error))")
-          // With a missing permission, there may be thousands.
+          // If a permission is missing, thousands of deletions could fail in the same way.
           if failures.count == Self.deletionFailuresMax { break }
         }
       }

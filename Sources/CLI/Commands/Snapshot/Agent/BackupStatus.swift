@@ -18,11 +18,12 @@ struct BackupStatus: Sendable {
   var drillPassedAt: Timestamp?
   var drillFailures = 0
 
-  /// A drill follows a snapshot. One that has failed is repeated after the next.
+  /// Whether a drill should follow the snapshot that was just saved. A failed drill is repeated after the next
+  /// snapshot.
   func isDrillDue(interval: GoDuration, now: Timestamp) -> Bool {
     guard interval != .zero else { return false }
     guard let drillPassedAt, drill?.status == .passing else { return true }
-    // Snapshots are not taken to the second, so the full interval would often be missed by a moment.
+    // Snapshot times vary slightly, so a comparison with the full interval would often miss by a moment.
     return now.since(drillPassedAt).duration >= interval.duration * 0.9
   }
 
@@ -33,7 +34,8 @@ struct BackupStatus: Sendable {
     var output = ""
   }
 
-  /// The first says that the instance runs. Monitoring knows the first two by the names that Consul gives them.
+  /// The checks to register. The first shows that the instance is running. The first two have the same names as in
+  /// Consul, because monitoring relies on those names.
   func checks(interval: GoDuration, now: Timestamp) -> [Check] {
     var checks = [Check(id: "alive", name: "Consul Snapshot Agent Alive", status: .passing)]
     if let (status, output) = check(interval: interval, now: now) {

@@ -116,7 +116,8 @@ final class SnapshotAgent: Sendable {
     }
   }
 
-  /// Between snapshots, so that retention does not delete what is being read.
+  /// Runs a drill if one is due. Drills run between snapshots, so that retention cannot delete the archive that is
+  /// being read.
   private func drillIfDue() async {
     guard status.withLock({ $0.isDrillDue(interval: schedule.drillInterval, now: WallClock.now()) }) else { return }
     do {
@@ -138,7 +139,7 @@ final class SnapshotAgent: Sendable {
   // MARK: Reporting
 
   private func keepReporting() async {
-    // The checks that the service is registered with.
+    // The ids of the checks in the service's current registration.
     var registered: [String] = []
     for await _ in reports.stream {
       let checks = status.withLock { $0.checks(interval: schedule.interval, now: WallClock.now()) }

@@ -28,7 +28,7 @@ enum SnapshotAgentCommand {
       run: run)
   }
 
-  /// What valid settings result in.
+  /// The client and the backup that are built from validated settings. A reload builds a new `Setup`.
   private struct Setup: Sendable {
     let settings: SnapshotAgentSettings
     let access: AgentlessClient
@@ -87,7 +87,7 @@ enum SnapshotAgentCommand {
             return nil
           }
           tasks.addTask { await successor(of: current, hangups, invocation) }
-          // An interrupt ends both, and the error of an interrupted snapshot must not get lost.
+          // An interrupt ends both tasks. Wait for both, so that the error of an interrupted snapshot is not lost.
           while let found = try await tasks.next() {
             if found != nil || !Task.isCancelled { return found }
           }
@@ -98,7 +98,7 @@ enum SnapshotAgentCommand {
     return 0
   }
 
-  /// Waits for a `SIGHUP` after which the settings are valid and different; nil if the task is cancelled.
+  /// Waits for a `SIGHUP` that finds valid, changed settings, and returns their setup; nil if the task is cancelled.
   private static func successor(of current: Setup, _ hangups: AsyncStream<Void>, _ invocation: Invocation) async
     -> Setup?
   {

@@ -4,7 +4,7 @@ import ProconsulHCL
 
 /// The flags and files that make up `SnapshotAgentSettings`.
 enum SnapshotAgentFlags {
-  /// A flag that replaces a value of the `snapshot_agent` block.
+  /// A flag that overrides a value in the `snapshot_agent` block.
   private struct Option: Sendable {
     let flag: Flag<String?>
     let path: [String]
@@ -143,7 +143,7 @@ enum SnapshotAgentFlags {
   private static let loginMeta = Flag.map(
     "login-meta", "Metadata for the token that the login creates. May be repeated.")
 
-  /// For the commands that only read archives.
+  /// The flags of the commands that only read archives.
   static var reading: [AnyFlag] { [files.any, folders.any, AgeFlags.identityFile.any] + destinations.map(\.flag.any) }
   static var all: [AnyFlag] { reading + AgeFlags.writing + [loginMeta.any] + options.map(\.flag.any) }
 

@@ -15,7 +15,7 @@ struct SnapshotAgentSettings: Record {
     var lockKey = "consul-snapshot/lock"
     var maxFailures = 3
     var scratchPath = ""
-    /// Zero for no drills.
+    /// The time between restore drills; zero disables them.
     var drillInterval = GoDuration.zero
 
     static let schema = Schema<Schedule>("snapshot") {
@@ -66,7 +66,7 @@ struct SnapshotAgentSettings: Record {
   struct Encryption: Record {
     var recipients: [String] = []
     var recipientsFile = ""
-    /// For drills and restores.
+    /// The file with the private keys, which drills and restores need.
     var identityFile = ""
 
     static let schema = Schema<Encryption>("encryption") {
@@ -134,9 +134,10 @@ struct SnapshotAgentSettings: Record {
   }
 
   /// - Parameters:
-  ///   - layers: blocks of files, then the flags. Later values replace earlier ones.
-  ///   - flags: the paths that flags have set. In a file, a default value does not count as set: Consul's example lists them all.
-  ///   - warn: is told of a setting without effect.
+  ///   - layers: the blocks from the files, followed by the flags. Later values replace earlier ones.
+  ///   - flags: the paths of the settings that flags have set. A default value in a file does not count as set,
+  ///     because Consul's example configuration lists all defaults.
+  ///   - warn: receives a warning about a setting that has no effect.
   static func merging(_ layers: [Dynamic], flags: Set<String> = [], warn: (String) -> Void = { _ in })
     throws(CommandFailure) -> SnapshotAgentSettings
   {
@@ -159,15 +160,17 @@ struct SnapshotAgentSettings: Record {
     return settings
   }
 
-  /// Consul's example lists a block with empty values for each provider.
+  /// The configured S3 buckets. Blank blocks are ignored, because Consul's example configuration has one for each
+  /// provider.
   var buckets: [S3Settings] { ([bucket] + destinations.buckets).filter { !$0.isBlank } }
   var containers: [AzureSettings] { ([azure] + destinations.azure).filter { !$0.isBlank } }
   var googleBuckets: [GoogleSettings] { ([google] + destinations.google).filter { $0 != GoogleSettings() } }
 
-  /// Such a bucket replaces the folder beside it.
+  /// Whether a bucket is configured outside `backup_destinations`. It takes the place of the top-level
+  /// `local_storage`.
   private var hasTopLevelBucket: Bool { !(bucket.name + azure.container + google.name).isEmpty }
 
-  /// Without any destination, it is the working directory.
+  /// The local directories that store archives. If no destination is configured, this is the working directory.
   var folders: [String] {
     let listed = destinations.folders.map(\.path)
     if !hasTopLevelBucket, !folder.path.isEmpty { return [folder.path] + listed }
@@ -205,7 +208,7 @@ struct SnapshotAgentSettings: Record {
     return nil
   }
 
-  /// A setting that does nothing, while somebody may rely on it.
+  /// A warning about the first setting that has no effect although the user may rely on it; nil if there is none.
   private func ineffective(_ flags: Set<String>) -> String? {
     if hasTopLevelBucket, flags.contains("local_storage.path") || !["", "."].contains(folder.path) {
       return "the local path has no effect when a bucket is configured: remove the path, or list both under "

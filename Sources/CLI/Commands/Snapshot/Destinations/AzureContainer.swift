@@ -47,11 +47,12 @@ struct AzureContainer: Bucket {
     }
   }
 
-  /// A blob appears with its list of blocks. Azure drops the blocks of an unfinished upload after a week.
+  /// Uploads the file in blocks. The blob appears only when the block list is committed. Azure discards the blocks of
+  /// an unfinished upload after a week.
   func upload(_ file: FileParts, to key: String) async throws {
     var list = ""
     for (position, offset) in file.offsets.enumerated() {
-      // All ids of a blob must have the same length.
+      // All block ids of a blob must have the same length.
       let id = Base64.encode(Array(String(100_000_000 + position).utf8))
       try await request(.put, key, ["comp": "block", "blockid": id], body: try file.part(at: offset)).sendToStorage()
       list += "<Latest>\(id)</Latest>"
@@ -75,7 +76,7 @@ struct AzureContainer: Bucket {
     try await request(.get, key, headers: ["x-ms-range": range]).sendToStorage().body
   }
 
-  /// A repeated request finds the blob gone.
+  /// Accepts 404, because a retried request finds the blob already deleted.
   func delete(_ key: String) async throws { try await request(.delete, key).sendToStorage(accepting: 404) }
 
   /// - Parameters:
@@ -90,7 +91,7 @@ struct AzureContainer: Bucket {
     let parameters = query.sorted { $0.key < $1.key }.map { (name: $0.key, value: $0.value) }
     let date = String(decoding: HTTPDate.format(unixSeconds: Int(now.unixSeconds)), as: UTF8.self)
     let own = headers.merging(["x-ms-date": date, "x-ms-version": Self.version]) { $1 }.sorted { $0.key < $1.key }
-    // With it, Azure refuses a body that was damaged on the way.
+    // With Content-MD5, Azure rejects a body that was damaged in transit.
     let digest = body.isEmpty ? "" : Base64.encode(Array(Insecure.MD5.hash(data: body)))
     var request = OutboundRequest(method, query.isEmpty ? url : "\(url)?\(FormEncoding.encode(parameters))")
     request.body = body

@@ -10,7 +10,7 @@ struct S3Settings: Record {
   var roleSession = ""
   var webIdentityTokenFile = ""
   var stsEndpoint = ""
-  /// Unused: no request goes to IAM.
+  /// Accepted but unused, because no requests are sent to IAM.
   var iamEndpoint = ""
   var region = ""
   var name = ""
@@ -83,7 +83,7 @@ struct AzureSettings: Record {
 
   var problem: String? {
     if account.isEmpty || container.isEmpty { return "an azure_blob_storage needs account_name and container_name" }
-    // It becomes part of a host name, which gets the credentials.
+    // The account name becomes part of the host name that receives the credentials, so it must be validated.
     if account.wholeMatch(of: #/[a-z0-9]{3,24}/#) == nil {
       return "account_name must consist of 3 to 24 lower-case letters and digits"
     }

@@ -5,11 +5,11 @@ import ProconsulCloudJoin
 import ProconsulOutbound
 import ProconsulSnapshotArchive
 
-/// A bucket at a provider, with credentials that last for one operation.
+/// A bucket at a cloud provider. An instance holds credentials, and is used for only one operation.
 protocol Bucket {
-  /// Stores all of the file or nothing.
+  /// Uploads the file atomically: the bucket stores all of it or nothing.
   func upload(_ file: FileParts, to key: String) async throws
-  /// One page of the objects whose keys begin with `prefix`, and the cursor of the next.
+  /// One page of the objects whose keys begin with `prefix`, and the cursor of the next page.
   func list(prefix: String, after cursor: String?) async throws -> (objects: [BucketObject], next: String?)
   /// - Parameter range: the value of the header `Range`.
   func read(_ key: String, range: String) async throws -> [UInt8]
@@ -18,19 +18,20 @@ protocol Bucket {
 
 struct BucketObject {
   let key: String
-  /// In bytes.
+  /// The size of the object in bytes.
   let size: Int64
-  /// Only where a key can be static.
+  /// Set only by providers that support a static snapshot name, where the key does not contain the time.
   var modifiedAt: Timestamp?
 }
 
-/// A file as it is uploaded. One part is in memory at a time.
+/// A file that is split into parts for an upload. Only one part is in memory at a time.
 struct FileParts {
-  /// S3 takes 10,000 parts of at least 5 MiB, and Google multiples of 256 KiB.
+  /// The size of a part in bytes. S3 accepts up to 10,000 parts of at least 5 MiB, and Google requires multiples of
+  /// 256 KiB.
   static let partSize = 8 << 20
 
   let file: FileDescriptor
-  /// In bytes.
+  /// The size of the whole file in bytes.
   let size: Int64
 
   var offsets: [Int64] { Array(stride(from: 0, to: size, by: Self.partSize)) }
@@ -44,15 +45,16 @@ struct FileParts {
   }
 }
 
-/// Archives in a bucket of any provider.
+/// Stores archives in a bucket of any provider.
 struct BucketStore: SnapshotStore {
-  /// Such as `s3://backups`.
+  /// The URL of the bucket, such as `s3://backups`.
   private let url: String
-  /// "" or with a slash at the end.
+  /// The key prefix of the archives. It is either empty or ends with a slash.
   private let folder: String
-  /// The one key of all archives, whose versions the bucket manages; "" if each has its own.
+  /// The single key under which every archive is saved, in a bucket with versioning; "" if each archive has its own
+  /// key.
   private let staticName: String
-  /// Credentials are looked up each time, since temporary ones expire between two snapshots.
+  /// Returns the bucket with fresh credentials. Temporary credentials can expire between two snapshots.
   private let connect: @Sendable () async throws -> any Bucket
 
   init(
@@ -116,23 +118,24 @@ struct BucketStore: SnapshotStore {
     }
   }
 
-  /// The credentials need not allow reading it. An upload is stored whole or not at all.
+  /// Checks only the size, because the credentials may not allow reads. Uploads are atomic, so no partial archive
+  /// exists.
   func isWhole(_ archive: StoredArchive) -> Bool { archive.size > 0 }
 
   func remove(_ id: ArchiveID) async throws { try await connect().delete(folder + id.fileName) }
 }
 
 extension RetryRule {
-  /// For Azure and Google, and for their token services.
+  /// The retry rule for Azure and Google storage, and for their token services.
   static let storage = RetryRule(longestPause: .seconds(20), repeatsUnanswered: true) {
     $0.status >= 500 || [408, 429].contains($0.status)
   }.patient
 }
 
 extension OutboundRequest {
-  /// Sends a request to Azure or Google that may safely arrive twice.
+  /// Sends an idempotent request to Azure or Google, with retries.
   ///
-  /// - Parameter status: is returned, too, although it is no success.
+  /// - Parameter status: an error status for which the response is returned instead of thrown.
   @discardableResult
   func sendToStorage(accepting status: Int? = nil) async throws -> OutboundResponse {
     var request = self

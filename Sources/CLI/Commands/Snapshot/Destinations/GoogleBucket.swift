@@ -6,7 +6,7 @@ import ProconsulOutbound
 
 /// A bucket of Google Cloud Storage (https://cloud.google.com/storage/docs/json_api).
 struct GoogleBucket: Bucket {
-  /// The status of an upload that expects more.
+  /// The HTTP status with which Google asks for the next part of an upload.
   private static let incomplete = 308
 
   let name: String
@@ -23,7 +23,7 @@ struct GoogleBucket: Bucket {
     }
   }
 
-  /// A resumable upload. The object appears with the last byte, and only if it has the announced hash.
+  /// Performs a resumable upload. The object appears with the last byte, and only if it matches the announced hash.
   func upload(_ file: FileParts, to key: String) async throws {
     var hash = Insecure.MD5()
     for offset in file.offsets { hash.update(data: try file.part(at: offset)) }
@@ -38,13 +38,14 @@ struct GoogleBucket: Bucket {
     var furthest: Int64 = 0
     var setbacks = 0
     while true {
-      // The URL of the session is its credential.
+      // The session URL serves as the credential, so the request needs no token.
       var part = OutboundRequest(.put, session)
       part.body = try file.part(at: offset)
       part.headers = [("Content-Range", "bytes \(offset)-\(offset + Int64(part.body.count) - 1)/\(file.size)")]
       let response = try await part.sendToStorage(accepting: Self.incomplete)
       if response.isSuccess { return }
-      // It may have kept less than it got. Without a range, it has kept nothing at all.
+      // Google may have stored fewer bytes than it received. A response without a range means that it has stored
+      // nothing.
       guard let last = response.range.map({ Int64($0.split(separator: "-").last ?? "") }) ?? -1, last < file.size - 1
       else {
         throw CommandFailure("the store reports having received bytes that were not sent")
@@ -79,7 +80,7 @@ struct GoogleBucket: Bucket {
     return try await request.sendToStorage().body
   }
 
-  /// A repeated request finds the object gone.
+  /// Accepts 404, because a retried request finds the object already deleted.
   func delete(_ key: String) async throws { try await request(.delete, key).sendToStorage(accepting: 404) }
 
   /// - Parameter key: nil for the collection of objects.

@@ -6,7 +6,7 @@ import ProconsulAgent
 import ProconsulOutbound
 import ProconsulXML
 
-/// A bucket of S3, or of a store with its API.
+/// A bucket in S3 or in an S3-compatible store.
 struct S3Bucket: Bucket {
   private let settings: S3Settings
   private let signer: AWSRequestSigner
@@ -36,7 +36,8 @@ struct S3Bucket: Bucket {
     guard let store = WebAddress(endpoint.isEmpty ? signer.endpoint(of: "s3") : endpoint) else {
       throw CommandFailure("invalid region \(region.goQuoted)")
     }
-    // Certificates cover one more label, and an address has none.
+    // The bucket can be a subdomain only if its name is a single label, which a wildcard certificate covers, and the
+    // endpoint is not an IP address.
     let isInPath = settings.usesPathStyle || settings.name.contains(".") || IPAddress(store.host) != nil
     let place = isInPath ? "\(store.authority)/\(settings.name)" : "\(settings.name).\(store.authority)"
     guard let address = WebAddress((store.isSecure ? "https://" : "http://") + place) else {
@@ -119,7 +120,7 @@ struct S3Bucket: Bucket {
 }
 
 extension AWSCredentialSources {
-  /// The sources on this machine.
+  /// Looks for credentials in this machine's environment, files and metadata services.
   init(variables: [String: String], stsEndpoint: String, now: Timestamp) {
     self.init(variables: variables, addresses: .standard(sts: stsEndpoint), now: now) { path in
       (try? FileReader.readText(path)).map { String(decoding: $0, as: UTF8.self) }

@@ -1,27 +1,27 @@
 import ConsulClient
 import ProconsulSnapshotArchive
 
-/// Where archives are kept.
+/// A destination that stores snapshot archives.
 protocol SnapshotStore: Sendable {
-  /// The path or URL of the folder.
+  /// The path or URL of the directory that holds the archives.
   var name: String { get }
-  /// The path or URL that an archive has.
+  /// The path or URL of an archive in this store.
   func place(of id: ArchiveID) -> String
-  /// Stores a verified archive, all of it or nothing.
+  /// Stores a verified archive atomically.
   func add(_ path: String, as id: ArchiveID) async throws
-  /// Those that retention applies to.
+  /// The archives that retention applies to.
   func archives() async throws -> [StoredArchive]
-  /// Those that can be fetched.
+  /// The archives that can be fetched, including one with a static name.
   func restorable() async throws -> [StoredArchive]
-  /// Passes on the content of an archive, piece by piece.
+  /// Passes the content of an archive to `take`, piece by piece.
   func fetch(_ archive: StoredArchive, _ take: ([UInt8]) throws -> Void) async throws
-  /// Whether it can be restored, as far as the store can tell.
+  /// Whether the archive can be restored, as far as the store can determine.
   func isWhole(_ archive: StoredArchive) -> Bool
   func remove(_ id: ArchiveID) async throws
 }
 
 extension ArchiveFolder: SnapshotStore {
-  /// - Throws: if the folder does not exist. It is not created, since that would hide a volume that is not mounted.
+  /// - Throws: if the directory does not exist. It is not created, because that would hide an unmounted volume.
   convenience init(existing folder: String) throws(FileError) {
     _ = try FileReader.list(folder)
     self.init(folder)

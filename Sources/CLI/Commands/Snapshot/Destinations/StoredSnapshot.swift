@@ -12,27 +12,28 @@ struct StoredSnapshot: Sendable {
   let store: any SnapshotStore
 
   var place: String { store.place(of: archive.id) }
-  /// In whole seconds.
+  /// When the snapshot was taken, in whole seconds.
   var takenAt: Timestamp { Timestamp(seconds: archive.id.time.seconds) }
 
-  /// What is dated later does not count as the newest. The clock that named an archive may be some minutes ahead of this one.
+  /// The latest date that an archive can have and still count as the newest. It is 15 minutes in the future, because
+  /// the clock that named the archive may be ahead of this one.
   static var present: Timestamp { Timestamp(unixSeconds: WallClock.now().unixSeconds + 900) }
 
-  /// The newest of a store that was taken by `limit`; nil if there is none.
+  /// The newest archive in `store` that was taken at or before `limit`; nil if there is none.
   static func newest(in store: any SnapshotStore, by limit: Timestamp) async throws -> StoredSnapshot? {
     let all = try await explaining("Error listing \(store.name)") { try await store.restorable() }
     return all.filter { $0.id.time <= limit }.max { $0.id < $1.id }.map { StoredSnapshot(archive: $0, store: store) }
   }
 
-  /// The verified archive, as servers take it.
+  /// The verified and decrypted archive, in the form that the servers accept for a restore.
   func content(_ decryptor: AgeDecryptor?) async throws -> [UInt8] {
     var content: [UInt8] = []
     _ = try await read(ArchiveReading(decryptor, archive: { content += $0 }, state: { _ in }))
     return content
   }
 
-  /// Builds the whole state in memory, as a server does that restores it. No server is started on it: that one would call the
-  /// peers, CA providers and external nodes of the real datacenter.
+  /// Builds the whole state in memory, as a server does during a restore. No server is started on that state, because
+  /// it would contact the peers, CA providers and external nodes of the real datacenter.
   func rehearse(_ decryptor: AgeDecryptor?) async throws -> SnapshotArchiveMetadata {
     var decoder: SnapshotDecoder? = SnapshotDecoder(Subjects.snapshotFormat)
     let metadata = try await read(ArchiveReading(decryptor) { try decoder?.consume($0) })
@@ -55,12 +56,12 @@ struct StoredSnapshot: Sendable {
 struct RestoreDrill: Sendable {
   let stores: [any SnapshotStore]
   let encryption: SnapshotAgentSettings.Encryption
-  /// Zero for any.
+  /// The maximum age of the newest archive; zero for no limit.
   var ageMax = GoDuration.zero
 
-  /// One destination that fails does not keep the others from being tried.
+  /// Tests every destination, even if an earlier one fails.
   ///
-  /// - Parameter report: gets a sentence for each archive that has passed.
+  /// - Parameter report: receives a sentence for each archive that passed.
   func run(_ report: (String) -> Void) async throws {
     var failures: [String] = []
     for store in stores {
