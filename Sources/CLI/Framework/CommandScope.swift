@@ -75,6 +75,7 @@ extension Invocation {
       let named = try await within(file: scope, check).namedScope
       clients[scope] = usual.inNamespace(named.namespace ?? "").inPartition(named.partition ?? "")
     }
+    assert(scopes.allSatisfy { clients[$0] != nil }, "every record must have a client for its own scope")
     return scopes.map { clients[$0] ?? usual }
   }
 
@@ -186,6 +187,7 @@ extension ConsulClient {
   /// Whether a namespace or partition is not found. The leader must confirm a 404, because a follower may not know a
   /// new name yet.
   fileprivate func lacks(_ kind: String, named name: String) async -> Bool {
+    assert(kind == "namespace" || kind == "partition", "the kind must name a route for tenants")
     for allowsStale in [true, false] {
       var options = QueryOptions()
       options.allowStale = allowsStale

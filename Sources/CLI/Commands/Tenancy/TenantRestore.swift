@@ -80,6 +80,7 @@ final class TenantRestore {
   }
 
   private func add(_ scopes: [Scope]) async throws {
+    assert(scopes.allSatisfy(saved.tables.isWritable), "callers must exclude scopes that are being deleted")
     for state in scopes.map(saved.in) {
       let client = client(in: state.scope)
       if !state.scope.isDefaultNamespace { try await addRecord(of: state) }
@@ -164,6 +165,7 @@ final class TenantRestore {
   /// Restores intentions that have ids through the legacy intention API, because that API rejects a destination that
   /// was written as a config entry. The intentions get new ids.
   private func addEach(of entry: ServiceIntentions) async throws {
+    assert(entry.isLegacy, "only intentions with ids go through the legacy API")
     let client = client(in: entry.scope)
     // Denials go first, and a failure stops the rest. Without the denials, a wildcard would allow too much.
     let isDenial = { (intention: Intention) in intention.knownAction == .deny }
