@@ -7,7 +7,7 @@ import SystemPackage
 /// Archives in a folder of this machine.
 package final class ArchiveFolder: Sendable {
   private struct DifferentCopy: Error, CustomStringConvertible {
-    var description: String { "the copy differs" }
+    var description: String { "the copy differs from the original file" }
   }
 
   package let folder: String

@@ -48,7 +48,7 @@ package final class AttachmentFile: Sendable {
         defer { file.close() }
         return try decode(file)
       } catch {
-        report("cannot read \(attachment.content), which now begins at the last snapshot", error)
+        report("cannot read \(attachment.content), so it now begins at the last snapshot", error)
         return nil
       }
     }

@@ -105,12 +105,12 @@ extension CheckOptions {
     guard hasExpectations else { return nil }
     if http.isEmpty { return "ExpectedStatus and ExpectedText are for HTTP checks only" }
     if let code = expectedStatus.first(where: { !(200...599).contains($0) }) {
-      return "ExpectedStatus has \(code); use codes from 200 to 599"
+      return "ExpectedStatus has the invalid code \(code); use codes from 200 to 599"
     }
     if expectedText.utf8.count > Self.expectedTextMax {
       return "ExpectedText is longer than \(Self.expectedTextMax) bytes"
     }
     return !expectedText.isEmpty && method.uppercased() == "HEAD"
-      ? "ExpectedText needs a body, which HEAD does not get" : nil
+      ? "ExpectedText needs a body, and the response to HEAD has none" : nil
   }
 }

@@ -26,9 +26,9 @@ extension TenantRecord {
     guard let budget, !budget.isEmptyValue else { return nil }
     if scope.isDefault {
       return
-        "the default namespace of the default partition cannot have a budget, since the agents themselves write there"
+        "the default namespace of the default partition cannot have a quota (Budget), since the agents write there"
     }
     let limits = NamespaceUsage.counts.map { budget.limits[keyPath: $0.path] } + [budget.writesPerSecond]
-    return limits.contains { $0 < 0 } ? "a limit of the Budget is negative: use 0 for none" : nil
+    return limits.contains { $0 < 0 } ? "a limit in Budget is negative: use 0 for no limit" : nil
   }
 }

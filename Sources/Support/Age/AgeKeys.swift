@@ -64,7 +64,7 @@ package struct AgeIdentity: Sendable {
   package init(_ text: String) throws(AgeError) {
     guard let bytes = Bech32.decode(text, prefix: "AGE-SECRET-KEY-"),
       let key = try? Curve25519.KeyAgreement.PrivateKey(rawRepresentation: bytes)
-    else { throw AgeError("an identity is not an X25519 key as age-keygen writes it, without a passphrase") }
+    else { throw AgeError("an identity is not an X25519 key from age-keygen, or is protected by a passphrase") }
     self.key = key
   }
 

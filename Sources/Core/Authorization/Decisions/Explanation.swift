@@ -26,7 +26,9 @@ package struct Explanation: Sendable, Equatable {
     } else if !authorizer.ownScope.isDefaultNamespace, !isAllowed,
       resource.isNamespaced ? scope != authorizer.ownScope : permission.target.access == .write || resource != .node
     {
-      remedy = "a token of namespace \(authorizer.ownScope) gets this only from the default policies of that namespace"
+      remedy =
+        "a token of namespace \(authorizer.ownScope) can get this permission "
+        + "only from the default policies of that namespace"
     } else if remedy.hasPrefix(resource.rawValue) || remedy.hasPrefix("service") {
       if resource.isNamespaced, scope.namespace != authorizer.ownScope.namespace {
         remedy = "namespace \"\(scope.namespace)\" { \(remedy) }"

@@ -26,7 +26,8 @@ package enum TemplateRules {
     guard !policy.rules.replacing(PolicyTemplate.variable, with: "").contains("{{") else {
       return "\(PolicyTemplate.variable) is the only variable of a template"
     }
-    return policy.datacenters.isEmpty ? nil : "a template has no Datacenters: name them where a token or role gets it"
+    return policy.datacenters.isEmpty
+      ? nil : "a template has no Datacenters: set them on the templated policy of a token or role"
   }
 
   package static let allowedCharacters = "Use lowercase letters and digits, with '-' or '_' between them"

@@ -37,15 +37,16 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
       "Invalid \(kind) intentions policy at \(position), of \"\(name)\": \"\(found)\" is none of read, write, deny"
     case .tooManyRules(let limit): "Failed to parse ACL rules: more than \(limit) rules"
     case .glob(let kind, let name, let position):
-      "Invalid \(kind) at \(position): \(name.goQuoted) may have one * between two slashes, and ** only at its end"
+      "Invalid \(kind) at \(position): \(name.goQuoted) may have at most one * between two slashes, "
+        + "and ** only at its end"
     case .tooManyGlobs(let limit): "Failed to parse ACL rules: more than \(limit) glob rules"
     case .beyondNamespace(let rule):
-      "Invalid \(rule.resource.rawValue) policy at \(rule.position): it reaches beyond one namespace. "
+      "Invalid \(rule.resource.rawValue) policy at \(rule.position): the rule applies to more than one namespace. "
         + "Put it into a policy of the default namespace, outside any namespace block"
     case .otherNamespace(let name, let own):
       "A policy in namespace \(own.namespace.goQuoted) cannot have rules for \(name.goQuoted): put them into a policy of the default namespace"
     case .beyondPartition(let rule):
-      "Invalid \(rule.resource.rawValue) policy at \(rule.position): it reaches beyond one partition. "
+      "Invalid \(rule.resource.rawValue) policy at \(rule.position): the rule applies to more than one partition. "
         + "Put it into a policy of the default partition, outside any partition block"
     case .otherPartition(let name, let own):
       "A policy in partition \(own.partition.goQuoted) cannot have rules for \(name.goQuoted): put them into a policy of the default partition"

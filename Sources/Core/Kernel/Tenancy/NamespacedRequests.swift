@@ -35,7 +35,7 @@ extension NamespacedQuery where Reply: RangeReplaceableCollection {
 
 extension ServerError {
   package static func notNamespaced(_ method: String) -> ServerError {
-    .invalid("\(method) is not about one namespace")
+    .invalid("\(method) does not apply to an individual namespace")
   }
 }
 

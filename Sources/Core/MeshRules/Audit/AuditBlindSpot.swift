@@ -37,9 +37,10 @@ package struct AuditBlindSpot: Record {
       let end = Timestamp(seconds: spots.map(\.until.seconds).max() ?? 0)
       return switch cause {
       case .openConnections:
-        "Envoy audits a connection by the intentions that it was opened under, so calls to \(services) may be missing until \(end)"
+        "Envoy audits a connection by the intentions that were in force when it was opened, "
+          + "so calls to \(services) may be missing until \(end)"
       case .agentlessEnvoy: "An Envoy under consul-dataplane reports nothing, so calls to \(services) may be missing"
-      case .tooManySources: "More services have called \(services) than the list can hold"
+      case .tooManySources: "More services have called \(services) than the list can hold, so some callers are missing"
       }
     }.sorted()
   }

@@ -90,7 +90,8 @@ package struct AuditedDenials {
     }
     guard source.permissions != deciding?.permissions || deciding?.auditsDenial == true else {
       throw ConfigEntryError(
-        "no method and exact path allow the remaining requests of \(call.source.label.goQuoted); write a permission by hand"
+        "the remaining requests of \(call.source.label.goQuoted) cannot be allowed by method and exact path; "
+          + "write a permission by hand"
       )
     }
     return source

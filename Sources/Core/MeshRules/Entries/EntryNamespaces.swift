@@ -21,7 +21,7 @@ extension ConfigEntry {
   func checkNamespaces() throws(ConfigEntryError) {
     try require(
       scope.isDefaultNamespace || kind.traits.isNamespaced,
-      "\(kind.rawValue) holds for all namespaces; remove Namespace")
+      "\(kind.rawValue) applies to all namespaces; remove Namespace")
     try require(
       !scope.isAllNamespaces || (kind == .serviceIntentions && name == anyService),
       "only the service-intentions named \"*\" can have the Namespace \"*\"; name one namespace")

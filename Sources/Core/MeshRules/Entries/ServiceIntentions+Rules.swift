@@ -50,7 +50,7 @@ private struct SourcePlace: CustomStringConvertible {
 }
 
 private let auditedDenial =
-  "AuditDeny reports calls that still pass; set Action to allow until the denial is to be enforced"
+  "AuditDeny reports only calls that are still allowed; set Action to allow until you want to enforce the denial"
 private let partialWildcard = "Name: '*' cannot be part of a name; use it alone, or name one service"
 
 extension String {
@@ -72,7 +72,7 @@ extension SourceIntention {
     try require(!name.isPartialWildcard, "\(place).\(partialWildcard)")
     try require(
       [partition, peer, samenessGroup].count { !$0.isEmpty } < 2,
-      "\(place) is in a single Partition, Peer or SamenessGroup; list them separately")
+      "\(place) can have only one of Partition, Peer and SamenessGroup; list each as a separate source")
     try require(
       !peer.utf8.contains(UInt8(ascii: "*")), "\(place).Peer: wildcards are not supported; add a source for each peer")
     try require(description.utf8.count <= 512, "\(place).Description is too long; shorten it to 512 bytes")

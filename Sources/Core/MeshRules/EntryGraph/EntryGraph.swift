@@ -144,7 +144,7 @@ package enum EntryGraph {
     for other in source.entries(SamenessGroup.self) where other.defaultForFailover {
       try require(
         other.name.isSameName(as: entry.name),
-        "the sameness-group \(other.name) is the default for failover; first remove its DefaultForFailover")
+        "the sameness-group \(other.name) is already the default for failover; first remove its DefaultForFailover")
     }
   }
 

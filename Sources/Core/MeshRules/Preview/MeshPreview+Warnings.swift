@@ -41,7 +41,7 @@ extension MeshPreview {
       })
     let switched = names.filter {
       ServiceProtocol.of($0.name, in: before.in($0.scope)) != ServiceProtocol.of($0.name, in: after.in($0.scope))
-    }.map { $0.name == anyService ? "all services without their own" : $0.label }.sorted()
+    }.map { $0.name == anyService ? "all services without their own protocol" : $0.label }.sorted()
     if !switched.isEmpty {
       let listed =
         switched.prefix(5).joined(separator: ", ") + (switched.count > 5 ? " and \(switched.count - 5) more" : "")
@@ -60,12 +60,12 @@ extension MeshPreview {
     var warnings: [String] = []
     for service in Set(old.keys).union(new.keys) where old[service] != new[service] && mayRead(service) {
       for gateway in (old[service] ?? []).subtracting(new[service] ?? []) where mayRead(gateway) {
-        warnings.append("The gateway \(gateway.label) would no longer lead to \(service.label).")
+        warnings.append("The gateway \(gateway.label) would no longer route to \(service.label).")
       }
       guard service.name != anyService else { continue }
       let shares = shares(of: service, in: after)
       for gateway in (new[service] ?? []).subtracting(old[service] ?? []) where mayRead(gateway) {
-        let start = "The gateway \(gateway.label) would lead to \(service.label), but"
+        let start = "The gateway \(gateway.label) would route to \(service.label), but"
         if let denied = ends(shares).first(where: { mayRead($0) && denies(gateway, $0) }) {
           warnings.append("\(start) the intentions of \(denied.label) deny its calls.")
         }

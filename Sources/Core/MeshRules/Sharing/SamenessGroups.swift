@@ -8,7 +8,7 @@ extension SamenessGroup: EntryRules {
     try requireName()
     try require(
       Scope.default.with(namespace: name).nameProblem == nil,
-      "Name cannot be a DNS label; use up to 63 letters and digits, with '-' between them")
+      "Name is not a valid DNS label; use up to 63 letters and digits, with '-' between them")
     try checkMeta()
     try require(!members.isEmpty, "Members is empty; add the partitions and peers of the group")
     try require(members.count <= Self.membersMax, "a sameness group can have at most \(Self.membersMax) members")

@@ -173,7 +173,7 @@ extension Replica {
   func sendSnapshot(_ request: OutgoingRequest) {
     if machine.isDamaged {
       options.logger.error(
-        "a follower needs a snapshot, but this server's state is damaged: start a server that has the right state",
+        "a follower needs a snapshot, but this server's state is damaged: start a server whose state is intact",
         metadata: ["peer": "\(request.to.id)"])
       return post(.response(.failure(.unreachable("damaged state")), from: request.to.id, request.context))
     }

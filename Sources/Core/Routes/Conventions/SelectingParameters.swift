@@ -24,7 +24,7 @@ package final class SelectingParameters: Sendable {
       if route.documentation.parameters.contains(name) { continue }
       let wouldDeleteMore = name == "filter" && route.method == .delete && query.has("recurse")
       if wouldDeleteMore || Self.ofPeers.contains(name) || (Self.ofHistory.contains(name) && path.hasPrefix("/v1/kv")) {
-        return .badRequest("This route cannot select by ?\(name); remove it")
+        return .badRequest("This route does not support ?\(name); remove it")
       }
       guard warned.withLock({ $0.insert([path, name]).inserted }) else { continue }
       LogOutput.logger("agent.http").warning(

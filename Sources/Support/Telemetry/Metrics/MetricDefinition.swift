@@ -64,11 +64,11 @@ struct MetricDefinition: Sendable {
     .counter("api.http.slow", "Requests that took longer than `telemetry.slow_request_threshold`."),
     .counter("audit.dropped", "Events that could not be written to the audit log."),
     .counter("enrollment.joined", "Machines that have enrolled through this server."),
-    .counter("enrollment.refused", "Attempts to enroll that this server has refused."),
+    .counter("enrollment.refused", "Enrollment attempts that this server rejected."),
     .gauge(
       "enrollment.certificate.used",
-      "The share of its lifetime that the certificate of an enrolled agent has used. It is renewed at 0.5 to 0.6."),
-    .gauge("local_snapshots.overdue", "Seconds since this server should have saved a local snapshot.", unit: .seconds),
+      "Elapsed fraction of the lifetime of an enrolled agent's certificate. The agent renews it between 0.5 and 0.6."),
+    .gauge("local_snapshots.overdue", "Seconds by which this server's next local snapshot is overdue.", unit: .seconds),
     .counter("log.dropped", "Log lines dropped because standard output, the log file or syslog was too slow."),
     .gauge("version", "Always 1; the labels give the running version.", labels: ["version", "pre_release"]),
     .counter("acl.blocked.check.registration", "Check registrations blocked by ACLs."),
@@ -98,39 +98,67 @@ struct MetricDefinition: Sendable {
       "catalog.connect.not-found", "Reads of the mesh instances of a service that found none.", labels: ["service"]),
     .sample("kvs.apply", "Milliseconds to commit a KV write."),
     .gauge(
-      "catalog.history.size", "Bytes that the feed and the timeline of the catalog count against their limits.",
+      "catalog.history.size",
+      "Size in bytes of the catalog's change feed and timeline, as counted against their limits.",
       unit: .bytes),
     .gauge(
-      "config.history.size", "Bytes that the history of config entries and policies counts against its limit.",
+      "config.history.size",
+      "Size in bytes of the history of config entries and policies, as counted against its limit.",
       unit: .bytes),
-    .gauge("last_good.size", "Bytes of the last good answers that a client agent keeps.", unit: .bytes),
-    .gauge("last_good.outage", "Seconds since a server last answered this client agent; 0 while they answer."),
-    .gauge("kvs.history.size", "Bytes that the history of keys counts against its limits.", unit: .bytes),
-    .gauge("namespace.usage.keys", "Keys in a namespace other than the default.", labels: ["namespace"]),
-    .gauge("namespace.usage.bytes", "Bytes of its keys and their values.", unit: .bytes, labels: ["namespace"]),
-    .gauge("namespace.usage.instances", "Its service instances.", labels: ["namespace"]),
-    .gauge("namespace.usage.sessions", "Its sessions.", labels: ["namespace"]),
-    .gauge("namespace.usage.tokens", "Its tokens.", labels: ["namespace"]),
-    .gauge("namespace.budget.tokens", "The tokens that it may hold.", labels: ["namespace"]),
-    .gauge("namespace.usage.config_entries", "Its config entries.", labels: ["namespace"]),
-    .gauge("namespace.budget.config_entries", "The config entries that it may hold.", labels: ["namespace"]),
-    .gauge("namespace.budget.keys", "The keys that a namespace may hold; 0 for no limit.", labels: ["namespace"]),
-    .gauge("namespace.budget.bytes", "The bytes that it may hold.", unit: .bytes, labels: ["namespace"]),
-    .gauge("namespace.budget.instances", "The instances that it may hold.", labels: ["namespace"]),
-    .gauge("namespace.budget.sessions", "The sessions that it may hold.", labels: ["namespace"]),
+    .gauge("last_good.size", "Size in bytes of the last good answers that a client agent keeps.", unit: .bytes),
     .gauge(
-      "partition.usage.keys", "Keys in all namespaces of a partition other than the default.", labels: ["partition"]),
-    .gauge("partition.usage.bytes", "Bytes of its keys and their values.", unit: .bytes, labels: ["partition"]),
-    .gauge("partition.usage.instances", "Its service instances.", labels: ["partition"]),
-    .gauge("partition.usage.sessions", "Its sessions.", labels: ["partition"]),
-    .gauge("partition.usage.tokens", "Its tokens.", labels: ["partition"]),
-    .gauge("partition.budget.tokens", "The tokens that it may hold.", labels: ["partition"]),
-    .gauge("partition.usage.config_entries", "Its config entries.", labels: ["partition"]),
-    .gauge("partition.budget.config_entries", "The config entries that it may hold.", labels: ["partition"]),
-    .gauge("partition.budget.keys", "The keys that a partition may hold; 0 for no limit.", labels: ["partition"]),
-    .gauge("partition.budget.bytes", "The bytes that it may hold.", unit: .bytes, labels: ["partition"]),
-    .gauge("partition.budget.instances", "The instances that it may hold.", labels: ["partition"]),
-    .gauge("partition.budget.sessions", "The sessions that it may hold.", labels: ["partition"]),
+      "last_good.outage", "Seconds since a server last responded to this client agent; 0 while a server is reachable."),
+    .gauge("kvs.history.size", "Size in bytes of the KV history, as counted against its limits.", unit: .bytes),
+    .gauge("namespace.usage.keys", "Keys in a namespace other than `default`.", labels: ["namespace"]),
+    .gauge(
+      "namespace.usage.bytes", "Bytes of keys and values in a namespace other than `default`.", unit: .bytes,
+      labels: ["namespace"]),
+    .gauge(
+      "namespace.usage.instances", "Service instances in a namespace other than `default`.", labels: ["namespace"]),
+    .gauge("namespace.usage.sessions", "Sessions in a namespace other than `default`.", labels: ["namespace"]),
+    .gauge("namespace.usage.tokens", "Tokens in a namespace other than `default`.", labels: ["namespace"]),
+    .gauge("namespace.budget.tokens", "A namespace's quota for tokens; 0 means no limit.", labels: ["namespace"]),
+    .gauge(
+      "namespace.usage.config_entries", "Config entries in a namespace other than `default`.", labels: ["namespace"]),
+    .gauge(
+      "namespace.budget.config_entries", "A namespace's quota for config entries; 0 means no limit.",
+      labels: ["namespace"]),
+    .gauge("namespace.budget.keys", "A namespace's quota for keys; 0 means no limit.", labels: ["namespace"]),
+    .gauge(
+      "namespace.budget.bytes", "A namespace's quota for bytes of keys and values; 0 means no limit.", unit: .bytes,
+      labels: ["namespace"]),
+    .gauge(
+      "namespace.budget.instances", "A namespace's quota for service instances; 0 means no limit.",
+      labels: ["namespace"]),
+    .gauge("namespace.budget.sessions", "A namespace's quota for sessions; 0 means no limit.", labels: ["namespace"]),
+    .gauge(
+      "partition.usage.keys", "Keys in all namespaces of a partition other than `default`.", labels: ["partition"]),
+    .gauge(
+      "partition.usage.bytes", "Bytes of keys and values in all namespaces of a partition other than `default`.",
+      unit: .bytes, labels: ["partition"]),
+    .gauge(
+      "partition.usage.instances", "Service instances in all namespaces of a partition other than `default`.",
+      labels: ["partition"]),
+    .gauge(
+      "partition.usage.sessions", "Sessions in all namespaces of a partition other than `default`.",
+      labels: ["partition"]),
+    .gauge(
+      "partition.usage.tokens", "Tokens in all namespaces of a partition other than `default`.", labels: ["partition"]),
+    .gauge("partition.budget.tokens", "A partition's quota for tokens; 0 means no limit.", labels: ["partition"]),
+    .gauge(
+      "partition.usage.config_entries", "Config entries in all namespaces of a partition other than `default`.",
+      labels: ["partition"]),
+    .gauge(
+      "partition.budget.config_entries", "A partition's quota for config entries; 0 means no limit.",
+      labels: ["partition"]),
+    .gauge("partition.budget.keys", "A partition's quota for keys; 0 means no limit.", labels: ["partition"]),
+    .gauge(
+      "partition.budget.bytes", "A partition's quota for bytes of keys and values; 0 means no limit.", unit: .bytes,
+      labels: ["partition"]),
+    .gauge(
+      "partition.budget.instances", "A partition's quota for service instances; 0 means no limit.",
+      labels: ["partition"]),
+    .gauge("partition.budget.sessions", "A partition's quota for sessions; 0 means no limit.", labels: ["partition"]),
     .sample("session.apply", "Milliseconds to create or destroy a session."),
     .sample("session.renew", "Milliseconds to renew a session."),
     .gauge("session_ttl.active", "Sessions with a running TTL."),
@@ -276,15 +304,19 @@ struct MetricDefinition: Sendable {
     .sample("federation_state.get", "Milliseconds to read the federation state of a datacenter."),
     .sample("federation_state.list", "Milliseconds to list the federation states."),
     .sample("federation_state.list_mesh_gateways", "Milliseconds to list the mesh gateways of all datacenters."),
-    .gauge("leaf-certs.entries_count", "Leaf certificates that this agent keeps valid."),
+    .gauge("leaf-certs.entries_count", "Leaf certificates that this agent holds and renews."),
     .gauge("mesh.active-root-ca.expiry", "Seconds until the root certificate of the mesh expires.", unit: .seconds),
-    .gauge("mesh.active-signing-ca.expiry", "Seconds until the certificate that signs leaves expires.", unit: .seconds),
     .gauge(
-      "mesh.proxies.closed", "Proxies of this agent that have failed closed on configuration they cannot enforce."),
+      "mesh.active-signing-ca.expiry", "Seconds until the certificate that signs leaf certificates expires.",
+      unit: .seconds),
+    .gauge(
+      "mesh.proxies.closed",
+      "Proxies of this agent that have failed closed because they cannot enforce their configuration."),
     .gauge("xds.server.streams", "Connected Envoys.", labels: ["version"]),
     .gauge("xds.server.streamsUnauthenticated", "Connected Envoys without a token."),
     .gauge("xds.server.proxylessStreams", "Open xDS streams of gRPC clients without a proxy."),
-    .gauge("xds.server.idealStreamsMax", "This server's share of the datacenter's Envoys."),
+    .gauge(
+      "xds.server.idealStreamsMax", "Envoys that this server should serve, as its share of those in the datacenter."),
     .counter("xds.server.streamDrained", "Envoys disconnected to rebalance them to another server."),
     .sample("xds.server.streamStart", "Milliseconds until a new Envoy gets its first configuration."),
   ]
@@ -317,15 +349,18 @@ struct MetricDefinition: Sendable {
 
   private static let agentDetails: [MetricDefinition] = [
     .counter("cache.hit", "Requests served from the cache."),
-    .counter("cache.stale_hit", "Stale reads that a busy client agent has answered from its streams."),
+    .counter(
+      "cache.stale_hit",
+      "Stale reads that a busy client agent served from its event streams, without querying a server."),
     .counter("cache.miss", "Requests that the cache had to fetch from the servers."),
     .sample("dns.domain_query", "Milliseconds to answer a DNS query for the cluster's domain.", labels: ["node"]),
     .sample("dns.ptr_query", "Milliseconds to answer a reverse DNS query.", labels: ["node"]),
     .counter("dns.stale_queries", "DNS lookups answered by a server that had not heard from the leader for 5 s."),
     .counter("overload.refused", "Requests and connections rejected because of overload.", labels: ["work"]),
-    .gauge("throttle.count", "Tokens and addresses that an operator has slowed."),
-    .counter("throttle.delayed", "Requests that have waited because of a throttle."),
-    .counter("throttle.refused", "Requests that would have had to wait too long because of a throttle."),
+    .gauge("throttle.count", "Tokens and addresses that an operator has throttled."),
+    .counter("throttle.delayed", "Requests that a throttle delayed."),
+    .counter(
+      "throttle.refused", "Requests that were rejected because a throttle would have delayed them for too long."),
     .gauge("runtime.alloc_bytes", "Bytes of private resident memory.", unit: .bytes),
     .gauge("runtime.sys_bytes", "Bytes of the data segment.", unit: .bytes),
     .gauge("runtime.num_goroutines", "Threads of the process."),
@@ -343,10 +378,14 @@ struct MetricDefinition: Sendable {
     .gauge(
       "host.disk.available", "Bytes available on the data directory's file system.", unit: .bytes, labels: ["path"]),
     .gauge(
-      "host.disk.inodes_percent", "Percentage of that file system's inodes in use.", unit: .percent, labels: ["path"]),
-    .gauge("host.disk.size", "Bytes that the file system holds in total.", unit: .bytes, labels: ["path"]),
-    .gauge("host.disk.used", "Bytes in use on the file system.", unit: .bytes, labels: ["path"]),
-    .gauge("host.disk.used_percent", "Percentage of the file system's space in use.", unit: .percent, labels: ["path"]),
+      "host.disk.inodes_percent", "Percentage of inodes in use on the data directory's file system.", unit: .percent,
+      labels: ["path"]),
+    .gauge(
+      "host.disk.size", "Total size in bytes of the data directory's file system.", unit: .bytes, labels: ["path"]),
+    .gauge("host.disk.used", "Bytes in use on the data directory's file system.", unit: .bytes, labels: ["path"]),
+    .gauge(
+      "host.disk.used_percent", "Percentage of space in use on the data directory's file system.", unit: .percent,
+      labels: ["path"]),
     .gauge("host.memory.available", "Bytes of memory available without swapping.", unit: .bytes),
     .gauge("host.memory.free", "Bytes of unused memory.", unit: .bytes),
     .gauge("host.memory.total", "Bytes of memory in total.", unit: .bytes),
@@ -356,20 +395,20 @@ struct MetricDefinition: Sendable {
   ]
 
   private static let catalogDetails: [MetricDefinition] = [
-    .counter("state.comparisons", "Comparisons of the servers' states that this server has made as the leader."),
+    .counter("state.comparisons", "Times that this server, as the leader, compared the state of the servers."),
     .gauge(
       "state.differing_tables",
-      "Tables in which this server differs from the majority; on the leader also those about which no majority agrees."),
+      "State tables in which this server differs from the majority. The leader also counts tables without a majority."),
     .counter("kvs.expired", "Keys deleted at the end of their TTL."),
     .counter(
-      "catalog.history.failures", "Times that the file with the history of the catalog could not be written or read."),
+      "catalog.history.failures", "Failures to read or write the file that holds the catalog history."),
     .counter(
       "config.history.failures",
-      "Times that the file with the history of config entries and policies could not be written or read."),
-    .counter("last_good.served", "Reads that got the last good answer, because no server answered."),
-    .counter("last_good.missed", "Reads for which a client agent had no last good answer while no server answered."),
-    .counter("last_good.failures", "Times that the file with the last good answers could not be written or read."),
-    .counter("kvs.history.failures", "Times that the file with the history of keys could not be written or read."),
+      "Failures to read or write the file that holds the history of config entries and policies."),
+    .counter("last_good.served", "Reads that were served from the last good answer because no server responded."),
+    .counter("last_good.missed", "Reads during a server outage for which the client agent had no last good answer."),
+    .counter("last_good.failures", "Failures to read or write the file that holds the last good answers."),
+    .counter("kvs.history.failures", "Failures to read or write the file that holds the KV history."),
     .gauge(
       "catalog.service.count", "Instances of a service that are not critical. Reported by the leader.",
       labels: ["service"]),
@@ -417,7 +456,7 @@ struct MetricDefinition: Sendable {
   private static let peering: [MetricDefinition] = [
     .gauge(
       "peering.healthy",
-      "1 unless the peer never connected, has been away for two minutes, or a resource is refused by either side.",
+      "0 if the peer never connected, has been unreachable for two minutes, or either side rejects a resource; else 1.",
       unit: .boolean, labels: ["peer_name", "peer_id"]),
     .gauge("peering.exported_services", "Services exported to the peer.", labels: ["peer_name", "peer_id"]),
     .gauge("peering.imported_services", "Services that the peer exports.", labels: ["peer_name", "peer_id"]),
