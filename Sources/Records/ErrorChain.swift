@@ -1,9 +1,9 @@
 /// An error that has arrived as text, such as `rpc error making call: raft apply failed: invalid session "a"`.
 ///
-/// Messages quote keys and names, so a phrase means something only at the start, or behind the words with which a caller has
-/// wrapped the error. Nothing else may search an error for a `MatchedPhrase`; `make lint` checks that.
+/// Messages quote keys and names, so a phrase is significant only at the start of the text, or directly after a wrapper
+/// that a caller has added. No other code may search an error for a `MatchedPhrase`; `make lint` checks that.
 package struct ErrorChain {
-  /// The whole text, and what is left behind each wrapper.
+  /// The whole text, followed by the text that remains after each wrapper is removed.
   private var causes: [Substring]
 
   package init(_ text: String) {
@@ -21,13 +21,13 @@ package struct ErrorChain {
 
   package func has(_ phrase: String) -> Bool { cause(phrase) != nil }
 
-  /// Whether a phrase is among the words in front of anything that the error may quote.
+  /// Whether a phrase occurs in the leading words of the root cause, before anything that the error may quote.
   package func mentions(_ phrase: String) -> Bool { Self.words(of: root).contains(phrase) }
 
-  /// Whether a server of an earlier release has refused a field of the request.
+  /// Whether a server of an earlier release has rejected a field of the request.
   package func refusesField(_ name: String) -> Bool { has("unknown field \(name.goQuoted)") }
 
-  /// A wrapper says that a step has failed, and quotes nothing.
+  /// The words that identify a wrapper. A wrapper says that a step has failed, and quotes nothing.
   private static let wrapperWords: Set = ["rpc", "error", "failed", "exist", "unauthenticated"]
 
   private static func words(of text: Substring) -> Substring {

@@ -92,7 +92,7 @@ public struct QueryFailoverOptions: Record {
 public struct QueryFailoverTarget: Record, Hashable {
   public var peer = ""
   public var datacenter = ""
-  /// "" for that of the query's service, like the next.
+  /// The namespace and partition to fail over to; "" for those of the query's service.
   public var namespace = ""
   public var partition = ""
 

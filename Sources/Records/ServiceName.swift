@@ -14,7 +14,7 @@ public struct ServiceName: Record, Hashable {
   package var namespace: String { scope.namespace }
   package var partition: String { scope.partition }
 
-  /// `[[PARTITION/]NAMESPACE/]NAME`, without the defaults in front.
+  /// `[[PARTITION/]NAMESPACE/]NAME`, omitting a leading default partition and namespace.
   package var label: String { label(from: .default) }
 
   package init(label: String) {
@@ -32,16 +32,16 @@ public struct ServiceName: Record, Hashable {
     return scope.isInSamePartition(as: own) ? "\(namespace)/\(name)" : "\(partition)/\(namespace)/\(name)"
   }
 
-  /// For comparisons that ignore case.
+  /// The case-folded name, for case-insensitive comparisons.
   package var folded: ServiceName { ServiceName(name.folded, in: scope) }
 
-  /// Whether it names the other service, perhaps by a wildcard for the name or the namespace.
+  /// Whether this name matches the other service, either exactly or through a wildcard name or namespace.
   package func covers(_ other: ServiceName) -> Bool {
     (scope == other.scope || (scope.isAllNamespaces && scope.isInSamePartition(as: other.scope)))
       && (name == "*" || name.isSameName(as: other.name))
   }
 
-  /// By namespace, then by the bytes of the name.
+  /// Orders by namespace, then by the bytes of the name.
   package func precedes(_ other: ServiceName) -> Bool {
     scope == other.scope ? bytewiseLess(name, other.name) : scope < other.scope
   }

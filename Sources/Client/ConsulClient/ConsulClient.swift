@@ -42,16 +42,17 @@ public final class ConsulClient: Sendable {
     self.transport = transport
   }
 
-  /// A client for another namespace. It shares this one's connections, so shutting down either ends both.
+  /// Returns a client for another namespace. Both clients share their connections, so shutting down one shuts down
+  /// both.
   ///
-  /// - Parameter namespace: "*" lists all.
+  /// - Parameter namespace: the namespace, or "*" to list across all namespaces.
   public func inNamespace(_ namespace: String) -> ConsulClient {
     var configuration = configuration
     configuration.namespace = namespace
     return ConsulClient(configuration, token: token, transport: transport, observer: observer)
   }
 
-  /// The same for another admin partition.
+  /// Returns a client for another admin partition. Both clients share their connections.
   public func inPartition(_ partition: String) -> ConsulClient {
     var configuration = configuration
     configuration.partition = partition

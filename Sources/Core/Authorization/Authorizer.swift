@@ -1,15 +1,16 @@
 import Model
 
-/// How a token stands to a namespace.
+/// A token's level of access to a namespace.
 package enum NamespaceAccess: Sendable {
-  /// It may do nothing in it, and must learn nothing about it.
+  /// The token has no permission in the namespace, and must learn nothing about it.
   case outsider
   case member
-  /// It may also change the namespace's record.
+  /// The token is a member that may also change the namespace's record.
   case owner
 }
 
-/// The permissions of one token in one namespace, at first the default. Immutable: a changed token gets a new authorizer.
+/// The permissions of one token in one namespace, initially the default namespace. Immutable: a changed token gets a
+/// new authorizer.
 package protocol Authorizer: Sendable {
   /// The accessor ID of the token, for error messages; "" if there is none.
   var accessorID: String { get }
@@ -18,9 +19,10 @@ package protocol Authorizer: Sendable {
   /// Equal for authorizers with the same rules; nil if unknown.
   var identity: RulesIdentity? { get }
   func allows(_ permission: Permission) -> Bool
-  /// The same for a caller that only asks, so that no recording counts it as a use.
+  /// Like `allows`, but a recording of the token does not count the check as a use of the permission.
   func wouldAllow(_ permission: Permission) -> Bool
-  /// Tells a recording of the token what its holder will need when it starts again. Without one, `permissions` is not called.
+  /// Adds to the token's recording the permissions that its holder will need after a restart. If the token is not being
+  /// recorded, `permissions` is not called.
   func willNeed(_ permissions: () -> [Permission])
   /// Whether all keys with this prefix may be read, or none; nil if it depends on the key or is unknown.
   func allowsReadingKeys(under prefix: String) -> Bool?
@@ -28,7 +30,7 @@ package protocol Authorizer: Sendable {
   /// The namespace that the token itself is in.
   var ownScope: Scope { get }
   var namespaceAccess: NamespaceAccess { get }
-  /// Whether it may read anything that the namespaces of the partition share, such as nodes.
+  /// Whether the token may read any resource that the partition's namespaces share, such as nodes.
   var reachesPartition: Bool { get }
 
   /// The token's permissions in another namespace.
@@ -42,7 +44,7 @@ extension Authorizer {
   package func wouldAllow(_ permission: Permission) -> Bool { isUnlimited || allows(permission) }
   package func willNeed(_ permissions: () -> [Permission]) {}
   package func allowsReadingKeys(under prefix: String) -> Bool? { isUnlimited ? true : nil }
-  /// - Parameter scope: the namespace that this authorizer is for.
+  /// - Parameter scope: the namespace that this authorizer applies to.
   package func isOutsider(in scope: Scope) -> Bool { namespaceAccess == .outsider && scope != ownScope }
 
   package var ownScope: Scope { .default }
@@ -101,7 +103,7 @@ package enum AccessControlError: Error, Equatable {
   case notFound
   /// The ACL system has not been bootstrapped: there are no tokens at all.
   case notBootstrapped
-  /// This server is waiting for the leader's state, which may have the token.
+  /// This server is waiting for the leader's state, which may contain the token.
   case unavailable
   case denied(Permission)
 
@@ -117,7 +119,7 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
   package var accessor: String
   /// Whether the request carried no token.
   package var isAnonymous: Bool
-  /// Where the permission is missing.
+  /// The namespace in which the token lacks the permission.
   package var scope = Scope.default
 
   package init(_ permission: Permission, in scope: Scope = .default, accessor: String, isAnonymous: Bool) {
@@ -142,7 +144,8 @@ package struct AccessRefusal: Error, Equatable, Sendable, CustomStringConvertibl
 
   package var description: String { "\(MatchedPhrase.permissionDenied): " + reason }
 
-  /// The name follows without quotes, because the resource's name ends at the last one.
+  /// Precedes the namespace in the message. The namespace is not quoted, because the parser takes the last quote as the
+  /// end of the resource's name.
   private static let namespaceWords = " in namespace "
 
   /// Parses a description; nil for other strings. Servers exchange errors as strings, so the wording up to the resource's

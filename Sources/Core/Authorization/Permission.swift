@@ -2,10 +2,10 @@ import Model
 
 /// # Authorization
 ///
-/// ACL rules and decisions. `Permission` is what a request needs; `Rules` parses the rule language of policies; `Decisions`
-/// compiles a token's rules into an immutable value that decides without allocating; `Policies` has the built-in policies and
-/// templates; `Usage` records what tokens use, and derives their least policies.
-/// This module defines what rules mean. It knows nothing about token storage, requests or responses.
+/// ACL rules and decisions. `Permission` is what a request needs; `Rules` parses the rule language of policies;
+/// `Decisions` compiles a token's rules into an immutable value that decides without allocating; `Policies` has the
+/// built-in policies and templates; `Usage` records what tokens use, and derives their least-privilege policies. This
+/// module defines what rules mean. It knows nothing about token storage, requests or responses.
 ///
 ///     text ──RuleParser──▶ PolicyRules ──┐
 ///     text ──RuleParser──▶ PolicyRules ──┼──RuleMerge──▶ CompiledRules ──▶ Authorizer ◂── Permission

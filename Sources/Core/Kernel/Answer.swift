@@ -17,9 +17,10 @@ package struct Answer<Reply: Sendable>: Sendable {
   package var isFiltered = false
   /// Whether the result comes from an event stream instead of a blocking query.
   package var isStreamed = false
-  /// Set if no server answered, and this is the last good answer: the seconds since one confirmed it.
+  /// The seconds since a server last confirmed this result. Set only for a last good answer, which is served while no
+  /// server is reachable.
   package var lastGoodAge: UInt64?
-  /// Set if the agent's cache had the answer already: the seconds for which it may have been out of date.
+  /// The seconds for which the result may have been out of date. Set only on a cache hit.
   package var cacheAge: UInt64?
 
   @inline(__always)
@@ -60,14 +61,14 @@ package struct Answer<Reply: Sendable>: Sendable {
     return other
   }
 
-  /// Whether the last contact of the responding server with the leader exceeds a limit.
+  /// Whether the time since the responding server's last contact with the leader exceeds `limit`.
   package func isOlder(than limit: GoDuration) -> Bool {
     let (nanoseconds, overflow) = lastContactMilliseconds.multipliedReportingOverflow(by: 1_000_000)
     return overflow || nanoseconds > UInt64(clamping: limit.nanoseconds)
   }
 }
 
-/// Unchecked: it has no state, and its only subclass is immutable.
+/// Holds a reply of any type. Unchecked: this class has no state, and its only subclass is immutable.
 class ReplyBox: @unchecked Sendable {
   func holds<Value>(_ type: Value.Type) -> Bool { preconditionFailure("not overridden") }
   /// `Value` is the type of the reply, or an existential for it.

@@ -13,9 +13,10 @@ package struct QueryOptions: Sendable, Equatable {
 
   package var datacenter = ""
   package var token = ""
-  /// The namespace, or all of a partition.
+  /// The namespace to read, or `*` for all namespaces of a partition.
   package var scope: Scope
-  /// False for an outsider to the namespace, which would learn from the index of a stream when a service changes.
+  /// Whether a stream may serve the read. False for a token without permission in the namespace, because a stream's
+  /// index would reveal when a service changes.
   package var mayStream = true
   package var consistency = Consistency.leaseBased
   /// Block until the result's index exceeds this; 0 does not block.
@@ -27,9 +28,10 @@ package struct QueryOptions: Sendable, Equatable {
   package var maxStale = GoDuration.zero
   /// The freshness required of a response from the agent's cache; nil bypasses the cache.
   package var cache: CacheFreshness?
-  /// Whether a read in the default mode takes the last good answer in an outage. Stale reads always do.
+  /// Whether a read in the default consistency mode accepts the last good answer during an outage. Stale reads always
+  /// accept it.
   package var acceptsLastGood = false
-  /// Set by the agent's cache.
+  /// The reply that the caller already holds. The agent's cache sets it.
   package var held: HeldReply?
 
   package init(in scope: Scope) { self.scope = scope }

@@ -1,11 +1,12 @@
-/// Where a series of blocking queries stands that keeps a result current (wire/rpc.md, section 7.6).
+/// The position of a series of blocking queries that keeps a result current (wire/rpc.md, section 7.6).
 ///
-/// The index of a result is not enough: it stays the same when the token's permissions change. A server notices such a change
-/// while a query waits, and needs `accessIndex` to notice one that came between two queries.
+/// The index of a result is not enough: it stays the same when the token's permissions change. A server notices such a
+/// change while a query waits, and needs `accessIndex` to notice one that came between two queries.
 package struct ReadPosition: Sendable, Equatable {
   /// The index of the result; 0 if there is none yet.
   package var index: UInt64
-  /// The index of the last change to any token, policy or role when the result was filtered; 0 if the server did not say.
+  /// The index of the last change to any token, policy or role at the time when the result was filtered; 0 if the
+  /// server did not report it.
   package var accessIndex: UInt64
 
   package static let start = ReadPosition(index: 0, accessIndex: 0)

@@ -11,7 +11,7 @@ import ProconsulTelemetry
 package protocol ReadQuery: EvaluatedQuery, AuthorizedQuery, ScopedQuery, AdmittedQuery, ReusedQuery, TransportedQuery {
 }
 
-/// What each query has to say. The other concerns have defaults.
+/// The requirements that every query implements. The other query protocols have default implementations.
 package protocol QueryDefinition: Sendable {
   associatedtype Reply: Sendable
   associatedtype Request: RPCReadRequest
@@ -28,10 +28,10 @@ package protocol QueryDefinition: Sendable {
   static func reply(_ response: Response) -> Reply
 }
 
-/// What a server does around the evaluation.
+/// The hooks that a server calls before and after it evaluates a query.
 package protocol EvaluatedQuery: QueryDefinition {
-  /// Evaluates, filters and counts a read that does not block. No query implements this itself: it is a requirement so that
-  /// it is compiled for each query.
+  /// Evaluates, filters and counts a read that does not block. No query implements this itself: it is a protocol
+  /// requirement so that it is specialised for each query.
   func immediateAnswer(_ state: StateSnapshot, in scope: Scope, for reader: Reader?) throws(ServerError) -> Answer<
     Reply
   >
@@ -41,7 +41,7 @@ package protocol EvaluatedQuery: QueryDefinition {
   func refine(_ reply: Reply, in state: StateSnapshot) throws(ServerError) -> Reply
   /// Adds what only servers know, before the query is executed.
   func with(_ server: ServerContext) -> Self
-  /// An index that the caller says this cluster has reached, if the query has to know whether that is true.
+  /// An index that the caller claims this cluster has reached; nil unless the query needs to verify such a claim.
   var claimedIndex: UInt64? { get }
   /// The metric for the duration of non-blocking reads; nil if there is none.
   static var duration: MetricSample? { get }
@@ -68,19 +68,21 @@ package protocol AuthorizedQuery: QueryDefinition {
 
 /// How a read relates to namespaces and partitions.
 package protocol ScopedQuery: QueryDefinition {
-  /// Whether it is a `NamespacedQuery`. All others are refused outside the default namespace.
+  /// Whether it is a `NamespacedQuery`. Other queries are rejected outside the default namespace.
   static var isNamespaced: Bool { get }
   /// Whether it is a `PartitionedQuery`.
   static var isPartitioned: Bool { get }
-  /// Whether the partition of `state` lets another one read the result; nil for queries that exports have no effect on.
+  /// Whether the partition of `state` exports the result to `partition`; nil if exports do not affect this query.
   func isExported(to partition: String, by state: StateSnapshot) -> Bool?
-  /// The partition that asks, if the result is to be empty unless it is exported to that one, whatever the token may read.
+  /// The importing partition, if any. The result is then empty unless it is exported to that partition, regardless of
+  /// the token's permissions.
   var importer: String? { get }
-  /// The peer whose catalog it reads; "" for that of this cluster.
+  /// The peer whose catalog the query reads; "" for the local catalog.
   var peerOfCatalog: String { get }
-  /// The result for all namespaces, from those for each; nil if there is none.
+  /// Combines the results of individual namespaces into the result for all namespaces; nil if the query does not
+  /// support that.
   static func joined(_ parts: [Reply]) -> Reply?
-  /// The same query without what it reads of nodes, which a result for all namespaces has once.
+  /// The query without the part that reads nodes, so that a result for all namespaces contains each node only once.
   var withoutNodes: Self { get }
 }
 
@@ -98,9 +100,9 @@ package protocol AdmittedQuery: Sendable {
 
 /// How agents avoid repeating the work for a result.
 package protocol ReusedQuery: QueryDefinition {
-  /// The query itself if it is a `KeptQuery`, which is cheaper to ask than a cast.
+  /// The query itself if it is a `KeptQuery`. Reading this property is cheaper than a cast.
   var cacheQuestion: (any CacheQuestion)? { get }
-  /// Whether both queries have the same request. Only a `KeptQuery` can tell.
+  /// Whether both queries have the same request. Always false unless the query is a `KeptQuery`.
   func isKnownToEqual(_ other: Self) -> Bool
   /// Whether the result is expensive to encode.
   static func isLong(_ reply: Reply) -> Bool
@@ -112,7 +114,7 @@ package protocol ReusedQuery: QueryDefinition {
 
 /// What a call carries besides the query and its result.
 package protocol TransportedQuery: QueryDefinition {
-  /// Whether this is a `GRPCQuery`, which is cheaper to ask than a cast.
+  /// Whether this is a `GRPCQuery`. Reading this property is cheaper than a cast.
   static var usesGRPC: Bool { get }
   /// The result that servers report with this error message; nil for real errors.
   static func reply(error: ErrorChain) -> Reply?
@@ -171,7 +173,7 @@ package struct ServerContext: Sendable {
   package var datacenter: String
   /// The settings, services and leader tasks of the subjects.
   package var components: Components
-  /// Whether the leader's log is known not to have reached an index, which therefore comes from another cluster.
+  /// Whether an index is known to be beyond the end of the leader's log, and therefore comes from another cluster.
   package var isBeyondLog: @Sendable (_ index: UInt64) -> Bool = { _ in false }
 
   package init(datacenter: String, components: Components = Components()) {

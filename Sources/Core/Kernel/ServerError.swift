@@ -31,7 +31,7 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
   case rateLimited(elsewhere: Bool)
   /// The agent is overloaded (`Overload`); nothing was executed.
   case overloaded(elsewhere: Bool)
-  /// An operator has slowed the caller, and too many of its requests are waiting (`ThrottleEnforcer`).
+  /// An operator has throttled the caller, and too many of its requests are waiting (`ThrottleEnforcer`).
   case throttled
   /// The CA's signing rate limit is exceeded.
   case signingLimit

@@ -25,17 +25,17 @@ package protocol WriteRequest: Sendable {
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply>
   /// In a secondary datacenter, whether the primary executes it.
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool
-  /// If there is one and its epoch is stale, the command is not logged, and its result is a `StaleEpoch`.
+  /// The write's fence, if any. If its epoch is stale, the command is not logged, and the result is a `StaleEpoch`.
   var fence: WriteFence? { get }
   /// Whether `prepare` has to see the result of every earlier write for which this is true.
   var waitsForItsTurn: Bool { get }
 
-  /// Whether it is a `NamespacedWrite`. All others are refused outside the default namespace.
+  /// Whether it is a `NamespacedWrite`. Other writes are rejected outside the default namespace.
   static var isNamespaced: Bool { get }
   /// Whether it is a `PartitionedWrite`.
   static var isPartitioned: Bool { get }
 
-  /// Whether a token may send it to a namespace in which it has no permission at all.
+  /// Whether a token may send this write to a namespace in which it has no permission at all.
   static var isOpenToOutsiders: Bool { get }
 
   /// Whether this is a `GRPCWrite`, which is cheaper to ask than a cast.
@@ -83,7 +83,7 @@ extension PreparedWrite {
 
 /// What a write can use while the leader prepares it.
 package struct WriteContext: Sendable {
-  /// As seen from the namespace of the request.
+  /// The state as seen from the namespace of the request.
   package var state: StateSnapshot
   package var datacenter: String
   /// The store's clock, in monotonic nanoseconds.
@@ -102,7 +102,7 @@ package struct WriteContext: Sendable {
   package var hasMesh = true
   /// Whether namespaces are enabled.
   package var hasTenancy = false
-  /// For a write that can do without a feature.
+  /// Whether all servers support a feature. Used by writes that can work without the feature.
   package var allServersKnow: @Sendable (LogFeature) -> Bool = { _ in true }
   /// Returns the latest state, for example after the command was applied.
   package var current: @Sendable () -> StateSnapshot = { StateSnapshot() }
@@ -113,7 +113,7 @@ package struct WriteContext: Sendable {
     self.components = components
   }
 
-  /// The same for another namespace.
+  /// The context for another namespace.
   package func `in`(_ scope: Scope) -> WriteContext {
     var context = self
     context.state = state.in(scope)

@@ -7,12 +7,12 @@ package import Model
 /// the effects of a change (`Preview`), and the names that proxies use (`MeshNames`). Pure functions over the records
 /// of `Model`. This module does not know the state store, requests, sockets or clocks.
 
-/// The config entries of one namespace, and those that hold in all.
+/// The config entries of one namespace, and the entries that apply to all namespaces.
 package protocol ConfigEntrySource {
   var scope: Scope { get }
-  /// All namespaces of its partition.
+  /// All namespaces of the source's partition.
   var scopes: [Scope] { get }
-  /// Those of all partitions.
+  /// All namespaces of all partitions.
   var allScopes: [Scope] { get }
 
   /// The entries of another namespace.

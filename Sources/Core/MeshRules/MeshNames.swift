@@ -23,8 +23,8 @@ package struct MeshNames: Sendable {
     return serverName(service, subset: "destination." + label, datacenter: datacenter)
   }
 
-  /// The common suffix of a datacenter's SNIs, by which mesh gateways route: `dc1.internal.<trust domain>`.
-  /// In another partition than the default, it is `PARTITION.dc1.internal-v1.<trust domain>`.
+  /// The common suffix of a datacenter's SNIs, by which mesh gateways route: `dc1.internal.<trust domain>`. In a
+  /// partition other than the default, it is `PARTITION.dc1.internal-v1.<trust domain>`.
   package func serverNameSuffix(datacenter: String, partition: String = Scope.defaultName) -> String {
     partition == Scope.defaultName
       ? "\(datacenter).internal.\(trustDomain)" : "\(partition).\(datacenter).internal-v1.\(trustDomain)"

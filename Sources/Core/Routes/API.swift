@@ -38,10 +38,10 @@ package final class API: Sendable {
   /// Nil admits everything.
   package let overload: Overload?
   package let ledger: RequestLedger
-  /// Both are nil on a client agent.
+  /// `throttles` and `callers` are nil on a client agent.
   package let throttles: ThrottleEnforcer?
   package let callers: CallerSamples?
-  /// Nil without ACLs.
+  /// Collects token usage; nil without ACLs.
   package let usage: UsageJournal?
 
   package init(

@@ -4,14 +4,14 @@ import ProconsulSystem
 import Synchronization
 import SystemPackage
 
-/// Archives in a folder of this machine.
+/// Snapshot archives in a local directory.
 package final class ArchiveFolder: Sendable {
   private struct DifferentCopy: Error, CustomStringConvertible {
     var description: String { "the copy differs from the original file" }
   }
 
   package let folder: String
-  /// Each is read once.
+  /// The archives that have passed verification, so that each is read only once.
   private let verified = Mutex<Set<StoredArchive>>([])
 
   package init(_ folder: String) { self.folder = folder }
@@ -62,7 +62,7 @@ package final class ArchiveFolder: Sendable {
   }
 
   package func isWhole(_ archive: StoredArchive) -> Bool {
-    // Without the key there is no way to tell. It was verified before it got its name.
+    // An encrypted archive cannot be verified without the key. It was verified before it got its final name.
     if archive.id.isEncrypted { return archive.size > 0 }
     if verified.withLock({ $0.contains(archive) }) { return true }
     guard (try? Self.verify(place(of: archive.id))) != nil else { return false }

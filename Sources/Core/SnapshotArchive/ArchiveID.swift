@@ -2,7 +2,7 @@ package import Model
 
 /// Names an archive by the time at which it was taken.
 package struct ArchiveID: Sendable, Hashable, Comparable {
-  /// Since 1970.
+  /// The time of the snapshot, in nanoseconds since 1970.
   package var nanoseconds: Int64
   package var isEncrypted = false
 
@@ -18,8 +18,10 @@ package struct ArchiveID: Sendable, Hashable, Comparable {
 }
 
 extension ArchiveID {
-  /// Nil for any other file, which is never touched. The number has 19 digits from 2001 on; the dates, seconds and counters by
-  /// which people and scripts name their backups have fewer.
+  /// Parses the file name of an archive. Returns nil for any other file, which is then never touched.
+  ///
+  /// The number must have 19 digits, as all timestamps since September 2001 do. The dates, seconds and counters in the
+  /// names of manual or scripted backups have fewer.
   package init?(fileName: some StringProtocol) {
     guard let number = Int64(fileName.dropFirst("consul-".count).prefix { $0 != "." }),
       number >= 1_000_000_000_000_000_000
@@ -29,10 +31,10 @@ extension ArchiveID {
   }
 }
 
-/// What has the name of an archive in a store.
+/// A file or object in a store that is named like an archive.
 package struct StoredArchive: Sendable, Hashable {
   package var id: ArchiveID
-  /// In bytes.
+  /// The size in bytes.
   package var size: Int64
 
   package init(id: ArchiveID, size: Int64) {
@@ -41,12 +43,13 @@ package struct StoredArchive: Sendable, Hashable {
   }
 }
 
-/// Sorts the archives of a store, from the newest on, until enough good ones are found.
+/// Decides which archives of a store to keep. It examines them from the newest to the oldest, until it has found enough
+/// intact ones.
 package struct ArchiveRetention: Equatable {
   package private(set) var kept: [ArchiveID] = []
-  /// Older than all that are kept.
+  /// The archives to delete, which are older than all kept ones.
   package private(set) var surplus: [ArchiveID] = []
-  /// These two kinds take no place among those that are kept, and are not deleted.
+  /// Archives that are dated in the future, or damaged, do not count as kept, and are not deleted.
   package private(set) var future: [ArchiveID] = []
   package private(set) var damaged: [ArchiveID] = []
 

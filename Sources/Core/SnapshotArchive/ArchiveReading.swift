@@ -13,8 +13,8 @@ package struct ArchiveReading {
 
   /// - Parameters:
   ///   - decryptor: nil without a key.
-  ///   - archive: gets the archive as servers take it.
-  ///   - state: gets the state in the archive.
+  ///   - archive: receives the decrypted archive, in the form that servers accept.
+  ///   - state: receives the state in the archive.
   package init(
     _ decryptor: AgeDecryptor?, archive: @escaping ([UInt8]) throws -> Void = { _ in },
     state: @escaping (UnsafeRawBufferPointer) throws -> Void

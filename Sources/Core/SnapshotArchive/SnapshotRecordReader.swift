@@ -25,7 +25,7 @@ package struct SnapshotRecordReader {
 
   package init() {}
 
-  /// For the records of a namespace, which have no header.
+  /// A reader for the records of a namespace, which have no header.
   package static var withoutHeader: Self {
     var reader = Self()
     reader.hasHeader = true

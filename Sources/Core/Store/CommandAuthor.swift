@@ -1,8 +1,8 @@
 /// On whose behalf a command changes the state, and why.
 package struct CommandAuthor: Sendable, Equatable {
-  /// "" for an ordinary write.
+  /// The raw value of a `ChangeCause`; "" for an ordinary write.
   package var cause = ""
-  /// Of the request's token; "" without ACLs, and for what the leader does by itself.
+  /// The accessor ID of the request's token; "" without ACLs, and for the leader's own commands.
   package var accessorID = ""
 
   package init() {}

@@ -55,7 +55,7 @@ struct Shrinkage: Sendable {
 
   /// The maximum number of rows since memory was last returned.
   private var peak = 0
-  /// The number at the last call.
+  /// The number of rows at the last call.
   private(set) var rows = 0
 
   /// - Parameter rows: the current number of rows.

@@ -54,7 +54,7 @@ package struct StateSnapshot: Sendable {
   /// The namespace whose tables lookups read.
   package var scope: Scope { version.tables.scope }
 
-  /// The same version as seen from another namespace. One that does not exist is empty.
+  /// The same version as seen from another namespace. A namespace that does not exist appears empty.
   package func `in`(_ scope: Scope) -> StateSnapshot {
     scope == self.scope
       ? self : StateSnapshot(tables: tables.in(scope), appliedIndex: appliedIndex, generation: generation)

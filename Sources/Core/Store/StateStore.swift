@@ -14,7 +14,7 @@ package final class StateStore: Sendable {
   private let writer = Mutex(Shrinkage())
   private let published: Mutex<StateSnapshot>
   private let hub: WatchHub
-  /// Monotonic nanoseconds, for values in the state that are not replicated.
+  /// Returns monotonic nanoseconds, for values in the state that are not replicated.
   package let clock: @Sendable () -> UInt64
 
   package init(now: @escaping @Sendable () -> UInt64 = MonotonicClock.now) {

@@ -19,7 +19,7 @@ package struct StateTransaction: ~Copyable {
   package let clock: @Sendable () -> UInt64
   /// A row whose dependent indexes the command at `index` has bumped already, so that operations need not repeat that.
   package var lastBump: (key: Key, index: UInt64)?
-  /// The namespaces besides the default in which the current command has run.
+  /// The namespaces other than the default in which the current command has run.
   package private(set) var enteredScopes: Set<Scope> = []
   private var appliedIndex: UInt64
   private let generation: UInt64
@@ -100,7 +100,7 @@ package struct StateTransaction: ~Copyable {
     if !target.isDefault { enteredScopes.insert(scope) }
   }
 
-  /// Gives a new namespace its empty tables.
+  /// Creates the empty tables of a new namespace.
   package mutating func addTables(for scope: Scope, createIndex: UInt64) {
     assert(!tables.contains(scope), "a namespace is created once")
     assert(self.scope.isDefault, "the tables of a partition may be in use")

@@ -3,11 +3,11 @@ package import ProconsulRaft
 package import ProconsulTelemetry
 import Synchronization
 
-/// Data that a subject keeps in a file beside the snapshots. Servers can do without it.
+/// Data that a subject keeps in a file next to the snapshots. Servers can run without it.
 package struct SnapshotAttachment: Sendable {
-  /// In the folder `raft` of the data directory.
+  /// The name of the file in the `raft` subdirectory of the data directory.
   let fileName: String
-  /// What it holds, for messages.
+  /// A description of the contents, for log messages.
   let content: String
   let failures: MetricCounter
 
@@ -18,7 +18,7 @@ package struct SnapshotAttachment: Sendable {
   }
 }
 
-/// The file of a `SnapshotAttachment`. No failure here fails anything else: it is logged, and the file counts as absent.
+/// The file of a `SnapshotAttachment`. Failures never propagate: they are logged, and the file counts as absent.
 package final class AttachmentFile: Sendable {
   private let attachment: SnapshotAttachment
   private let disk: any Disk
@@ -56,10 +56,11 @@ package final class AttachmentFile: Sendable {
 
   package typealias Content = (_ append: ([UInt8]) throws -> Void) throws -> Void
 
-  /// Stores this server's own data, unless the file reaches further: the leader's may wait there for its snapshot to be restored.
+  /// Stores this server's own data, unless the file already reaches a later index. Such a file came from the leader,
+  /// and may be waiting for its snapshot to be restored.
   ///
   /// - Parameters:
-  ///   - index: the data is complete up to this index of the log.
+  ///   - index: the log index up to which the data is complete.
   ///   - content: called under the lock.
   package func update(through index: UInt64, _ content: Content) {
     lastIndex.withLock { lastIndex in
@@ -72,7 +73,7 @@ package final class AttachmentFile: Sendable {
     lastIndex.withLock { $0 = store(content) ? index : 0 }
   }
 
-  /// - Returns: false if there is no file now.
+  /// - Returns: false if the write failed, in which case no file remains.
   private func store(_ content: Content) -> Bool {
     do {
       let file = try disk.open(newPath, .create)
@@ -88,7 +89,7 @@ package final class AttachmentFile: Sendable {
       return true
     } catch {
       report("cannot store \(attachment.content), so a restart would lose it", error)
-      // That frees their space for the log, and the old file may hold what was to be erased.
+      // Removing both files frees space for the log, and the old file may hold data that was meant to be erased.
       for path in [newPath, path] { try? disk.remove(path) }
       return false
     }
@@ -99,7 +100,7 @@ package final class AttachmentFile: Sendable {
     logger.error(message, metadata: ["error": "\(error)"])
   }
 
-  /// For sending it to another server; nil if there is none. It does not wait for a replacement in progress.
+  /// Opens the file to send it to another server; nil if there is none. Does not wait for a replacement in progress.
   package func open() -> (any DiskFile)? { try? disk.open(path, .read) }
 
   package var exists: Bool { (try? disk.exists(path)) ?? false }

@@ -6,9 +6,9 @@ package import ProconsulTelemetry
 
 /// Work that every server does, whether it leads or not. It may keep values in the state that are not replicated.
 package protocol ServerTask: Sendable {
-  /// Starts its timers.
+  /// Starts the task's timers.
   func start(on loop: any EventLoop)
-  /// Returns once it writes nothing any more.
+  /// Stops the task, and returns once it has finished all writes.
   func stop()
   /// The configuration was reloaded. It is never called during a restore.
   func reload(_ settings: Components)
@@ -16,7 +16,7 @@ package protocol ServerTask: Sendable {
   func applied(through index: UInt64)
   /// A snapshot's content was written. Called on the thread that wrote it, which it may block.
   func snapshotWritten()
-  /// Adds what snapshots do not contain to the tables that are about to become the state. It may block.
+  /// Adds the values that snapshots do not contain to the tables that are about to become the state. It may block.
   func restore(into tables: inout Tables, snapshotIndex: UInt64)
   func recordMetrics(in registry: MetricsRegistry)
 }
@@ -29,9 +29,9 @@ package struct ServerTaskContext: Sendable {
   /// The file of `Subject.snapshotAttachment`; nil on a server without a data directory.
   package let attachment: AttachmentFile?
 
-  /// Such a file that is not sent to other servers; nil likewise.
+  /// Creates an attachment file that is not sent to other servers; returns nil on a server without a data directory.
   package let localFile: @Sendable (SnapshotAttachment) -> AttachmentFile?
-  /// What the server enforces.
+  /// The throttles that the server enforces.
   package let throttles: ThrottleEnforcer
   package let logger: Logger
 

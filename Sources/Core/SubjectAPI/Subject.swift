@@ -4,37 +4,39 @@ package import ProconsulStore
 
 /// Lists what one subject contributes to a server, to the HTTP API and to the configuration.
 ///
-/// A subject is one folder below `Sources/Subjects`. docs/internals/how-to-add.md walks through a new one.
+/// A subject is one directory below `Sources/Subjects`. docs/internals/how-to-add.md walks through a new one.
 package protocol Subject: SendableMetatype {
-  /// Its log commands.
+  /// The subject's log commands.
   static var commands: [any LogCommand.Type] { get }
-  /// How its tables are written to snapshots, and restored.
+  /// How the subject's tables are written to snapshots and restored.
   static var snapshotSections: [SnapshotSection] { get }
-  /// The file that it keeps beside the snapshots and that a leader sends along with them, if any.
+  /// The file that the subject keeps next to the snapshots, if any. A leader sends it along with each snapshot.
   static var snapshotAttachment: SnapshotAttachment? { get }
-  /// Snapshot records of the present state that outlast an operator's restore. They follow those of the archive.
+  /// The snapshot records of the current state that survive an operator's restore. They are appended to the records of
+  /// the archive.
   static func recordsOutlastingRestore(in state: StateSnapshot) -> [UInt8]
-  /// Its RPC methods that read.
+  /// The subject's RPC methods that read.
   static var queries: [any ReadQuery.Type] { get }
-  /// Its RPC methods that write.
+  /// The subject's RPC methods that write.
   static var writes: [any WriteRequest.Type] { get }
   static var endpoints: [Endpoint] { get }
-  /// Its block in the agent's configuration, if any.
+  /// The subject's block in the agent's configuration, if any.
   static var settings: (any SubjectSettings.Type)? { get }
   /// Called once for each server, before it restores its state.
   static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask]
   /// Called once for each server, before it can lead.
   static func addLeaderTasks(to leader: inout LeaderContext)
 
-  /// The same for the tasks that each namespace has to itself. Those of a partition run in its default namespace.
-  /// Called for the default, and for another whenever a leader meets it.
+  /// Adds the leader tasks of one namespace. The tasks of a partition run in its default namespace. Called for the
+  /// default namespace, and for any other namespace when a leader encounters it.
   static func addNamespaceTasks(to leader: inout LeaderContext)
 
-  /// Removes the traces that a namespace has in the tables of the datacenter, before its own tables are dropped.
+  /// Removes a namespace's data from the datacenter-wide tables, before the namespace's own tables are dropped.
   ///
   /// - Parameters:
-  ///   - transaction: is in that namespace.
-  ///   - limit: how many things it may still remove. The subject is done if some of that is left.
+  ///   - transaction: a transaction in that namespace.
+  ///   - limit: how many more items may be removed. The subject has finished if the limit is still above zero
+  ///     afterwards.
   static func vacate(_ transaction: inout StateTransaction, limit: inout Int)
 }
 

@@ -3,7 +3,7 @@ package import ProconsulKernel
 
 /// A subject's options. The agent accepts, documents and validates them like its own, and a reload applies all of them.
 package protocol SubjectSettings: Sendable {
-  /// Of their section in the reference.
+  /// The title of the options' section in the reference page.
   static var title: String { get }
   static var options: [SubjectOption] { get }
   /// Reports invalid values to the reader. The agent then refuses the configuration.
@@ -21,11 +21,11 @@ package struct SubjectOption: Sendable {
     case blocks([SubjectOption])
   }
 
-  /// In a configuration file, with blocks separated by dots.
+  /// The option's path in a configuration file, with blocks separated by dots.
   package let path: String
   package let kind: Kind
   package let defaultValue: Dynamic?
-  /// For operators, in one or two sentences.
+  /// The description for operators, in one or two sentences.
   package let meaning: String
 
   package init(_ path: String, _ kind: Kind, default defaultValue: Dynamic? = nil, _ meaning: String) {
@@ -36,7 +36,7 @@ package struct SubjectOption: Sendable {
   }
 }
 
-/// The values of options from all sources, with the defaults. Each has the type of its option.
+/// The option values, merged from all sources and the defaults. Each value has the type of its option.
 package protocol OptionReader {
   func bool(_ path: String) -> Bool
   func int(_ path: String) -> Int

@@ -11,7 +11,8 @@ public struct ACLAuthMethod: Record {
   /// Names the tokens of logins, such as `${auth_method_name}-${value.user}`; "" leaves them without a name.
   public var tokenNameFormat = ""
   public var config = DynamicMap()
-  /// The first that matches a login chooses the namespace of its token. Only methods of the default namespace have any.
+  /// The first rule that matches a login chooses the namespace of its token. Only auth methods in the default namespace
+  /// have such rules.
   public var namespaceRules: [ACLNamespaceRule] = []
   public var scope = Scope.default
   public var createIndex: UInt64 = 0
@@ -39,7 +40,7 @@ public struct ACLAuthMethod: Record {
 public struct ACLNamespaceRule: Record {
   /// A filter expression over the identity's attributes; "" matches every login.
   public var selector = ""
-  /// May contain `${…}`.
+  /// The namespace of the token. May contain `${…}`.
   public var bindNamespace = ""
 
   public init() {}

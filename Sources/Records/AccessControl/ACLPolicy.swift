@@ -12,11 +12,14 @@ public struct ACLPolicy: Record {
   public var datacenters: [String] = []
   /// The version of the rule syntax. Only older releases use a value other than 0; see `translateRules`.
   public var syntax = 0
-  /// Whether the `namespace` blocks in its rules count. They do not in a policy that was stored before namespaces were enabled.
+  /// Whether the `namespace` blocks in the rules take effect. False for a policy that was stored before namespaces were
+  /// enabled.
   package var appliesNamespaceBlocks = false
-  /// The same for its `_glob` rules, which earlier releases stored as unknown words.
+  /// Whether the `_glob` rules take effect. False for a policy from an earlier release, which stored them as unknown
+  /// keywords.
   package var appliesGlobs = false
-  /// Whether it is a template: `{{.Name}}` in its rules is replaced for each token or role that has it as a templated policy.
+  /// Whether the policy is a template. `{{.Name}}` in its rules is then substituted for each token or role that links
+  /// to it as a templated policy.
   public var isTemplate = false
   public var hash = Bytes()
   public var scope = Scope.default

@@ -22,16 +22,17 @@ public struct ACLToken: Record {
   public var local = false
   /// The auth method that created it; "" if an operator did.
   public var authMethod = ""
-  /// The namespace of that method, if it is not the token's own.
+  /// The namespace of the auth method, if it differs from the token's namespace.
   public var authMethodNamespace = ""
   /// Nil if the token never expires.
   public var expirationTime: Timestamp?
   /// The requested lifetime. Only set in requests; servers convert it to `expirationTime`.
   public var expirationTTL = GoDuration.zero
   public var createTime = Timestamp()
-  /// A disabled token is refused like an unknown one. Nil in an update leaves that as it is. False is never stored.
+  /// A disabled token is rejected like an unknown one. In an update, nil keeps the current setting. False is never
+  /// stored.
   public var disabled: Bool?
-  /// Set while agents record the permissions that it uses. Updates do not change it.
+  /// Set while agents record the permissions that the token uses. Updates do not change it.
   public var recording: ACLTokenRecording?
   /// Embedded rules, which only tokens of older releases have; see `replaceOwnRules`.
   public var ownRules = ""
@@ -42,7 +43,7 @@ public struct ACLToken: Record {
 
   public init() {}
 
-  /// Whether it is refused although it exists.
+  /// Whether the token is rejected although it exists.
   public var isDisabled: Bool { disabled == true }
 
   /// Whether the token has expired at `now`.
@@ -90,7 +91,7 @@ public struct ACLToken: Record {
 
 /// A recording of the permissions that a token uses.
 public struct ACLTokenRecording: Record {
-  /// It also tells the recordings of one token apart.
+  /// When the recording started. This also distinguishes the recordings of one token.
   public var since = Timestamp()
 
   public init() {}

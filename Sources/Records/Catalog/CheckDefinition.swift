@@ -16,7 +16,8 @@ public struct CheckType: Record {
   public var proxyHTTP = ""
   public var proxyGRPC = ""
   public var outputMaxSize = 0
-  /// Always empty. Libraries send `ServiceID` inside a service too, where the check belongs to that service whatever it says.
+  /// Always empty. Client libraries also send `ServiceID` in a check that is nested in a service, but such a check
+  /// always belongs to that service.
   private var ignoredServiceID = ""
 
   public init() {}
@@ -69,7 +70,7 @@ public struct CheckDefinition: Record {
   public var id = ""
   public var serviceID = ""
   public var token = ""
-  /// That of its service.
+  /// The namespace of the check's service.
   public var scope = Scope.default
   /// The remaining fields. Its own id is ignored.
   public var type = CheckType()

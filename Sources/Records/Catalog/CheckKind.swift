@@ -42,7 +42,7 @@ public struct CheckOptions: Record {
   public var disableRedirects = false
   /// The status codes with which an HTTP check passes; empty for 2xx, with a warning for 429.
   public var expectedStatus: [Int] = []
-  /// What the body has to contain besides.
+  /// Text that the response body must also contain.
   public var expectedText = ""
   public var tcp = ""
   public var tcpUseTLS = false
@@ -95,7 +95,7 @@ public struct CheckOptions: Record {
 }
 
 extension CheckOptions {
-  /// In bytes. It is searched for in a body of any length, piece by piece.
+  /// The maximum length of `expectedText` in bytes. The body can have any length, and is searched piece by piece.
   package static let expectedTextMax = 1024
 
   package var hasExpectations: Bool { !expectedStatus.isEmpty || !expectedText.isEmpty }

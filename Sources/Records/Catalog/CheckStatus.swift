@@ -21,7 +21,8 @@ public enum CheckID {
   public static let nodeMaintenance = "_node_maintenance"
   public static let serviceMaintenancePrefix = "_service_maintenance:"
 
-  /// The check of central maintenance of an instance, or of the node for "". Clients recognise maintenance by its prefix.
+  /// The ID of the central maintenance check for an instance, or for the node if `serviceID` is "". Clients recognise
+  /// maintenance by the ID's prefix.
   public static func centralMaintenance(of serviceID: String) -> String {
     serviceMaintenancePrefix + (serviceID.isEmpty ? "_central" : "_central:" + serviceID)
   }
@@ -41,12 +42,13 @@ extension HealthCheck {
   /// The output of an imported check whose instance is in maintenance.
   package static let maintenanceAtPeer = "The instance is in maintenance at the peer."
 
-  /// Peers send maintenance as a status, and leaders of Consul and of Proconsul 0.3 store it as such.
+  /// Whether an imported check reports maintenance. Peers send maintenance as a status, and leaders that run Consul or
+  /// Proconsul 0.3 store that status unchanged.
   package var isMaintenanceAtPeer: Bool {
     status == CheckStatus.maintenance.rawValue || (!peerName.isEmpty && output == Self.maintenanceAtPeer)
   }
 
-  /// Whether the servers maintain it, and not the node's agent.
+  /// Whether the servers maintain the check, rather than the node's agent.
   package var belongsToServers: Bool { checkID == CheckID.serfHealth || isCentralMaintenance }
 
   package var isCentralMaintenance: Bool { checkID.isSameName(as: CheckID.centralMaintenance(of: serviceID)) }

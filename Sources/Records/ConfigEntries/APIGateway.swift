@@ -103,9 +103,9 @@ public struct GatewayJWTRequirement: Record {
 public struct ResourceReference: Record, Hashable {
   public var kind = ""
   public var name = ""
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   public var namespace = ""
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   public var partition = ""
   public var sectionName = ""
 

@@ -58,10 +58,10 @@ public struct ConfigEntryFields: Sendable, Equatable {
   public var kind = ""
   public var name = ""
   public var meta = StringMap()
-  /// The namespace is `*` for the intentions whose destination is any service of any namespace.
+  /// The entry's namespace. It is `*` for the intentions whose destination is any service in any namespace.
   public var scope = Scope.default
-  /// Whether the entry refers to another namespace or partition. Without namespaces, the `Namespace` of a route or a split is stored and
-  /// ignored, and it does not come to life with them.
+  /// Whether the entry refers to another namespace or partition. While namespaces are disabled, the `Namespace` of a
+  /// route or a split is stored but ignored, and enabling namespaces later does not activate it.
   package var namesNamespaces = false
   /// The hash of the content.
   public var hash: UInt64 = 0
@@ -207,7 +207,7 @@ extension ConfigEntry {
 
 // MARK: As a field of another record
 
-/// In MessagePack, such a field is a list of the kind and the entry's fields.
+/// In MessagePack, a config entry field is a list of two elements: the kind and the entry's fields.
 extension ConfigEntry: FieldValue {
   public var isEmptyValue: Bool { false }
   public var selected: Selected { .record(record) }

@@ -42,7 +42,7 @@ package struct ConfigEntryTraits: Sendable {
   package var hashesKind = true
   /// Whether each datacenter's servers derive the entries from others. Users cannot write them, and they are not replicated.
   package var isServerManaged = false
-  /// Whether each namespace has its own entries. If not, those of the default namespace hold in all.
+  /// Whether each namespace has its own entries. If not, the entries of the default namespace apply to all namespaces.
   package var isNamespaced = true
 }
 
@@ -52,7 +52,8 @@ package protocol StatusRecord: ConfigEntryRecord {
 }
 
 extension ConfigEntry {
-  /// The other services that a writer needs read permission on, sorted. For those of other partitions, their exports decide.
+  /// The other services that a writer needs read permission on, sorted. Services in other partitions are left out,
+  /// because their partitions' exports control access.
   package var referencedServices: [ServiceName] {
     let names = (record as? any ConfigEntryDefinition)?.referencedServices ?? []
     return Set(names).subtracting([record.service]).filter { $0.scope.isInSamePartition(as: scope) }.sorted {

@@ -4,8 +4,8 @@ public struct ExportedServices: ConfigEntryRecord {
 
   public var common = ConfigEntryFields(kind)
   public var services: [ExportedService] = []
-  /// Whether peers get services of other namespaces than the default. Entries from before release 0.4.1 lack it, so that an upgrade
-  /// exports nothing new.
+  /// Whether services outside the default namespace are exported to peers. False in entries written before release
+  /// 0.4.1, so that an upgrade exports nothing new.
   package var exportsNamespacesToPeers = false
 
   public init() {}

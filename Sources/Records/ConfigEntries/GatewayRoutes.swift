@@ -199,9 +199,9 @@ public struct TimeoutFilter: Record {
 /// A weighted backend of a rule.
 public struct HTTPService: Record {
   public var name = ""
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   public var namespace = ""
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   public var partition = ""
   /// A service with 0 gets no requests, unless all services of the rule have 0.
   public var weight = 1
@@ -256,9 +256,9 @@ extension TCPRoute: ConfigEntryDefinition, StatusRecord {
 /// The service that a route leads to.
 public struct TCPService: Record {
   public var name = ""
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   public var namespace = ""
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   public var partition = ""
   /// They take precedence over the gateway's `defaults`.
   public var limits: UpstreamLimits?

@@ -78,9 +78,9 @@ public struct IngressListener: Record {
 public struct IngressService: Record {
   /// `*` is every service with the protocol of the listener.
   public var name = ""
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   public var namespace = ""
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   public var partition = ""
   public var hosts: [String] = []
   public var tls: GatewayServiceTLSConfig?

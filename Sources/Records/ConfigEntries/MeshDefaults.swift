@@ -6,7 +6,7 @@ public struct MeshDefaults: ConfigEntryRecord {
   public var transparentProxy = TransparentProxyMeshConfig()
   public var allowEnablingPermissiveMutualTLS = false
   public var validateClusters = false
-  /// Whether proxies report the calls that only a default intention policy of allow lets pass.
+  /// Whether proxies report the calls that pass only because the default intention policy is allow.
   public var auditsDefaultDeny = false
   public var tls: MeshTLSConfig?
   public var http: MeshHTTPConfig?

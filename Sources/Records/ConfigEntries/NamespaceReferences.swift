@@ -3,9 +3,9 @@ import Basics
 /// A part of a config entry that names a service or another entry, which may be in another namespace.
 package protocol NamespaceReference {
   var name: String { get }
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   var namespace: String { get }
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   var partition: String { get }
 }
 
@@ -28,14 +28,15 @@ extension ConfigEntryRecord {
   /// The entry's own name and namespace.
   package var service: ServiceName { ServiceName(name, in: scope) }
 
-  /// What a router, splitter or resolver leads to. "" stands for its own name, namespace and partition.
+  /// The service that a router, splitter or resolver refers to. "" stands for the entry's own name, namespace or
+  /// partition.
   package func service(_ name: String, in namespace: String, _ partition: String) -> ServiceName {
     ServiceName(
       name.isEmpty ? self.name : name,
       in: common.namesNamespaces ? scope.changed(namespace: namespace, partition: partition) : scope)
   }
 
-  /// The name under which it is stored.
+  /// The name under which the entry is stored.
   package var key: String { scope.isAllNamespaces ? ServiceIntentions.keyOfAllNamespaces : name }
 }
 
@@ -45,14 +46,14 @@ extension ServiceIntentions {
 }
 
 extension ConfigEntryKind {
-  /// Whether the entry with this key holds in all namespaces of its partition.
+  /// Whether the entry with this key applies to all namespaces of its partition.
   package func isShared(_ key: String) -> Bool {
     !traits.isNamespaced || (self == .serviceIntentions && key == ServiceIntentions.keyOfAllNamespaces)
   }
 }
 
 extension ConfigEntry {
-  /// The namespaces that it names, besides its own.
+  /// The namespaces that the entry refers to, other than its own.
   package var otherScopes: Set<Scope> {
     guard var referring = record as? any RefersToNamespaces else { return [] }
     var found: Set<Scope> = []
@@ -60,7 +61,8 @@ extension ConfigEntry {
     return found.subtracting([scope])
   }
 
-  /// The entry as a namespace stores it. One of the default that names no other is the same as without namespaces.
+  /// The entry in the form in which a namespace stores it. An entry in the default namespace that refers to no other
+  /// namespace is stored exactly as without namespaces.
   package func placed(in scope: Scope) -> ConfigEntry {
     var entry = changingNamespaces { namespace, partition in
       let named = scope.changed(namespace: namespace, partition: partition)
@@ -77,12 +79,12 @@ extension ConfigEntry {
     return entry
   }
 
-  /// The entry as an agent with namespaces shows it.
+  /// The entry with explicit namespaces in its references, as an agent with namespaces returns it.
   package var spellingNamespaces: ConfigEntry {
     changingNamespaces { namespace, _ in if namespace.isEmpty { namespace = scope.namespace } }
   }
 
-  /// Such entries are kept as they were written.
+  /// Whether the entry is a router, splitter or resolver. Their references are stored as written.
   private var leadsToServices: Bool { [.serviceRouter, .serviceSplitter, .serviceResolver].contains(kind) }
 
   private func changingNamespaces(_ change: (inout String, inout String) -> Void) -> ConfigEntry {

@@ -7,7 +7,7 @@ public struct SamenessGroup: ConfigEntryRecord {
   public var defaultForFailover = false
   /// Whether the group's own partition is its first member.
   public var includeLocal = false
-  /// In the order of preference.
+  /// The members in order of preference.
   public var members: [SamenessGroupMember] = []
 
   public init() {}

@@ -78,9 +78,9 @@ public struct UpstreamConfiguration: Record {
 public struct UpstreamConfig: Record {
   /// The service; "" in the defaults.
   public var name = ""
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   public var namespace = ""
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   public var partition = ""
   public var peer = ""
   public var envoyListenerJSON = ""

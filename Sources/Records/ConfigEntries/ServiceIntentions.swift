@@ -27,13 +27,14 @@ extension ServiceIntentions: ConfigEntryDefinition {
 public struct SourceIntention: Record {
   /// The service; `*` is any.
   public var name = ""
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   public var namespace = ""
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   public var partition = ""
   /// `allow` or `deny`; "" where there are permissions.
   public var action = ""
-  /// Whether a denial is in audit mode: proxies report the calls that this intention allows, as those that the denial would cut.
+  /// Whether a denial is in audit mode: the intention still allows the calls, and proxies report them as calls that the
+  /// denial would block.
   public var auditsDenial = false
   public var permissions: [IntentionPermission] = []
   /// Higher for more specific sources and destinations. Intentions are evaluated in descending order.

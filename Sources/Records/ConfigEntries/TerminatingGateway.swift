@@ -25,9 +25,9 @@ extension TerminatingGateway: ConfigEntryDefinition {
 public struct LinkedService: Record {
   /// `*` is every service that is not in the mesh.
   public var name = ""
-  /// "" is the namespace of the entry.
+  /// The referenced namespace; "" for the namespace of the entry.
   public var namespace = ""
-  /// "" is the partition of the entry.
+  /// The referenced partition; "" for the partition of the entry.
   public var partition = ""
   public var caFile = ""
   public var certFile = ""

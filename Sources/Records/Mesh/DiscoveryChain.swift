@@ -21,7 +21,8 @@ public struct CompiledDiscoveryChain: Record {
   public var manualVirtualIPs = DiscoveryVirtualIPs()
   /// The virtual IPs of the service's named ports, by name in lower case.
   public var portVirtualIPs: [String: [String]] = [:]
-  /// Whether anything in it is outside the default namespace. Agents without namespaces would look for it in the default.
+  /// Whether the chain involves anything outside the default namespace. Agents without namespace support would look for
+  /// those services in the default namespace.
   package var namesNamespaces = false
 
   public init() {}

@@ -29,7 +29,7 @@ public struct Intention: Record {
   public var hash = Bytes()
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
-  /// Whether the namespaces and partitions count. Programs without namespaces ignore them.
+  /// Whether the namespace and partition fields take effect. Software without namespace support ignores them.
   package var namesNamespaces = false
 
   public init() {}

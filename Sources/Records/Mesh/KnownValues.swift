@@ -43,12 +43,12 @@ extension Upstream {
 
   /// - Parameters:
   ///   - own: the namespace of the proxy.
-  ///   - hasTenancy: if not, `destinationNamespace` and `destinationPartition` are ignored.
+  ///   - hasTenancy: if false, `destinationNamespace` and `destinationPartition` are ignored.
   package func destination(from own: Scope, hasTenancy: Bool = true) -> ServiceName {
-    // The settings for all other upstreams are for those of all namespaces.
+    // The wildcard upstream applies to the upstreams of all namespaces.
     if destinationName == "*" { return ServiceName(destinationName) }
     guard hasTenancy else { return ServiceName(destinationName, in: own) }
-    // What is imported from a peer is in the partition of the peering.
+    // Services imported from a peer are in the partition of the peering.
     let partition = destinationPeer.isEmpty ? destinationPartition : ""
     return ServiceName(destinationName, in: own.changed(namespace: destinationNamespace, partition: partition))
   }

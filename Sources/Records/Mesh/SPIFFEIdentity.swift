@@ -42,7 +42,7 @@ public struct SPIFFEIdentity: Sendable, Hashable {
     if path.count > 2, path[0] == "ap" {
       partition = path[1]
       path.removeFirst(2)
-      // Proxies match identities as text, so each has one spelling.
+      // Proxies compare identities as text, so only the canonical spelling is accepted.
       let scope = Scope(partition: partition)
       guard scope.partitionOrEmpty == partition, scope.nameProblem == nil else { return nil }
     }
@@ -51,7 +51,8 @@ public struct SPIFFEIdentity: Sendable, Hashable {
     self.init(trustDomain: domain.lowercased(), kind, partition: partition)
   }
 
-  /// Nil unless it is that of a service, and spells the namespace as certificates do.
+  /// The service that the identity names; nil for other identities, or if the namespace is not spelled as in
+  /// certificates.
   package var service: ServiceName? {
     guard case .service(let namespace, _, let name) = kind else { return nil }
     let scope = Scope(namespace: namespace, partition: partition)

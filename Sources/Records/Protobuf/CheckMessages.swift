@@ -50,7 +50,7 @@ extension HealthCheckDefinition: ProtobufMessage {
     $0.field(24, \.options.osService)
     $0.field(25, \.options.tcpUseTLS)
     $0.field(26, \.sessionName)
-    // Proconsul's own, far from the numbers that Consul may use next.
+    // Proconsul's own fields. Their numbers are far from those that Consul may use next.
     $0.field(1001, \.options.expectedStatus)
     $0.field(1002, \.options.expectedText)
   }
@@ -92,7 +92,7 @@ extension CheckType: ProtobufMessage {
     $0.field(32, \.options.udp)
     $0.field(33, \.options.osService)
     $0.field(34, \.options.tcpUseTLS)
-    // Proconsul's own, far from the numbers that Consul may use next.
+    // Proconsul's own fields. Their numbers are far from those that Consul may use next.
     $0.field(1001, \.options.expectedStatus)
     $0.field(1002, \.options.expectedText)
   }

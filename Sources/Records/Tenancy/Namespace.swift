@@ -4,7 +4,8 @@ public import ProconsulCodec
 public struct Namespace: TenantRecord {
   public static let kind = "namespace"
 
-  /// What the tokens of a namespace may do where their own rules say nothing. The links lead into the default namespace.
+  /// The policies and roles that apply to the namespace's tokens where their own rules do not decide. The links refer
+  /// to the default namespace.
   public struct Defaults: Record {
     public var policies: [ACLLink] = []
     public var roles: [ACLLink] = []
@@ -23,17 +24,19 @@ public struct Namespace: TenantRecord {
   public var description = ""
   public var defaults = Defaults()
   public var meta = StringMap()
-  /// A write without one keeps the budget in force, since programs for Consul do not know the field.
+  /// The namespace's quota. A write without this field keeps the current quota, since Consul's clients do not know the
+  /// field.
   public var budget: NamespaceBudget?
-  /// What it holds in the datacenter that answered. Ignored in writes.
+  /// The namespace's usage in the responding datacenter. Ignored in writes.
   public var usage: NamespaceUsage?
-  /// Set while its contents are being removed.
+  /// When the namespace was deleted. Set while its contents are being removed.
   public var deletedAt: Timestamp?
-  /// Whether a secondary datacenter keeps it although the primary does not have it. Ignored in writes.
+  /// Whether a secondary datacenter keeps the namespace although the primary no longer has it. Ignored in writes.
   public var isOrphaned = false
-  /// Whether it only holds what peers export from their namespaces of this name. The API does not show such a record.
+  /// Whether the namespace holds only what peers export from their namespaces of this name. The API hides such a
+  /// record.
   package var holdsOnlyImports = false
-  /// Tells it from an earlier namespace of the same name. It is the same in all datacenters.
+  /// Distinguishes the namespace from an earlier one with the same name. The ID is the same in all datacenters.
   package var id = ""
   public var createIndex: UInt64 = 0
   public var modifyIndex: UInt64 = 0
@@ -69,12 +72,12 @@ public struct Namespace: TenantRecord {
 /// What a namespace holds in one datacenter.
 public struct NamespaceUsage: Record {
   public var keys = 0
-  /// Of the keys and their values.
+  /// The total size of the keys and their values.
   public var bytes = 0
   public var instances = 0
   public var sessions = 0
   public var tokens = 0
-  /// Without those that the leader maintains.
+  /// The number of config entries, excluding those that the leader maintains.
   public var configEntries = 0
 
   public init() {}
@@ -97,7 +100,7 @@ public struct NamespaceUsage: Record {
   }
 }
 
-/// The limits of a namespace in each datacenter. Zero is no limit.
+/// The quota of a namespace, which applies in each datacenter. Zero means no limit.
 public struct NamespaceBudget: Record {
   public var limits = NamespaceUsage()
   public var writesPerSecond = 0

@@ -6,19 +6,20 @@ public struct Partition: TenantRecord {
 
   public var name = ""
   public var description = ""
-  /// Whether no agent can join it, as for proxies that talk to the servers themselves.
+  /// Whether agents are barred from joining the partition, for example because its proxies talk directly to the
+  /// servers.
   public var disableGossip = false
-  /// For all its namespaces together. A write without one keeps the budget in force.
+  /// The quota for all namespaces of the partition together. A write without this field keeps the current quota.
   public var budget: NamespaceBudget?
-  /// What all its namespaces hold. Ignored in writes.
+  /// The total usage of the partition's namespaces. Ignored in writes.
   public var usage: NamespaceUsage?
-  /// Set while its contents are being removed.
+  /// When the partition was deleted. Set while its contents are being removed.
   public var deletedAt: Timestamp?
-  /// Tells it from an earlier partition of the same name.
+  /// Distinguishes the partition from an earlier one with the same name.
   package var id = ""
-  /// Encrypts the gossip of its agents, in base64. Only `PartitionGossipKey` returns it.
+  /// The key that encrypts the gossip of the partition's agents, in base64. Only `PartitionGossipKey` returns it.
   package var gossipKey = Secret()
-  /// During a rotation, agents also accept one of these two.
+  /// During a key rotation, agents also accept either `nextGossipKey` or `formerGossipKey`.
   package var nextGossipKey = Secret()
   package var formerGossipKey = Secret()
   public var createIndex: UInt64 = 0
@@ -28,7 +29,7 @@ public struct Partition: TenantRecord {
 
   public init(name: String) { self.name = name }
 
-  /// Its default namespace.
+  /// The partition's default namespace.
   public var scope: Scope { Scope(partition: name) }
 
   public static let schema = Schema<Partition>("structs.Partition") {

@@ -4,7 +4,7 @@ import ProconsulCodec
 public struct Scope: Hashable, Sendable, CustomStringConvertible {
   /// A reference, so that a record grows by one word, and the default allocates nothing.
   private final class Names: Sendable {
-    /// Each is "" for the default.
+    /// Each name is "" for the default.
     let partition: String
     let namespace: String
 
@@ -23,7 +23,7 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
 
   private init(names: Names?) { self.names = names }
 
-  /// "" is the default for both.
+  /// For both names, "" means the default.
   public init(namespace: String, partition: String) {
     func stored(_ name: String) -> String {
       let folded = name.folded
@@ -37,7 +37,7 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
   /// The default namespace of a partition, which also holds what belongs to the whole partition.
   public init(partition: String) { self.init(namespace: "", partition: partition) }
 
-  /// Reads a `description`.
+  /// Parses the format of `description`.
   package init(described text: String) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
     self.init(namespace: parts.last ?? "", partition: parts.count == 2 ? parts[0] : "")
@@ -45,7 +45,7 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
 
   public var namespace: String { isDefaultNamespace ? Self.defaultName : names?.namespace ?? "" }
   public var partition: String { isDefaultPartition ? Self.defaultName : partitionOrEmpty }
-  /// For the fields that leave the default partition out.
+  /// The partition's name; "" for the default partition. Used for fields that omit the default.
   package var partitionOrEmpty: String { names?.partition ?? "" }
 
   /// Whether both names are the default.
@@ -62,7 +62,7 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
   public func with(namespace: String) -> Scope { Scope(namespace: namespace, partition: partitionOrEmpty) }
   public func with(partition: String) -> Scope { Scope(namespace: names?.namespace ?? "", partition: partition) }
 
-  /// What a reference leads to, in which "" stands for the name in this scope.
+  /// The scope that a reference points to. An empty name keeps this scope's namespace or partition.
   package func changed(namespace: String, partition: String) -> Scope {
     if namespace.isEmpty, partition.isEmpty { return self }
     return Scope(
@@ -75,7 +75,8 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
   /// `PARTITION/NAMESPACE`, or the namespace alone in the default partition.
   public var description: String { isDefaultPartition ? namespace : "\(partition)/\(namespace)" }
 
-  /// Sorts by partition, and each default first. The keys of a partition begin with that of its default namespace.
+  /// A key that sorts by partition, with each default first. The key of a partition's default namespace is a prefix of
+  /// the keys of its other namespaces.
   package var key: String { "\(partitionOrEmpty)/\(names?.namespace ?? "")" }
 
   public static func == (a: Scope, b: Scope) -> Bool {
@@ -88,7 +89,7 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
     hasher.combine(names.partition)
   }
 
-  /// Why there can be no such namespace or partition; nil if there can.
+  /// Why the namespace or partition name is invalid; nil if both are valid.
   public var nameProblem: String? {
     guard Self.isLabel(partition), partition.first?.isLetter == true else {
       return "\(partition.shortened(to: 80).goQuoted) cannot name a partition: "
@@ -111,7 +112,7 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Scope: Comparable {
-  /// By partition, then by namespace. Each default comes first.
+  /// Orders by partition, then by namespace. Each default comes first.
   public static func < (a: Scope, b: Scope) -> Bool {
     guard a.isInSamePartition(as: b) else { return bytewiseLess(a.partitionOrEmpty, b.partitionOrEmpty) }
     return bytewiseLess(a.names?.namespace ?? "", b.names?.namespace ?? "")
@@ -119,8 +120,8 @@ extension Scope: Comparable {
 }
 
 extension Scope {
-  /// The scope of a request. What it does not name is that of its token, but a token of the default partition works in the
-  /// partition of the agent.
+  /// The scope of a request. Names that the request omits come from its token. If the token is in the default
+  /// partition, the partition comes from the agent instead.
   package init(namespace: String?, partition: String?, token: Scope, agent: Scope) {
     let home = partition.map(Scope.init(partition:)) ?? (token.isDefaultPartition ? agent : token)
     self = home.with(namespace: namespace ?? (home.isInSamePartition(as: token) ? token.namespace : ""))

@@ -16,7 +16,7 @@ public protocol TenantRecord: Record {
 extension TenantRecord {
   private static var descriptionBytesMax: Int { 4096 }
 
-  /// Why the fields that both kinds have cannot be stored; nil if they can.
+  /// Why the fields common to namespaces and partitions are invalid; nil if they are valid.
   package var commonProblem: String? {
     if name.isEmpty { return "the \(Self.kind) has no name: set Name" }
     if let problem = scope.nameProblem { return problem }

@@ -4,7 +4,7 @@ package struct AWSPartition: Sendable {
   let regions: String
   /// The domain of its hosts.
   let domain: String
-  /// That of the hosts that also have IPv6 addresses.
+  /// The domain of the dual-stack endpoints, which also have IPv6 addresses.
   let dualStackDomain: String
   /// The host of IAM, which is global in a partition.
   let iamHost: String

@@ -38,7 +38,7 @@ extension AWSRequestSigner {
     let origin = (bucket.isSecure ? "https://" : "http://") + bucket.authority
     var sent = OutboundRequest(
       request.method, origin + path + (query.isEmpty ? "" : "?" + query), trust: endpoints.trust)
-    // A bucket with Object Lock takes no object and no part without it.
+    // A bucket with Object Lock rejects objects and parts that lack `Content-MD5`.
     let digest =
       request.method == .put ? [("Content-MD5", Base64.encode(Array(Insecure.MD5.hash(data: request.body))))] : []
     sent.headers = signed(

@@ -110,7 +110,8 @@ package struct AWSRequestSigner: Sendable {
   package func bearerToken(_ options: Options, now: Timestamp) -> ProviderFlow<Secret> {
     let endpoint = options.stsEndpoint.isEmpty ? AWSPartition.stsURL(region: region) : options.stsEndpoint
     guard options.includesEntity else { return .done(token(endpoint, options, entity: [], now: now)) }
-    // The token names the public endpoint, which servers accept. This request goes where this machine reaches STS.
+    // The token names the public endpoint, which servers accept. This request uses the STS endpoint that is configured
+    // for this machine.
     let own = options.stsEndpoint.isEmpty ? self.endpoint(of: "sts") : endpoint
     let request = request(Self.identityForm, to: own, service: "sts", headers: [], now: now)
     return ProviderFlow.askingAWS(request).map { (response) throws(ProviderError) in

@@ -25,7 +25,7 @@ struct AWSErrorResponse: CustomStringConvertible {
   let code: String
   let message: String
 
-  /// These may come with the status 400, and from S3 with 200.
+  /// The error codes that are worth a retry. They may come with status 400, or with status 200 from S3.
   private static let transientCodes: Set<String> = [
     "Throttling", "ThrottlingException", "ThrottledException", "RequestThrottled", "RequestThrottledException",
     "RequestLimitExceeded", "TooManyRequestsException", "SlowDown", "PriorRequestNotComplete", "IDPCommunicationError",

@@ -1,7 +1,7 @@
 import Crypto
 import ProconsulCodec
 
-/// The text at the start of a file, which has the file's key once for each recipient.
+/// The text at the start of an encrypted file. It holds the file key, wrapped once for each recipient.
 struct AgeHeader {
   struct Stanza {
     let arguments: [String]
@@ -10,13 +10,13 @@ struct AgeHeader {
 
   static let version = "age-encryption.org/v1"
   static let malformed = AgeError("the header of the encrypted file is damaged")
-  /// In bytes: room for some 600 recipients.
+  /// The maximum size of a header in bytes, which is enough for about 600 recipients.
   static let sizeMax = 64 << 10
   private static let lineLength = 64
   private static let mark = Array("\n---".utf8)
 
   let stanzas: [Stanza]
-  /// In bytes.
+  /// The size of the header in bytes.
   let size: Int
   private let signed: [UInt8]
   private let code: [UInt8]
@@ -29,7 +29,7 @@ struct AgeHeader {
     return signed + " \(text(Array(code)))\n".utf8
   }
 
-  /// Nil if the header has not ended within `bytes`.
+  /// Parses a header. Returns nil if `bytes` does not contain all of it yet.
   init?(beginning bytes: [UInt8]) throws(AgeError) {
     let head = bytes.prefix(Self.sizeMax)
     guard let mark = head.firstRange(of: Self.mark), let end = head[mark.upperBound...].firstIndex(of: 0x0A) else {
@@ -54,7 +54,7 @@ struct AgeHeader {
       stanzas.append(Stanza(arguments: Array(words.dropFirst()), body: body))
       lines = lines[(last + 1)...]
     }
-    // A passphrase also vouches for the file's author, so the format allows no other recipient beside it.
+    // A passphrase also authenticates the file's author, so the format allows no other recipient with it.
     if stanzas.count > 1, stanzas.contains(where: { $0.arguments.first == "scrypt" }) { throw Self.malformed }
     self.stanzas = stanzas
     self.code = code
@@ -74,7 +74,7 @@ struct AgeHeader {
   /// Base64 without padding.
   static func text(_ bytes: [UInt8]) -> String { Base64.encode(bytes).filter { $0 != "=" } }
 
-  /// Nil for anything but what `text` returns.
+  /// Decodes base64 without padding; nil unless the text is in the canonical form that `text` produces.
   static func bytes(_ text: String) -> [UInt8]? {
     let padded = text + String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
     return (try? Base64.decode(padded).get()).flatMap { Self.text($0) == text ? $0 : nil }

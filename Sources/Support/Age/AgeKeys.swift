@@ -33,7 +33,7 @@ package struct AgeRecipient: Sendable, Equatable {
 
   fileprivate init(bytes: [UInt8]) { self.bytes = bytes }
 
-  /// Those of a recipients file.
+  /// Parses all keys in a recipients file.
   package static func all(in file: String) throws(AgeError) -> [AgeRecipient] { try keyLines(file).map(Self.init) }
 
   func stanza(for fileKey: [UInt8]) throws -> AgeHeader.Stanza {
@@ -47,7 +47,7 @@ package struct AgeRecipient: Sendable, Equatable {
   }
 
   fileprivate static let type = "X25519"
-  /// Each wrap key is used once.
+  /// The nonce can be constant, because each wrap key is used only once.
   fileprivate static let nonce = [UInt8](repeating: 0, count: 12)
 
   fileprivate func wrapKey(_ secret: SharedSecret, share: [UInt8]) -> SymmetricKey {
@@ -68,12 +68,12 @@ package struct AgeIdentity: Sendable {
     self.key = key
   }
 
-  /// Those of an identity file.
+  /// Parses all keys in an identity file.
   package static func all(in file: String) throws(AgeError) -> [AgeIdentity] { try keyLines(file).map(Self.init) }
 
   package var recipient: AgeRecipient { AgeRecipient(bytes: Array(key.publicKey.rawRepresentation)) }
 
-  /// Nil if the stanza is for another key.
+  /// Unwraps the file key; nil if the stanza is for another identity.
   func fileKey(in stanza: AgeHeader.Stanza) throws(AgeError) -> [UInt8]? {
     guard stanza.arguments.first == AgeRecipient.type else { return nil }
     guard stanza.arguments.count == 2, stanza.body.count == 32, let share = AgeHeader.bytes(stanza.arguments[1]),
@@ -85,11 +85,12 @@ package struct AgeIdentity: Sendable {
 }
 
 extension SharedSecret {
-  /// A point of low order gives this secret with any key, and the library does not refuse it.
+  /// Whether the secret is all zeros. A low-order point yields this secret with any key, and the library does not
+  /// reject it.
   fileprivate var isZero: Bool { SymmetricKey(data: self) == SymmetricKey(data: [UInt8](repeating: 0, count: 32)) }
 }
 
-/// A file has one key a line, and comments that begin with `#`.
+/// Splits a key file into its keys. The file has one key per line, and comments that begin with `#`.
 private func keyLines(_ file: String) throws(AgeError) -> [String] {
   let lines = file.trimmingPrefix("\u{FEFF}").split(whereSeparator: \.isNewline)
   let keys = lines.map { $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") }.filter {

@@ -43,9 +43,9 @@ private struct Payload {
 package struct AgeEncryptor {
   private let fileKey = Self.random(count: 16)
   private var payload: Payload
-  /// Precedes the first output.
+  /// The header, which is sent before the first chunk.
   private var header: [UInt8]
-  /// A chunk is sealed only once it is known whether it is the last.
+  /// The bytes not yet encrypted. A chunk is sealed only once it is known whether it is the last.
   private var pending: [UInt8] = []
 
   package init(to recipients: [AgeRecipient]) throws {
@@ -60,7 +60,7 @@ package struct AgeEncryptor {
 
   private static func random(count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
 
-  /// Reads this file back without an identity, so that its writer can verify it.
+  /// A decryptor for this file that needs no identity, so that the writer can verify its output.
   package var decryptor: AgeDecryptor { AgeDecryptor { [fileKey] _ in fileKey } }
 
   /// - Returns: the next bytes of the encrypted file.
@@ -98,7 +98,7 @@ package struct AgeDecryptor {
     }
   }
 
-  /// Whether a file that begins so is for `age`, also in its armored form.
+  /// Whether a file that begins with these bytes is an `age` file, binary or armored.
   package static func isEncrypted(beginning bytes: some Collection<UInt8>) -> Bool {
     bytes.starts(with: AgeHeader.version.utf8) || bytes.starts(with: armor)
   }
@@ -127,7 +127,7 @@ package struct AgeDecryptor {
     return try payload.open(pending[...], isLast: true)
   }
 
-  /// Takes the header and the nonce from `pending`, once they are there.
+  /// Consumes the header and the nonce from `pending`; nil until both have arrived.
   private mutating func begin() throws(AgeError) -> Payload? {
     if pending.starts(with: Self.armor) { throw AgeError("armored files are not supported; use `age --decrypt` first") }
     guard let header = try AgeHeader(beginning: pending), pending.count >= header.size + Payload.nonceSize else {

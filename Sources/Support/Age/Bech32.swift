@@ -4,7 +4,7 @@ enum Bech32 {
   private static let generator: [UInt32] = [0x3b6a_57b2, 0x2650_8e6d, 0x1ea1_19fa, 0x3d42_33dd, 0x2a14_62b3]
   private static let checksumLength = 6
 
-  /// Nil for another prefix, a wrong checksum or a mix of upper and lower case.
+  /// Decodes a key; nil if it has another prefix, a wrong checksum or mixed case.
   static func decode(_ text: String, prefix: String) -> [UInt8]? {
     guard text.hasPrefix(prefix + "1"), text == text.lowercased() || text == text.uppercased() else { return nil }
     let characters = text.lowercased().utf8.dropFirst(prefix.utf8.count + 1)
@@ -23,7 +23,7 @@ enum Bech32 {
     }
   }
 
-  /// A digit has five bits. What is left over has to be padding.
+  /// Converts 5-bit digits to bytes; nil unless the remaining bits are valid padding.
   private static func bytes(of digits: ArraySlice<UInt8>) -> [UInt8]? {
     var bytes: [UInt8] = []
     var pending = 0

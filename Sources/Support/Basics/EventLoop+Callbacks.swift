@@ -1,7 +1,8 @@
 public import NIOCore
 
-// For objects that belong to one event loop, and are therefore not Sendable. All of these must be called on that loop, which
-// `NIOLoopBound` checks. The generic ones are inlinable, or each request would look their types up at run time.
+// Callbacks for objects that belong to one event loop and are therefore not Sendable. All of these methods must be
+// called on that loop, which `NIOLoopBound` checks. The generic methods are inlinable, so that requests do not look up
+// their types at run time.
 
 extension EventLoop {
   /// A callback that any thread may call. It runs `body` on this loop, later.

@@ -23,9 +23,9 @@ package struct TokenBucket: Sendable {
     return true
   }
 
-  /// Takes a token that may not be there yet.
+  /// Reserves a token, even if it is not available yet.
   ///
-  /// - Returns: the nanoseconds until it is; nil, without taking it, if that exceeds `waitMax`.
+  /// - Returns: the nanoseconds until the token is available; nil, without a reservation, if that exceeds `waitMax`.
   package mutating func reserve(now: UInt64, waitMax: UInt64) -> UInt64? {
     if rate.isInfinite { return 0 }
     refill(now: now)

@@ -1,7 +1,8 @@
-// The certificates by which agents know each other. Enrolled datacenters and the companion in Kubernetes both issue them here.
+// The certificates with which agents authenticate each other. Both enrolled datacenters and the Kubernetes companion
+// issue them through this code.
 
 extension Validity {
-  /// In seconds: how far the clock of a peer may be behind.
+  /// How far a peer's clock may be behind, in seconds.
   package static let clockSkew: Int64 = 300
 
   /// - Parameter now: seconds since 1970.
@@ -18,7 +19,7 @@ extension CertificateTemplate {
       usages: [.digitalSignature, .certificateSigning, .revocationListSigning])
   }
 
-  /// A certificate for both ends of a connection.
+  /// A certificate for both client and server authentication.
   package static func agent(named name: String, _ names: AlternativeNames, validity: Validity) -> CertificateTemplate {
     var template = CertificateTemplate(
       .leaf, subject: SubjectName(agentNamed: name), validity: validity, usages: [.digitalSignature, .keyEncipherment])
@@ -48,9 +49,11 @@ extension SignedCertificate {
   /// The time from issuing to expiry, if the validity is from `Validity(issuedAt:lifetime:)`.
   package var agentLifetime: Duration { .seconds(notAfter - notBefore - Validity.clockSkew) }
 
-  /// Whether such a certificate is not valid yet, past half of its lifetime, or was issued for longer than `lifetime`.
+  /// Whether the certificate needs renewal: it is not valid yet, is past half of its lifetime, or was issued for longer
+  /// than `lifetime`.
   ///
-  /// - Parameter delay: seconds by which the renewal is put off, so that many agents do not renew at once.
+  /// - Parameter delay: the seconds by which to postpone the renewal, so that many agents do not renew at the same
+  ///   time.
   package func isDue(at now: Int64, lifetime: Duration? = nil, delay: Int64 = 0) -> Bool {
     if let lifetime, agentLifetime > lifetime { return true }
     return now < notBefore || now > (notBefore + Validity.clockSkew + notAfter) / 2 + delay

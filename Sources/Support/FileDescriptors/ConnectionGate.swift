@@ -24,8 +24,8 @@ package final class ConnectionGate: ChannelInboundHandler {
   private var pauses = 0
   private var resumption: Scheduled<Void>?
 
-  /// How many connections may wait to be accepted. One that finds the backlog full tries again only after a second, so listeners
-  /// ask for all that the system allows (`net.core.somaxconn` on Linux).
+  /// How many connections may wait to be accepted. A client that finds the backlog full retries only after a second, so
+  /// listeners request the system's maximum (`net.core.somaxconn` on Linux).
   package static let backlog = Int32(UInt16.max)
 
   static let backoff = Backoff(from: .milliseconds(10), upTo: .seconds(1))

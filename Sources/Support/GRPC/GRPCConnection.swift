@@ -135,12 +135,12 @@ private final class EndWatcher: ChannelInboundHandler {
 
 /// One outgoing call.
 package final class GRPCClientCall: Sendable {
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var responses: (any GRPCResponses)?
     var channel: (any Channel)?
     var isReading = true
-    /// What was sent before the stream was open.
+    /// The frames that were sent before the stream was open.
     var early: [(frame: HTTP2Frame.FramePayload, written: EventLoopPromise<Void>?)] = []
 
     init(responses: (any GRPCResponses)?) {

@@ -16,7 +16,7 @@ final class GRPCKeepalive: ChannelInboundHandler {
   private var strikes: PingStrikes
   private var timer: Scheduled<Void>?
   private var isWaitingForAnswer = false
-  /// When the next ping is due, or the answer to the last one.
+  /// When the next ping is due, or when the last ping must have been acknowledged.
   private var deadline = NIODeadline.distantFuture
   private var firstCallDeadline: Scheduled<Void>?
 
@@ -48,8 +48,9 @@ final class GRPCKeepalive: ChannelInboundHandler {
     armTimer(context)
   }
 
-  /// NIO searches all timers of a loop to cancel one, and a server has thousands. So an answer only moves the deadline, and the
-  /// timer fires no later than any deadline that an answer can set.
+  /// Schedules the timer. Cancelling a timer makes NIO search all timers of the loop, and a server has thousands. So an
+  /// acknowledgement only moves `deadline`, and the timer fires no later than any deadline that an acknowledgement can
+  /// set.
   private func armTimer(_ context: ChannelHandlerContext) {
     let next = min(deadline, context.eventLoop.now + settings.pingInterval)
     timer = context.eventLoop.assumeIsolated().scheduleTask(deadline: next) { [self] in timerFired(context) }

@@ -4,7 +4,7 @@ import NIOHTTP2
 
 /// The server side of one call. Must be used on `loop`, except for `onLoop`.
 ///
-/// Unchecked: every message of every stream passes through it, and a check at each access would cost time.
+/// Unchecked: every message of every stream passes through it, so a run-time check on each access would be too costly.
 package final class GRPCServerCall: @unchecked Sendable {
   package let loop: any EventLoop
   package let remoteAddress: SocketAddress?

@@ -12,7 +12,7 @@ extension HCLObject {
   ///
   /// - Parameter ignored: a quoted value that says nothing about the place, such as the name of the whole record.
   package func line(about message: String, ignoring ignored: String = "") -> Int? {
-    // What follows the semicolon is advice, which names other fields and values.
+    // The text after the semicolon is advice, which names other fields and values.
     let message = message.prefix { $0 != ";" }
     let quoted = message.split(omittingEmptySubsequences: false) { "\"'".contains($0) }.enumerated()
       .filter { !$0.offset.isMultiple(of: 2) && $0.element != ignored }.map(\.element)
@@ -41,7 +41,7 @@ extension HCLObject {
     return nil
   }
 
-  /// Of the longest part of the path that can be found. The document may lack the outer blocks.
+  /// The line of the longest part of the path that the document contains. The document may lack the outer blocks.
   private func line(of path: ArraySlice<Substring>) -> Int? {
     guard let name = path.first else { return nil }
     var rest = path.dropFirst()

@@ -5,9 +5,10 @@ extension HCLObject {
     package let description: String
   }
 
-  /// Of several assignments the last one wins, so two records in one file would be read as a blend of both.
+  /// Rejects a file with several records. The last assignment to a key wins, so two records would be read as a mixture
+  /// of both.
   ///
-  /// - Throws: if the file has two different values for a key that says which record it is.
+  /// - Throws: if the file has two different values for a key that identifies the record.
   package func requireSingleRecord() throws(SeveralRecords) {
     try requireSingleRecord { $0.isSameName(as: $1) }
     for entry in entries { try entry.value.requireSingleRecords() }
@@ -28,7 +29,7 @@ extension HCLObject {
 }
 
 extension HCLValue {
-  /// An inner object may be a map, whose keys can differ in case alone.
+  /// Checks nested objects. An object may be a map, whose keys are allowed to differ only in case.
   fileprivate func requireSingleRecords() throws(HCLObject.SeveralRecords) {
     switch kind {
     case .list(let values): for value in values { try value.requireSingleRecords() }

@@ -32,10 +32,10 @@ enum JSONDocument {
 
 private struct TreeBuilder: JSONBuilder {
   private let text: ArraySlice<UInt8>
-  /// Of the value or key that began last.
+  /// The offset of the most recent value or key.
   private var offset = 0
   private var position = HCLPosition.start
-  /// The first that is not UTF-8.
+  /// The position of the first string that is not valid UTF-8.
   private(set) var invalidString: HCLPosition?
 
   init(_ text: ArraySlice<UInt8>) { self.text = text }
@@ -80,7 +80,7 @@ private struct TreeBuilder: JSONBuilder {
     members.append(HCLEntry(key: key, value: value, position: place))
   }
 
-  /// Of members with the same name, the last one wins (undefined in RFC 8259, section 4, but common practice).
+  /// If members have the same name, the last one wins (undefined in RFC 8259, section 4, but common practice).
   func object(_ members: [HCLEntry], at place: HCLPosition) -> HCLValue {
     var seen: Set<String> = []
     var object = HCLObject(entries: [], position: place)

@@ -1,6 +1,7 @@
 // Outbound: HTTP requests to other services, such as identity providers, clouds, Vault and collectors, as values.
 //
-// It decides which proxy a request takes and when it is repeated, and performs no I/O. `OutboundClient` (`Agent/Main`) sends them all.
+// This module decides which proxy a request uses and when it is retried, and performs no I/O. `OutboundClient`
+// (`Agent/Main`) sends them all.
 
 package import ProconsulCodec
 
@@ -25,11 +26,11 @@ package struct OutboundRequest: Sendable {
   package var answerLimit = 1 << 20
   /// Whether the status counts even if the body does not arrive, or is too large.
   package var isBodyOptional = false
-  /// Of one attempt, from connecting to the last byte of the response.
+  /// The timeout of one attempt, from connecting to the last byte of the response.
   package var timeout = GoDuration.seconds(15)
   package var retry: RetryRule
 
-  /// Only a GET is repeated by default, since it changes nothing.
+  /// Only a GET is retried by default, since it changes nothing.
   package init(_ method: Method, _ url: String, trust: OutboundRoute.Trust = .system) {
     self.method = method
     self.url = url
@@ -37,7 +38,8 @@ package struct OutboundRequest: Sendable {
     retry = method == .get ? RetryRule() : .never
   }
 
-  /// A request to the metadata service of a cloud. A proxy would see its credentials, or answer with those of its own machine.
+  /// The request without a proxy, for a cloud's metadata service. A proxy would see the credentials, or return those of
+  /// its own machine.
   package var direct: OutboundRequest {
     var request = self
     request.route.proxy = .direct
@@ -53,7 +55,7 @@ package struct OutboundRequest: Sendable {
 
 package struct OutboundResponse: Sendable, Equatable {
   package var status: Int
-  /// `Not Found`
+  /// The reason phrase, such as `Not Found`.
   package var reason: String
   package var body: [UInt8]
   /// The header `ETag`.
@@ -93,6 +95,6 @@ package protocol ProviderTransport: Sendable {
 }
 
 extension String {
-  /// A base URL to which paths can be appended.
+  /// The URL without a trailing slash, so that paths can be appended.
   package var droppingLastSlash: String { hasSuffix("/") ? String(dropLast()) : self }
 }

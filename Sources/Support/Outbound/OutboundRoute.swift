@@ -3,18 +3,18 @@ package import ProconsulCodec
 /// How a connection is made.
 package struct OutboundRoute: Sendable, Hashable {
   package enum Proxy: Sendable, Hashable {
-    /// As `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` say.
+    /// The proxy that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` select.
     case ofEnvironment
     case direct
     case server(HTTPProxy)
   }
 
-  /// Who vouches for the server.
+  /// The CAs that verify the server.
   package enum Trust: Sendable, Hashable {
     case system
     /// These CA certificates (PEM).
     case authorities(String)
-    /// Those in a file, or else in the files of a directory.
+    /// The CA certificates in a file, or else in the files of a directory.
     case files(file: String, directory: String = "")
     case unverified
   }
@@ -41,7 +41,7 @@ package struct OutboundRoute: Sendable, Hashable {
     return false
   }
 
-  /// Nil to connect directly.
+  /// The proxy to use for a URL; nil to connect directly.
   package func proxy(for url: String, _ variables: [String: String]) throws(OutboundFailure) -> HTTPProxy? {
     switch proxy {
     case .ofEnvironment: try HTTPProxy.choose(for: url, variables)

@@ -8,11 +8,11 @@ package struct RetryRule: Sendable {
   package static let holdMax = Duration.seconds(300)
 
   private var backoff = Backoff(from: .milliseconds(100), upTo: .seconds(2))
-  /// Attempts after the first.
+  /// The maximum number of retries after the first attempt.
   package var count: Int
-  /// If the service asks for a longer pause, its response is the result.
+  /// The longest pause before a retry. If the service asks for a longer one, its response is returned instead.
   package var longestPause: Duration
-  /// Whether a request without a response is repeated, although it may have had its effect.
+  /// Whether to retry a request that got no response, although it may have taken effect.
   package var repeatsUnanswered: Bool
   package var isTransient: @Sendable (OutboundResponse) -> Bool
 
@@ -26,7 +26,8 @@ package struct RetryRule: Sendable {
     self.isTransient = isTransient
   }
 
-  /// The same with pauses of 1, 2, 4, 8 and 16 s, for a backup: nobody waits for it, and a busy store needs time.
+  /// The rule with five retries after 1, 2, 4, 8 and 16 s. It suits backups: no caller waits for them, and a busy store
+  /// needs time.
   package var patient: RetryRule {
     var rule = self
     rule.count = 5
@@ -34,18 +35,18 @@ package struct RetryRule: Sendable {
     return rule
   }
 
-  /// Nil if no attempt is left.
+  /// The pause before the next attempt; nil if no attempt is left.
   package func pause(after attempts: Int) -> Duration? { attempts <= count ? backoff.delay(after: attempts) : nil }
 
   package enum Decision: Sendable, Equatable {
     case finish
     case retry(after: Duration)
-    /// The response is the result, and also that of the same request for so long.
+    /// Return the response, and reuse it for the same request for this duration.
     case hold(Duration)
   }
 
   /// - Parameters:
-  ///   - attempts: so far, with this one.
+  ///   - attempts: the number of attempts so far, including this one.
   ///   - now: seconds since 1970.
   package func decide(_ result: Result<OutboundResponse, OutboundFailure>, attempts: Int, now: Int64) -> Decision {
     let pause = backoff.delay(after: attempts)

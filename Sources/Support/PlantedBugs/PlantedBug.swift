@@ -4,7 +4,7 @@
 
 /// A bug that tests switch on with `PROCONSUL_PLANTED_BUG`, to show that their checks find it (docs/internals/rig.md).
 ///
-/// Only the unoptimised build has them. In any other, `isActive` is the constant false.
+/// Only the unoptimised build contains these bugs. In all other builds, `isActive` is the constant false.
 package enum PlantedBug: String, Sendable {
   /// Raft acknowledges entries that it has not synced.
   case missingSync = "missing-sync"
@@ -14,7 +14,7 @@ package enum PlantedBug: String, Sendable {
   case skippedChange = "skipped-change"
   /// Subscribers miss the events that remove an instance.
   case lostStreamEvent = "lost-stream-event"
-  /// A client agent never asks for a token again.
+  /// A client agent never revalidates a token.
   case staleToken = "stale-token"
   /// A server does not store the keys below `lost/`.
   case lostWrite = "lost-write"

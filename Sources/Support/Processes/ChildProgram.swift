@@ -1,5 +1,5 @@
-// Processes: runs the programs of users, such as checks, handlers and the command under a lock, and ends them with all that they
-// have started.
+// Processes: runs user commands, such as checks, handlers and the command under a lock, and terminates them with all
+// their descendants.
 
 import ProconsulCodec
 import ProconsulFileDescriptors
@@ -8,25 +8,25 @@ package import Subprocess
 
 /// A program with the environment and the working directory of this process.
 package struct ChildProgram: Sendable {
-  /// Is told the process as soon as it exists.
+  /// Receives the process ID as soon as the process exists.
   package typealias Began = @Sendable (ProcessIdentifier) -> Void
 
   private let words: [String]
-  /// The program's file, if the first word is not to be looked up.
+  /// The path of the executable; nil to look up the first word.
   package var path: String?
-  /// Added to the environment.
+  /// Variables to add to the environment.
   package var variables: [String: String] = [:]
-  /// Between `SIGTERM` and `SIGKILL`. With zero there is only the second, and the program gets a process group of its own, so it
-  /// must not need the terminal.
+  /// The time between `SIGTERM` and `SIGKILL`. If it is zero, only `SIGKILL` is sent, and the program runs in its own
+  /// process group, so it must not need the terminal.
   package var grace = Duration.seconds(5)
   /// Whether processes that have detached themselves as daemons are ended, too.
   package var endsDaemons = false
 
   package init(_ words: [String]) { self.words = words }
 
-  /// Runs it until it exits, and passes on what it writes to either stream.
+  /// Runs the program until it exits, and passes on its standard output and standard error.
   ///
-  /// - Parameter input: the program need not read it.
+  /// - Parameter input: the standard input, which the program need not read.
   package func run(
     input: [UInt8], output: @escaping @Sendable (UnsafeRawBufferPointer) -> Void
   ) async throws -> TerminationStatus {
@@ -34,7 +34,7 @@ package struct ChildProgram: Sendable {
       try await Subprocess.run(configuration, input: .inputWriter, output: .sequence, error: .combinedWithOutput) {
         execution in
         began(execution.processIdentifier)
-        // At the same time, since the program may fill one pipe before it empties the other.
+        // Write and read concurrently, since the program may fill one pipe before it drains the other.
         async let written: Void = Self.write(input, to: execution.standardInputWriter)
         for try await chunk in execution.standardOutput { chunk.withUnsafeBytes(output) }
         await written
@@ -60,7 +60,8 @@ package struct ChildProgram: Sendable {
     let configuration = configuration(marker: family.marker)
     let (events, event) = AsyncStream.makeStream(of: Void.self)
     let (births, birth) = AsyncStream.makeStream(of: Void.self)
-    // A task of its own, because the library would end the program alone, and so hide who its children are.
+    // Use a separate task. On cancellation the library would kill only the program, and its children could then no
+    // longer be identified.
     let running = Task {
       defer {
         birth.finish()
@@ -74,7 +75,7 @@ package struct ChildProgram: Sendable {
     await withTaskCancellationHandler {
       for await _ in events {}
     } onCancel: {
-      // At once, since this process may be about to exit.
+      // Kill immediately, since this process may be about to exit.
       family.killOwnGroup()
     }
     if Task.isCancelled {

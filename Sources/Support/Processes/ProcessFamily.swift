@@ -3,16 +3,18 @@ import ProconsulFiles
 import ProconsulSystem
 import Synchronization
 
-/// A child process and all that it has started.
+/// A child process and all its descendants.
 ///
-/// A process group would not do: a program that needs the terminal has to stay in the group of this process, and any program can
-/// leave its group. So members are found by their parents and, once those are gone, by a variable that they inherit. Where the
-/// system lists no processes, only the child and its own group are ended.
+/// A process group is not enough: a program that needs the terminal has to stay in this process's group, and any
+/// program can leave its group. So members are found through their parents and, once those have exited, through an
+/// inherited environment variable. If the system cannot list processes, only the child and its own group are
+/// terminated.
 final class ProcessFamily: Sendable {
-  /// How long killed processes are waited for. Those of another user cannot be killed.
+  /// How long to wait for killed processes. Processes of another user cannot be killed.
   private static let killTimeout = Duration.seconds(2)
 
-  /// The name of the variable. Each run has another, so that nested runs keep theirs.
+  /// The name of the environment variable that marks members. It is unique per run, so that nested runs do not
+  /// overwrite it.
   let marker = "CONSUL_CHILD_" + String(UInt64.random(in: 0...(.max)), radix: 16, uppercase: true)
   private let hasOwnGroup: Bool
   private let includesDaemons: Bool
@@ -32,12 +34,12 @@ final class ProcessFamily: Sendable {
     if hasOwnGroup, let root = root.withLock({ $0 }) { Signal.kill.send(toGroup: root.id) }
   }
 
-  /// Returns when no member is left.
+  /// Terminates all members, and returns when none is left or `killTimeout` has passed after the grace period.
   func end(grace: Duration) async {
     guard let root = root.withLock({ $0 }) else { return }
     let deadline = ContinuousClock.now + grace
     var members = members(known: [root.id: root.start], root: root)
-    // Only these get the signal: what they start from now on may be their way to clean up.
+    // Only the current members get SIGTERM: processes that they start later may be part of their cleanup.
     if grace > .zero { for id in members.keys { Signal.terminate.send(toProcess: id) } }
     while !members.isEmpty, .now < deadline + Self.killTimeout {
       if .now >= deadline { for id in members.keys { Signal.kill.send(toProcess: id) } }
@@ -46,7 +48,7 @@ final class ProcessFamily: Sendable {
     }
   }
 
-  /// The start of each living member, by its id.
+  /// The start time of each living member, by process ID.
   private func members(known: [Int32: UInt64], root: (id: Int32, start: UInt64)) -> [Int32: UInt64] {
     let ids = ProcessEntry.allIDs ?? Array(known.keys)
     let candidates = ids.compactMap(ProcessEntry.init).filter { !$0.hasEnded && $0.start >= root.start }

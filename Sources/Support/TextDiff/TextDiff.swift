@@ -1,20 +1,21 @@
 /// The differences between two texts, line by line, in the unified format of diff.
 ///
-/// It is a module of its own because the command line is not optimised, and compares thousands of texts.
+/// This is a separate module so that it is optimised: the CLI module is not, and it compares thousands of texts.
 package enum TextDiff {
-  /// Unchanged lines around each change.
+  /// The number of unchanged lines shown around each change.
   private static let context = 3
-  /// Finding the shortest edit takes up to the square of this. Longer differences are shown as one replacement.
+  /// The maximum number of lines to search for the shortest edit, which takes quadratic time. Longer differences are
+  /// shown as one replacement.
   private static let comparedLinesMax = 2000
 
   private struct Line {
     /// A space, `-` or `+`.
     var mark: Character
-    /// With its line break, if it has one.
+    /// The line's bytes, including its line break if it has one.
     var bytes: ArraySlice<UInt8>
   }
 
-  /// The hunks without a head; empty if both are equal.
+  /// The hunks of the diff, without the file header; empty if the texts are equal.
   package static func lines(from old: [UInt8], to new: [UInt8]) -> [String] {
     let values = [old, new]
     if old == new { return [] }
@@ -76,7 +77,8 @@ package enum TextDiff {
     return lines
   }
 
-  /// - Parameter isMarkingEnds: most values have no final line break, so its absence is only shown where it is a difference.
+  /// - Parameter isMarkingEnds: whether to mark a missing final line break. Most values have none, so it is marked only
+  ///   if the two values differ in this.
   private static func hunks(of lines: [Line], isMarkingEnds: Bool) -> [String] {
     var ranges: [Range<Int>] = []
     for position in lines.indices where lines[position].mark != " " {

@@ -3,10 +3,10 @@ import SwiftASN1
 import X509
 
 extension [NIOSSLCertificate] {
-  /// When the first of the CAs expires that a certificate depends on, in seconds since 1970. A file may also hold former CAs and
-  /// unrelated ones, and a renewed CA beside its old certificate.
+  /// The earliest expiry among the CAs in a certificate's chain, in seconds since 1970. The list may also contain
+  /// former CAs, unrelated CAs, and both the old and the new certificate of a renewed CA.
   ///
-  /// - Returns: nil if none of these has issued it.
+  /// - Returns: nil if no CA in the list issued the certificate.
   func expiry(ofIssuersOf leaf: NIOSSLCertificate) -> Int? {
     func parsed(_ certificate: NIOSSLCertificate) -> Certificate? {
       try? Certificate(derEncoded: certificate.toDERBytes())

@@ -8,11 +8,11 @@ package struct EnrolledCertificate: Sendable, Equatable {
   package var domain: String
   /// Whether connections to servers use TLS, although the configuration may not ask for it.
   package var usesTLS = false
-  /// Whether internal RPC presents this certificate even if the configuration names another.
+  /// Whether internal RPC presents this certificate even if the configuration names a certificate file.
   package var replacesFiles = false
   /// Whether servers must present a certificate with a server's name.
   package var verifiesOutgoing = false
-  /// Whether callers must present a certificate. The CAs in files then count no longer.
+  /// Whether callers must present a certificate. The CAs from files are then no longer trusted.
   package var verifiesIncoming = false
 
   package init(chain: String, key: String, authorities: [String], domain: String) {

@@ -8,7 +8,8 @@ struct InterfaceCredentials: Sendable {
   let nativeContext: NIOSSLContext?
   /// For clients that have no certificate yet.
   let anonymousContext: NIOSSLContext?
-  /// The same with the certificate of an enrolled server, whichever one its other connections present.
+  /// The server context for enrollment. It presents the enrolled server's certificate, even if other connections
+  /// present a different one.
   let enrollmentContext: NIOSSLContext?
   let rpcClientContext: NIOSSLContext?
   /// For connections through mesh gateways, by the one ALPN protocol that each offers.
@@ -16,12 +17,13 @@ struct InterfaceCredentials: Sendable {
   /// For the servers of peered clusters, which trust only the mesh's roots and have no certificate.
   let peeringContext: NIOSSLContext?
   private let certificate: CertificatePair?
-  /// In seconds since 1970; nil for the certificate of the mesh, and for that of an enrolled agent.
+  /// When the certificate expires, in seconds since 1970; nil for a mesh certificate or an enrolled agent's
+  /// certificate.
   let expiry: Int?
-  /// The same for the CAs from files that this interface depends on.
+  /// When the first of the CAs from files that this interface depends on expires, in seconds since 1970.
   let authorityExpiry: Int?
   let isCertificateFromFile: Bool
-  /// Those from files, and the agent CA of an enrolled datacenter.
+  /// The CAs from files, and the agent CA of an enrolled datacenter.
   let ownAuthorities: [NIOSSLCertificate]
   private let authorities: [NIOSSLCertificate]?
   private let settings: TLSSettings
@@ -32,7 +34,7 @@ struct InterfaceCredentials: Sendable {
   ) throws(TLSError) {
     self.settings = settings
     let own = try settings.loadAuthorities()
-    // The CA files of HTTPS and gRPC say who may connect there, and agents are not added to that.
+    // The CA files of HTTPS and gRPC decide who may connect there, so the agent CA is not added to them.
     let ofAgents = interface == .internalRPC || own == nil ? try enrolled?.loadAuthorities() : nil
     ownAuthorities = (own ?? []) + (ofAgents ?? [])
     let given = try automatic?.loadAuthorities()
@@ -43,7 +45,7 @@ struct InterfaceCredentials: Sendable {
     isCertificateFromFile = found != nil
     let chain = found?.chain ?? []
     let ofIssuers = chain.first.flatMap { (Array(chain.dropFirst()) + (own ?? [])).expiry(ofIssuersOf: $0) }
-    // Once the last CA has expired, no other side can be verified.
+    // Once the last CA has expired, no peer can be verified.
     authorityExpiry = [ofIssuers, own?.map { Int($0.notValidAfter) }.max()].compactMap(\.self).min()
     if found == nil, mayUseAutomatic { found = try automatic?.loadCertificate() }
     expiry = found?.chain.first.map { Int($0.notValidAfter) }

@@ -3,8 +3,8 @@ import NIOEmbedded
 import NIOSSL
 
 extension TransportSecurity {
-  /// Why a server with the settings of `peer` could not connect to this one; nil if it could. Open connections outlast a change of
-  /// certificates, so a wrong one would otherwise show only at the next restart.
+  /// Why a server with the settings of `peer` could not connect to this one; nil if it could. Open connections survive
+  /// a change of certificates, so without this check a wrong certificate would be noticed only at the next restart.
   ///
   /// - Parameter now: seconds since 1970.
   package func refusal(by peer: TransportSecurity, datacenter: String, now: Int) -> String? {
@@ -22,13 +22,14 @@ extension TransportSecurity {
     }
   }
 
-  /// In memory, so that the TLS library judges chains, purposes, versions and ciphers as it does on the network.
+  /// Performs a handshake in memory, so that the TLS library checks chains, purposes, versions and ciphers as it does
+  /// on the network.
   private static func shakeHands(_ client: NIOSSLClientHandler, _ server: NIOSSLServerHandler) throws {
     let ends = [EmbeddedChannel(handler: server), EmbeddedChannel(handler: client)]
     defer {
       for end in ends {
         end.close(promise: nil)
-        // An end waits for the other to confirm the close.
+        // Each end waits for the other to confirm the close, so let that wait time out.
         end.embeddedEventLoop.advanceTime(by: .minutes(1))
       }
     }

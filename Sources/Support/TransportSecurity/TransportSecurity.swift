@@ -116,7 +116,7 @@ public final class TransportSecurity: Sendable {
   /// Whether internal RPC no longer presents a certificate from a file.
   package var presentsEnrolledCertificate: Bool { state.withLock { $0.issued.enrolled?.replacesFiles == true } }
 
-  /// Replaces the URIs whose certificates are refused, although they may be valid.
+  /// Replaces the list of revoked URIs. Certificates with these URIs are rejected even if they are otherwise valid.
   package func setRevokedURIs(_ uris: Set<String>) { state.withLock { $0.revokedURIs = uris } }
 
   package func isRevoked(_ certificate: NIOSSLCertificate?) -> Bool {
@@ -178,7 +178,7 @@ public final class TransportSecurity: Sendable {
     state.withLock { state in state.interfaces.values.filter(\.isCertificateFromFile).compactMap(\.expiry).min() }
   }
 
-  /// The same for the CAs in files.
+  /// When the first of the CAs from files that any interface depends on expires, in seconds since 1970.
   package var authorityExpiry: Int? {
     state.withLock { state in state.interfaces.values.compactMap(\.authorityExpiry).min() }
   }
@@ -234,7 +234,8 @@ public final class TransportSecurity: Sendable {
 
   /// The context for a machine that enrolls or renews its certificate.
   ///
-  /// - Parameter authorities: in PEM. Nil accepts any server, for a call that sends no secret.
+  /// - Parameter authorities: the trusted CA certificates in PEM. Nil accepts any server, for a call that sends no
+  ///   secret.
   package static func enrollmentContext(trusting authorities: [String]?) throws(TLSError) -> NIOSSLContext {
     var configuration = TLSConfiguration.makeClientConfiguration()
     configuration.trustRoots = .certificates(try AutomaticCertificate.load(authorities ?? []))

@@ -6,7 +6,7 @@ package actor LoginSession {
     package var method: String
     /// Read at each login, because platforms rotate it.
     package var bearerTokenFile: String
-    /// Used if there is no file.
+    /// The bearer token to log in with if `bearerTokenFile` is empty.
     package var bearerToken = Secret()
     package var meta: [String: String]
 

@@ -138,7 +138,8 @@ public struct QueryMetadata: Sendable, Equatable {
   public var cacheHit: Bool
   /// Pass it as `waitHash` of the next query; nil if the endpoint has none.
   public var contentHash: String?
-  /// Set if no server answers, and the agent has given its last good answer: the time since a server confirmed that.
+  /// The time since a server last confirmed this result. Set only if no server is reachable and the agent served its
+  /// last good answer.
   public var lastGoodAge: Duration?
 }
 

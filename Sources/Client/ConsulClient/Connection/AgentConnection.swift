@@ -24,11 +24,11 @@ final class AgentConnection: ChannelInboundHandler, Sendable {
   /// Shorter than the idle timeouts of common load balancers.
   private static let idleTime = TimeAmount.seconds(30)
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var request: PendingRequest?
     var requestCount = 0
-    /// Ends a handshake or a request that takes too long, and an idle connection.
+    /// Times out a slow handshake, a slow request or an idle connection.
     var timer: Scheduled<Void>?
     var failure: (any Error)?
   }

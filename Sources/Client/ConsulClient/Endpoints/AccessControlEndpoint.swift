@@ -5,7 +5,8 @@ public struct AccessControlEndpoint: Sendable {
   let client: ConsulClient
   private(set) var keepsManagement = false
 
-  /// The same endpoint, on which a change that takes away the last management token fails with status 409. Consul ignores this.
+  /// A copy of this endpoint on which a change that would remove the last management token fails with status 409.
+  /// Consul ignores this safeguard.
   public var keepingManagement: AccessControlEndpoint {
     var endpoint = self
     endpoint.keepsManagement = true

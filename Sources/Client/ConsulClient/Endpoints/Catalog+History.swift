@@ -1,10 +1,10 @@
 public import Model
 
-/// A change of a node, an instance or a check. In a timeline it may also be that of a config entry.
+/// A change to a node, a service instance or a check. In a timeline, it may also be a change to a config entry.
 public struct CatalogChange: Sendable, Equatable {
   public enum Operation: String, Sendable { case register, update, deregister }
 
-  /// What has changed: as it is afterwards, or as it was before its deregistration.
+  /// The changed object: its new state, or its last state if it was deregistered.
   public enum Subject: Sendable, Equatable {
     case node(Node)
     case instance(NodeService)
@@ -12,21 +12,21 @@ public struct CatalogChange: Sendable, Equatable {
     case configEntry(kind: String, name: String)
   }
 
-  /// All changes of a transaction share it.
+  /// The Raft index of the change. All changes of a transaction have the same index.
   public var index: UInt64
-  /// On the leader's clock; nil in the contents of the catalog.
+  /// The time of the change on the leader's clock; nil in the result of `Catalog.contents`.
   public var time: Timestamp?
   public var operation: Operation
-  /// "" for a config entry.
+  /// The name of the affected node; "" for a config entry.
   public var nodeName: String
   public var subject: Subject
-  /// Of a check whose status has changed.
+  /// The check's earlier status, if this change altered it.
   public var previousStatus: String?
-  /// Of the writer's token; nil without ACLs, and for what the servers did by themselves.
+  /// The accessor ID of the writer's token; nil without ACLs, and for changes that the servers made on their own.
   public var accessorID: String?
-  /// `agent`, `gossip`, `maintenance` or `session`; nil for a direct write.
+  /// What caused the change: `agent`, `gossip`, `maintenance` or `session`; nil for a direct write.
   public var cause: String?
-  /// As the API has shown it.
+  /// The change as the API returned it.
   package var json: Dynamic
 
   init(_ json: Dynamic) throws(ClientError) {
@@ -53,17 +53,19 @@ public struct CatalogChange: Sendable, Equatable {
   }
 }
 
-/// The changes of the catalog, and central maintenance. Servers of Consul have none of these.
+/// The catalog's change feed and history, and central maintenance. Consul servers support none of these.
 extension Catalog {
-  /// All nodes, instances and checks at one index, as registrations. `changes(after:history:)` goes on from there.
+  /// Returns all nodes, instances and checks at one index, as registrations. Use `changes(after:history:)` to follow
+  /// the catalog from that index.
   public func contents(_ options: QueryOptions = QueryOptions()) async throws -> KVPage<CatalogChange> {
     try await client.page(APIRequest("GET", "/v1/catalog/contents", options), limit: nil) { try CatalogChange($0) }
   }
 
-  /// The next changes, oldest first. It blocks until there are some, or for the `waitTime` of the options.
+  /// Returns the changes after `index`, oldest first. Blocks until there is a change or the `waitTime` of the options
+  /// has passed.
   ///
-  /// - Parameter history: that of the page that `index` is from.
-  /// - Throws: `HistoryGone` for an index that is too old, or from before a restore.
+  /// - Parameter history: the `history` of the page that `index` comes from.
+  /// - Throws: `HistoryGone` if the index is too old, or predates a restore.
   public func nextChanges(
     after index: UInt64, history: String? = nil, limit: Int? = nil, _ options: QueryOptions = QueryOptions()
   ) async throws -> KVPage<CatalogChange> {
@@ -71,9 +73,10 @@ extension Catalog {
     return try await client.changes(at: request, index, history, limit) { try CatalogChange($0) }
   }
 
-  /// Registrations, deregistrations and changes of status, newest first. Those of a service include those of its nodes.
+  /// Returns registrations, deregistrations and status changes, newest first. The history of a service includes the
+  /// changes to its nodes.
   ///
-  /// - Parameter index: that of the last element of the previous page.
+  /// - Parameter index: the index of the last element of the previous page.
   public func history(
     service: String? = nil, node: String? = nil, withConfigEntries: Bool = false, before index: UInt64? = nil,
     limit: Int? = nil, _ options: QueryOptions = QueryOptions()
@@ -86,7 +89,8 @@ extension Catalog {
     return try await client.page(request, limit: limit) { try CatalogChange($0) }
   }
 
-  /// Takes a node, or one instance on it, out of discovery or returns it, whether its agent runs or not.
+  /// Removes a node, or one instance on it, from discovery, or adds it back. This works even if the node's agent is not
+  /// running.
   public func setMaintenance(
     _ isEnabled: Bool, node: String, serviceID: String? = nil, reason: String = "",
     _ options: QueryOptions = QueryOptions()

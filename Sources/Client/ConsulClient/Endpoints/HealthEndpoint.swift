@@ -16,12 +16,13 @@ public struct HealthEndpoint: Sendable {
     return try await client.read(request)
   }
 
-  /// The instances of these services, or of all, in one query, ordered by service. Servers of Consul do not have it.
+  /// Returns the instances of several services in one query, ordered by service. Nil selects all services. Consul
+  /// servers do not support this query.
   public func instances(
     ofServices names: [String]?, onlyPassing: Bool = true, _ options: QueryOptions = QueryOptions()
   ) async throws -> Answer<[Consul.Instance]> {
     var request = APIRequest("GET", "/v1/health/services", options)
-    // An empty name is refused, while no name would select all services.
+    // For an empty list, send an empty name, which the agent rejects. Sending no name would select all services.
     for name in names?.isEmpty == true ? [""] : names ?? [] { request.add("service", name) }
     if onlyPassing { request.add("passing", "1") }
     return try await client.read(request)

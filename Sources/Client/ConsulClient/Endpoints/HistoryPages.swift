@@ -1,6 +1,7 @@
 import Model
 
-/// The servers no longer have the changes after an index, or a value was purged. Read the keys again, and go on from there.
+/// The servers no longer have the changes after an index, or a value was purged. Read the current state again, and
+/// continue from its index.
 public struct HistoryGone: Error, Equatable, CustomStringConvertible {
   /// The oldest index that a request can name.
   public var oldestIndex: UInt64
@@ -13,7 +14,7 @@ public struct KVPage<Element: Sendable>: Sendable {
   /// The index up to which the changes are complete, or at which the keys were read.
   public var index: UInt64
   public var hasMore: Bool
-  /// The identity of the history that `index` belongs to. It changes with a restore. Nil from servers before 0.4.
+  /// Identifies the history that `index` belongs to. A restore changes it. Nil from servers older than release 0.4.
   public var history: String?
 }
 
@@ -26,7 +27,7 @@ extension QueryOptions {
 }
 
 extension ConsulClient {
-  /// The page of a feed after an index.
+  /// Reads the page of a change feed that follows `index`.
   func changes<Element>(
     at request: APIRequest, _ index: UInt64, _ history: String?, _ limit: Int?, _ element: (Dynamic) throws -> Element
   ) async throws -> KVPage<Element> {

@@ -9,7 +9,7 @@ public struct KVChange: Sendable, Equatable {
   public var pair: KVPair?
   /// Whether the value of `pair` was removed from the history. A later change of the key follows.
   public var isPurged: Bool
-  /// The accessor of the token that purged it; nil without ACLs.
+  /// The accessor ID of the token that purged the value; nil without ACLs.
   public var purgedBy: String?
   /// On the leader's clock; nil for a version that is older than the history.
   public var time: Timestamp?
@@ -38,16 +38,18 @@ public struct KVChange: Sendable, Equatable {
 public struct KVRollbackResult: Sendable, Equatable {
   public var restored: [String]
   public var deleted: [String]
-  /// Keys of a folder that differ, but belong to a session or have a TTL, or were purged.
+  /// The keys under the prefix that differ but were left unchanged, because a session holds them, they have a TTL, or
+  /// they were purged.
   public var skipped: [String]
 }
 
 /// Changes, earlier versions and pages of keys. Servers of Consul have none of these. All throw `HistoryGone` for an index that
 /// is too old.
 extension KeyValueStore {
-  /// The next changes under a prefix, oldest first. It blocks until there are some, or for the `waitTime` of the options.
+  /// Returns the changes under a prefix after `index`, oldest first. Blocks until there is a change or the `waitTime`
+  /// of the options has passed.
   ///
-  /// - Parameter history: that of the page that `index` is from.
+  /// - Parameter history: the `history` of the page that `index` comes from.
   public func nextChanges(
     prefix: String, after index: UInt64, history: String? = nil, limit: Int? = nil,
     _ options: QueryOptions = QueryOptions()
@@ -136,9 +138,10 @@ extension KeyValueStore {
       restored: try json.texts("Restored"), deleted: try json.texts("Deleted"), skipped: try json.texts("Skipped"))
   }
 
-  /// Removes the former values of a key, or with `recurse` of all under a prefix, from the history of every server.
+  /// Removes the former values of a key from the history of every server. With `recurse`, does so for all keys under a
+  /// prefix.
   ///
-  /// - Returns: false if there is no such key, and no change of one is kept.
+  /// - Returns: false if the key does not exist and the history has no change to it.
   @discardableResult
   public func purgeHistory(_ key: String, recurse: Bool = false, _ options: QueryOptions = QueryOptions()) async throws
     -> Bool

@@ -16,7 +16,7 @@ public struct KVPair: Sendable, Equatable {
   public var expirationTime: Timestamp?
   /// The namespace that the key was read from; nil for `default`.
   public var namespace: String?
-  /// The same for its admin partition.
+  /// The admin partition that the key was read from; nil for `default`.
   public var partition: String?
 
   public init(key: String, value: [UInt8] = [], flags: UInt64 = 0, session: String? = nil) {

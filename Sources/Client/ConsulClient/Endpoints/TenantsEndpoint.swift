@@ -1,19 +1,20 @@
 public import Model
 
-/// `/v1/namespace` and `/v1/partition`. Agents have them only with `tenancy.enabled`.
+/// `/v1/namespace` and `/v1/partition`. Agents offer these routes only with `tenancy.enabled`.
 ///
-/// The other calls work in the namespace and the partition of `ClientConfiguration` or `QueryOptions`, or else in those of the token.
+/// All other endpoints use the namespace and partition from `ClientConfiguration` or `QueryOptions`. If those name
+/// none, the token's namespace and partition apply.
 public struct TenantsEndpoint<Tenant: TenantRecord>: Sendable {
   private let client: ConsulClient
 
   package init(client: ConsulClient) { self.client = client }
 
-  /// Those in which the token has any permission, by name.
+  /// Lists the namespaces or partitions in which the token has any permission, sorted by name.
   public func list(_ options: QueryOptions = QueryOptions()) async throws -> Answer<[Tenant]> {
     try await client.read(APIRequest("GET", "/v1/\(Tenant.kind)s", options))
   }
 
-  /// Nil if it does not exist, or if the token has no permission in it.
+  /// Returns a namespace or partition; nil if it does not exist or the token has no permission in it.
   public func read(_ name: String, _ options: QueryOptions = QueryOptions()) async throws -> Tenant? {
     let response = try await client.perform(APIRequest("GET", "/v1/\(Tenant.kind)/" + name, options), orStatus: 404)
     if response.status == 200 { return try Tenant(from: try response.json(), DecodingContext(.api)) }
@@ -24,13 +25,14 @@ public struct TenantsEndpoint<Tenant: TenantRecord>: Sendable {
     return nil
   }
 
-  /// Creates a namespace or partition, or replaces the record of the one with this name. A nil `budget` keeps the one in force.
+  /// Creates a namespace or partition, or updates the one with this name. If `budget` is nil, the current quota stays.
   @discardableResult public func write(_ tenant: Tenant) async throws -> Tenant {
     let request = APIRequest("PUT", "/v1/\(Tenant.kind)/" + tenant.name, body: Array(tenant.json.utf8))
     return try Tenant(from: try await client.perform(request).json(), DecodingContext(.api))
   }
 
-  /// Deletes a namespace or partition with all that it holds. A large one is emptied in the background, and has `deletedAt` until then.
+  /// Deletes a namespace or partition and all its contents. The servers empty a large one in the background; until they
+  /// finish, its record has `deletedAt` set.
   public func delete(_ name: String) async throws {
     try await client.perform(APIRequest("DELETE", "/v1/\(Tenant.kind)/" + name))
   }

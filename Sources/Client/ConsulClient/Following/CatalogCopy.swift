@@ -3,7 +3,7 @@ import Model
 /// The nodes, instances and checks of a datacenter at one index.
 public struct CatalogCopy: Sendable, Equatable {
   private struct Place: Hashable, Comparable {
-    /// Both are folded.
+    /// The node name and the instance ID are both case-folded.
     let node: String
     let id: String
 
@@ -13,13 +13,13 @@ public struct CatalogCopy: Sendable, Equatable {
   public private(set) var index: UInt64 = 0
   /// The identity of the history that `index` belongs to.
   public private(set) var history: String?
-  /// Names and ids ignore case, so all keys are folded.
+  /// The nodes by name. Names and IDs are case-insensitive, so the keys of these dictionaries are case-folded.
   private var nodes: [String: Consul.Node] = [:]
   private var services: [String: [Place: Consul.Service]] = [:]
-  /// By node, and then by their id.
+  /// The checks by node name, then by check ID.
   private var checks: [String: [String: Consul.HealthCheck]] = [:]
 
-  /// - Parameter contents: from `Catalog.contents`.
+  /// - Parameter contents: the result of `Catalog.contents`.
   public init(_ contents: KVPage<CatalogChange>) { apply(contents) }
 
   /// Applies the next page of the feed.
@@ -45,12 +45,12 @@ public struct CatalogCopy: Sendable, Equatable {
     }
   }
 
-  /// Sorted.
+  /// The names of all services, sorted.
   public var serviceNames: [String] {
     services.values.compactMap { $0.min { $0.key < $1.key }?.value.service }.sorted()
   }
 
-  /// Like `HealthEndpoint.instances(of:)`, but a service's `DiscoveryThreshold` is left to the caller.
+  /// Like `HealthEndpoint.instances(of:)`, but does not apply the service's `DiscoveryThreshold`.
   public func instances(of service: String, onlyPassing: Bool = true) -> [Consul.Instance] {
     (services[service.folded] ?? [:]).sorted { $0.key < $1.key }.compactMap { place, service in
       guard let node = nodes[place.node] else { return nil }

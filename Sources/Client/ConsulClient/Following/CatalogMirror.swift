@@ -6,8 +6,8 @@ import Synchronization
 ///     let mirror = try await CatalogMirror(client.catalog)
 ///     let instances = mirror.instances(of: "web")
 ///
-/// A change costs bytes in proportion to itself. While the agent does not answer, the last state stays. After a gap, such as a
-/// restore, the mirror reads the catalog again.
+/// Only the changes are transferred. While the agent is unreachable, the mirror keeps its last state. After a gap, such
+/// as a restore, the mirror reads the catalog again.
 public final class CatalogMirror: Sendable {
   private struct State {
     var copy: CatalogCopy
@@ -17,7 +17,7 @@ public final class CatalogMirror: Sendable {
   private let state: Mutex<State>
   private let updates = Observers<UInt64>()
 
-  /// Reads the catalog; an error then is thrown. All later ones are retried, and `onFailure` learns of them.
+  /// Reads the catalog, and throws if this first read fails. Later errors are retried and reported to `onFailure`.
   public init(
     _ catalog: Catalog, _ options: QueryOptions = QueryOptions(),
     onFailure: @escaping @Sendable (any Error) -> Void = { _ in }
@@ -52,14 +52,14 @@ public final class CatalogMirror: Sendable {
 
   deinit { state.withLock { $0.task }?.cancel() }
 
-  /// The catalog as it is now. While a program holds this value, the next change copies parts of it.
+  /// The current catalog. While you hold this value, the next change has to copy parts of it.
   public var copy: CatalogCopy { state.withLock { $0.copy } }
 
   public func instances(of service: String, onlyPassing: Bool = true) -> [Consul.Instance] {
     state.withLock { $0.copy.instances(of: service, onlyPassing: onlyPassing) }
   }
 
-  /// The current index and that of each later state; a slow reader gets the newest.
+  /// Yields the current index, then the index of each later state. A slow reader gets only the newest index.
   public var indexes: AsyncStream<UInt64> { state.withLock { updates.add(beginningWith: $0.copy.index) } }
 
   private func change(_ body: (inout CatalogCopy) -> Void) {

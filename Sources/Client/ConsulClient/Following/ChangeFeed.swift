@@ -8,9 +8,9 @@ public typealias KVChanges = ChangeFeed<KVChange>
 ///     let (pairs, index) = try await client.kv.snapshot(prefix: "app/")
 ///     for try await page in client.kv.changes(prefix: "app/", after: index) { … }
 ///
-/// An element is one or more whole transactions; a program that stores its `index` and `history` can resume there. The sequence outlasts
-/// restarts and elections. It throws `HistoryGone` if the loop was too slow or a snapshot was restored, and what a retry cannot
-/// mend, such as a denial. It ends when its task is cancelled.
+/// An element is one or more whole transactions; an application that stores its `index` and `history` can resume there.
+/// The sequence survives restarts and elections. It throws `HistoryGone` if the loop was too slow or a snapshot was
+/// restored, and also errors that a retry cannot fix, such as a permission denial. It ends when its task is cancelled.
 public struct ChangeFeed<Change: Sendable>: AsyncSequence, Sendable {
   let read: @Sendable (_ index: UInt64, _ history: String?, QueryOptions) async throws -> KVPage<Change>
   let start: UInt64
@@ -64,7 +64,7 @@ extension KeyValueStore {
 }
 
 extension Catalog {
-  /// Follows the changes of nodes, instances and checks. `onFailure` learns of the errors that are retried.
+  /// Follows the changes to nodes, instances and checks. Errors that are retried are reported to `onFailure`.
   public func changes(
     after index: UInt64, history: String? = nil, _ options: QueryOptions = QueryOptions(),
     onFailure: @escaping @Sendable (any Error) -> Void = { _ in }

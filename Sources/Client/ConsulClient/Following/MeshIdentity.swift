@@ -52,11 +52,12 @@
       return NIOSSLServerHandler(context: context, customVerificationCallback: verification)
     }
 
-    /// The first handler of a connection to another service, or to its sidecar. Nothing is sent unless the peer is that service.
+    /// The first handler of a connection to another service, or to its sidecar. Nothing is sent unless the peer is that
+    /// service.
     ///
     /// - Parameters:
-    ///   - namespace: that of the destination; nil for this service's own.
-    ///   - partition: the same.
+    ///   - namespace: the destination's namespace; nil for this service's own.
+    ///   - partition: the destination's partition; nil for this service's own.
     public func clientHandler(to destination: String, in namespace: String? = nil, partition: String? = nil) throws
       -> NIOSSLClientHandler
     {

@@ -1,6 +1,7 @@
 import Synchronization
 
-/// Streams that get the newest of some values. They end with this object.
+/// Broadcasts values to streams, each of which buffers only the newest value. The streams finish when this object is
+/// released.
 final class Observers<Value: Sendable>: Sendable {
   private let streams = Mutex<(last: Int, all: [Int: AsyncStream<Value>.Continuation])>((0, [:]))
 

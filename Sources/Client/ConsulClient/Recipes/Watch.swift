@@ -12,7 +12,7 @@ public struct Watch: Sendable {
     case services
     case nodes
     case service(String, tags: [String], passingOnly: Bool)
-    /// The instances of these services, or of all if there is no name.
+    /// The instances of the named services, or of all services if the list is empty.
     case health(services: [String], passingOnly: Bool)
     /// The checks of a service, or the checks in a state (`any` for all).
     case checks(service: String?, state: String)

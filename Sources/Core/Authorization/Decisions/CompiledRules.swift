@@ -21,10 +21,10 @@ package final class CompiledRules: Sendable {
 
   let namespaceAccess: NamespaceAccess
   let reachesPartition: Bool
-  /// Nil except in the rules for the default namespace.
+  /// The token's rules for the other namespaces. Set only in the rules for the default namespace.
   private let others: RulesByNamespace?
 
-  /// The rules for the default namespace, which lead to those for all others.
+  /// Compiles the rules for the default namespace. `in(_:)` derives the rules for the other namespaces from them.
   ///
   /// - Parameter scope: the namespace of the token.
   package convenience init(_ policies: [PolicySource], of scope: Scope = .default, fallback: Fallback) {
@@ -70,7 +70,7 @@ package final class CompiledRules: Sendable {
     `operator` = scalar(.operator)
     peering = scalar(.peering)
     isUnlimited = Self.grantsEverything(origins)
-    // Who may write a node may remove whatever is on it.
+    // A token that may write a node may also remove everything registered on it.
     let grantsAny = origins.contains {
       $0.rule.resource.isNamespaced ? $0.rule.level != .deny : $0.rule.resource == .node && $0.rule.level == .write
     }

@@ -15,7 +15,7 @@ package struct Explanation: Sendable, Equatable {
     remedy = Remedy(permission, isAllowed: isAllowed, reason).text
   }
 
-  /// The same in a namespace, which need not be the token's own.
+  /// Explains a decision in a given namespace, which need not be the token's own.
   package init(_ permission: Permission, _ authorizer: PolicyAuthorizer, in scope: Scope) {
     self.init(permission, authorizer.rules(in: scope))
     let resource = permission.target.resource

@@ -7,7 +7,7 @@ import Model
 /// not grant for the name as written, and an equally specific rule in the exact case takes precedence.
 struct NamedRules: Sendable {
   let written: RuleSet
-  /// Whether every name may be read, as most tokens may read every node. No rule has to be looked up then.
+  /// Whether the token may read every name, as is common for nodes. Reads then need no rule lookup.
   let areAllReadable: Bool
   /// The same rules by lower-case name; nil if names are case-sensitive or none has capitals.
   private let folded: RuleSet?
@@ -59,7 +59,7 @@ struct NamedRules: Sendable {
     if folded == nil, small == name { return own }
     guard let other = (folded ?? written).outcome(for: small), other.level.grantsLess(than: own?.level ?? fallback)
     else { return own }
-    // How far a glob reaches depends on the name, so capitals could change its rank.
+    // A glob's rank depends on how much of the name it matches, so different capitalisation could change the rank.
     let involvesGlob = own?.isGlob == true || (other.isGlob && own?.specificity != .max)
     return involvesGlob || other.specificity > own?.specificity ?? -1 ? other : own
   }

@@ -11,8 +11,8 @@ package final class PolicyAuthorizer: Authorizer {
 
   /// - Parameters:
   ///   - accessorID: the accessor ID of the token.
-  ///   - ownScope: its namespace.
-  ///   - recorder: is told of each permission that is granted.
+  ///   - ownScope: the namespace of the token.
+  ///   - recorder: records each permission that is granted.
   package convenience init(
     accessorID: String, of ownScope: Scope = .default, rules: CompiledRules, recorder: PermissionRecorder? = nil
   ) {
@@ -37,7 +37,8 @@ package final class PolicyAuthorizer: Authorizer {
 
   func rules(in scope: Scope) -> CompiledRules { defaultRules.in(scope) }
 
-  /// Callers skip their checks for an unlimited token, which a recording needs.
+  /// False while the token is being recorded: callers skip their checks for an unlimited token, and the recording needs
+  /// to see those checks.
   package var isUnlimited: Bool { rules.isUnlimited && recorder == nil }
   package var identity: RulesIdentity? { defaultRules.identity }
   package var namespaceAccess: NamespaceAccess { recorder != nil && rules.isUnlimited ? .owner : rules.namespaceAccess }

@@ -2,7 +2,7 @@ import Model
 
 /// A policy of a token.
 package struct PolicySource: Sendable {
-  /// Which of its rules outside blocks hold in every namespace.
+  /// Which of the policy's top-level rules apply in every namespace.
   package enum Reach: Sendable { case ownNamespace, servicesEverywhere, everywhere }
 
   package var id: String
@@ -11,7 +11,7 @@ package struct PolicySource: Sendable {
   package var blocks: [NamespaceBlock: AccessLevel?] = [:]
   package var scope = Scope.default
   package var reach = Reach.ownNamespace
-  /// Whether the token has it as a default of its namespace.
+  /// Whether the token inherits the policy from the defaults of its namespace.
   package var isNamespaceDefault = false
 
   package init(id: String, name: String, rules: [Rule]) {
@@ -26,7 +26,7 @@ package struct RuleOrigin: Sendable, Equatable {
   package var policyID: String
   package var policyName: String
   package var rule: Rule
-  /// Lower for the layers that `ScopedRules` asks first.
+  /// The rule's layer in `ScopedRules`. Lower layers are consulted first.
   var layer = 0
 }
 

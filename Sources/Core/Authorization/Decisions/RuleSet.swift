@@ -2,10 +2,11 @@ import Model
 
 /// The exact, prefix and glob rules for one type of named resource.
 ///
-/// Of the rules that match a name, that of the earliest layer decides. Within a layer, an exact rule comes first, then the one that
-/// reaches furthest into the name, then the one with more literal bytes. If that leaves several, they merge like those of policies.
+/// If several rules match a name, the rule in the earliest layer decides. Within a layer, an exact rule wins, then the
+/// rule that reaches furthest into the name, then the rule with the most literal bytes. Remaining ties are resolved as
+/// when policies are merged.
 final class RuleSet: Sendable {
-  /// Most tokens have no rule for most types of resource.
+  /// A shared empty set, since most tokens have no rule for most types of resource.
   static let empty = RuleSet([])
 
   private let table: RuleTable
@@ -17,26 +18,26 @@ final class RuleSet: Sendable {
     globs = items.filter(\.outcome.isGlob).compactMap { item in Glob(item.name).map { ($0, item.outcome) } }
   }
 
-  /// The rule that decides about a name; nil if none matches.
+  /// The rule that decides access to a name; nil if no rule matches.
   func outcome(for name: String) -> RuleTable.Outcome? {
     let plain = table.outcome(for: name)
     return globs.isEmpty ? plain : winner(for: name, against: plain, isPrefix: false)
   }
 
-  /// The one that decides among the rules that match every name with this prefix.
+  /// The winning rule among those that match every name with this prefix.
   func outcome(covering prefix: String) -> RuleTable.Outcome? {
     let plain = table.prefixOutcome(covering: prefix)
     return globs.isEmpty ? plain : winner(for: prefix, against: plain, isPrefix: true)
   }
 
-  /// The other rules that may decide about a name with this prefix.
+  /// The rules that may decide access to only some of the names with this prefix.
   func outcomes(under prefix: String) -> [RuleTable.Outcome] {
     table.outcomes(under: prefix) + partialGlobs(under: prefix)
   }
 
   /// The decision for all names with this prefix; nil if it may depend on the name.
   ///
-  /// - Parameter grants: the decision of a rule, or without one.
+  /// - Parameter grants: returns the decision of a rule, or the default decision for nil.
   func verdict(under prefix: String, _ grants: (RuleTable.Outcome?) -> Bool) -> Bool? {
     let verdict = grants(outcome(covering: prefix))
     func agrees(_ outcome: RuleTable.Outcome) -> Bool { grants(outcome) == verdict }

@@ -27,9 +27,9 @@ struct RuleTable: Sendable {
     var rule: Int
     /// The length of the rule's prefix in bytes, or the maximum for an exact rule.
     var specificity = Int.max
-    /// The same for the prefix as it is written. `specificity` counts it in lower case.
+    /// The length of the prefix as written, in bytes. `specificity` is its length in lower case.
     var length = Int.max
-    /// See `ScopedRules`.
+    /// The rule's layer; see `ScopedRules`.
     var layer = 0
     var isGlob = false
   }

@@ -1,15 +1,15 @@
 import Model
 import Synchronization
 
-/// The rules of a token that hold in one namespace, as one rule per resource and name.
+/// The rules of a token that apply in one namespace, merged into one rule per resource and name.
 ///
-/// They come in layers, and a layer is asked only about what no earlier one has a rule for: the rules for exactly this
-/// namespace, those of `namespace_prefix` blocks from the longest to the shortest, and then the same for the defaults of
-/// the token's namespace.
-/// Partition blocks are ordered likewise, and count before the blocks in them.
+/// The rules form layers, and a layer decides only where no earlier layer has a rule. First come the rules for exactly
+/// this namespace, then the rules of `namespace_prefix` blocks from the longest prefix to the shortest. The default
+/// policies of the token's namespace follow in the same order. Partition blocks are ordered in the same way, and their
+/// order takes precedence over the order of the namespace blocks in them.
 struct ScopedRules {
   private(set) var origins: [RuleOrigin] = []
-  /// The `policy` of the block that decides.
+  /// The `policy` attribute of the winning namespace block.
   private(set) var namespaceLevel: AccessLevel?
 
   init(_ policies: [PolicySource], in scope: Scope) {
@@ -44,8 +44,9 @@ struct ScopedRules {
     return best?.level
   }
 
-  /// A rule that no earlier one covers is less specific than each earlier rule that overlaps with it, so those still win.
-  /// That does not hold for globs, which are all kept and ranked by their layer.
+  /// Adds the rules of a layer, except those that an earlier rule covers. Each remaining rule is less specific than any
+  /// earlier rule that overlaps it, so the earlier rules still win. This is not true of globs, so all globs are kept
+  /// and ranked by their layer.
   private mutating func add(_ layer: [RuleOrigin]) {
     if origins.isEmpty { return origins = layer }
     let earlier = Dictionary(grouping: origins.map(\.rule).filter { !$0.isGlob }, by: \.resource).mapValues { rules in
@@ -55,7 +56,7 @@ struct ScopedRules {
     let uncovered = layer.filter { origin in
       let rule = origin.rule
       if rule.isGlob { return true }
-      // Without rules of their own, these follow that for the operator.
+      // Without a rule of their own, `mesh` and `peering` follow the `operator` rule.
       if rule.resource == .mesh || rule.resource == .peering, earlier[.operator] != nil { return false }
       let table = earlier[rule.resource]
       return (rule.isPrefix ? table?.prefixOutcome(covering: rule.name) : table?.outcome(for: rule.name)) == nil
@@ -67,7 +68,7 @@ struct ScopedRules {
   }
 }
 
-/// The higher layer is asked first.
+/// The order of the layers. The layer with the higher rank is consulted first.
 private struct Rank: Hashable, Comparable {
   var partition: Int
   var namespace: Int
@@ -76,19 +77,19 @@ private struct Rank: Hashable, Comparable {
 }
 
 extension PolicySource {
-  /// The rule as it holds in a namespace, with the rank of its layer; nil if it does not hold there.
+  /// The rule as it applies in a namespace, with the rank of its layer; nil if it does not apply there.
   fileprivate func ranked(_ rule: Rule, in target: Scope) -> (rank: Rank, rule: Rule)? {
     var rule = rule
-    // Templates have rules that a policy of their partition or namespace could not have.
+    // Templates may contain rules that a stored policy in their partition or namespace could not contain.
     if !scope.isDefault, !target.isInSamePartition(as: scope) || rule.resource.isOfDatacenter { return nil }
     if !scope.isDefaultNamespace {
       if rule.resource == .node, rule.level == .write { rule.level = .read }
       guard rule.fitsInNamespace else { return nil }
-      // Nodes are read in the default namespace.
+      // Access to nodes is checked in the default namespace.
       if rule.resource == .node, target.isDefaultNamespace { return (Rank(partition: .max, namespace: .max), rule) }
       guard target == scope else { return nil }
     }
-    // In an earlier layer, a rule for the operator would hide those for the mesh.
+    // Datacenter-wide rules rank last: in an earlier layer, an `operator` rule would hide the `mesh` rules.
     if rule.resource.isOfDatacenter { return (Rank(partition: -1, namespace: -1), rule) }
     guard let partition = partitionRank(of: rule, in: target), let namespace = namespaceRank(of: rule, in: target)
     else { return nil }
@@ -102,7 +103,7 @@ extension PolicySource {
 
   private func namespaceRank(of rule: Rule, in target: Scope) -> Int? {
     if let block = rule.block, !block.containsName(of: target) { return nil }
-    // In a layer of their own, a rule that reads all nodes would hide one that writes some.
+    // These rules share one layer. Otherwise a rule that reads all nodes could hide a rule that writes some.
     guard rule.resource.isNamespaced else { return .max }
     if let block = rule.block { return block.specificity }
     if target.namespace == scope.namespace { return .max }
@@ -110,9 +111,9 @@ extension PolicySource {
   }
 }
 
-/// Compiles the rules of a token for other namespaces than the default, once for all in which they are the same.
+/// Compiles a token's rules for namespaces other than the default. Namespaces with the same rules share one result.
 final class RulesByNamespace: Sendable {
-  /// What the rules in a namespace depend on.
+  /// The inputs that determine the rules in a namespace.
   private struct Selection: Hashable {
     var partitions: [PartitionBlock]
     var namespaces: [NamespaceBlock]

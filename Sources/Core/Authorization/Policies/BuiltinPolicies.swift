@@ -33,7 +33,7 @@ package enum BuiltinPolicies {
     return policy
   }
 
-  /// The same for each new partition.
+  /// The policy that each new partition gets for its administrators.
   package static func partitionManagement(id: String) -> ACLPolicy {
     var policy = ACLPolicy()
     policy.id = id

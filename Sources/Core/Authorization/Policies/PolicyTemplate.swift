@@ -1,7 +1,7 @@
 import Basics
 import Model
 
-/// A policy template: a built-in one, or a stored policy that is marked as one.
+/// A policy template: either built in, or a stored policy that is marked as a template.
 package struct PolicyTemplate: Sendable {
   package let id: String
   /// Such as `builtin/service`.
@@ -11,7 +11,7 @@ package struct PolicyTemplate: Sendable {
   package let template: String
   /// Whether a name is required.
   package let needsName: Bool
-  /// Nil for a built-in one.
+  /// The stored policy; nil for a built-in template.
   private(set) var stored: ACLPolicy?
 
   package static let variable = "{{.Name}}"
@@ -114,7 +114,7 @@ package struct PolicyTemplate: Sendable {
 }
 
 extension PolicyTemplate {
-  /// Nil for a policy that is no template.
+  /// Returns nil if the policy is not a template.
   package init?(_ policy: ACLPolicy) {
     guard policy.isTemplate else { return nil }
     self.init(
@@ -137,10 +137,10 @@ extension ACLNodeIdentity {
 }
 
 extension ACLTemplatedPolicy {
-  /// Whether it names a built-in template rather than a stored one.
+  /// Whether this link refers to a built-in template rather than a stored one.
   package var isBuiltin: Bool { PolicyTemplate.identified(templateID) != nil || templateName.hasPrefix("builtin/") }
 
-  /// Nil unless the template is built in.
+  /// The policy that the template renders to; nil unless the template is built in.
   package var policy: ACLPolicy? {
     let template = PolicyTemplate.identified(templateID) ?? PolicyTemplate.named(templateName)
     return template?.policy(templateVariables, datacenters: datacenters)
@@ -155,7 +155,7 @@ extension PolicySource {
     self.init(id: policy.id, name: policy.name, rules: parsed.rules)
     blocks = parsed.blocks
     scope = policy.scope
-    // Agents sync the services of all namespaces, and answer DNS for all.
+    // Agents sync services and answer DNS queries for all namespaces.
     let seesAllServices = [PolicyTemplate.node, .dns].contains { $0.isSource(of: policy) }
     reach = policy.isBuiltin ? .everywhere : seesAllServices ? .servicesEverywhere : .ownNamespace
   }

@@ -36,10 +36,10 @@ package enum RuleResource: String, Sendable, CaseIterable {
   /// Resources with names, exact or by prefix: `node_prefix "web-" { policy = "read" }`.
   static let named: [RuleResource] = [.agent, .event, .identity, .key, .node, .query, .service, .session]
 
-  /// Whether the datacenter has only one, for all partitions.
+  /// Whether the resource belongs to the whole datacenter rather than to a partition.
   var isOfDatacenter: Bool { [.event, .keyring, .operator, .query].contains(self) }
 
-  /// Whether each namespace has its own.
+  /// Whether each namespace has its own resources of this type.
   package var isNamespaced: Bool {
     switch self {
     case .acl, .identity, .intention, .key, .service, .session: true

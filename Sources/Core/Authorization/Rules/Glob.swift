@@ -1,8 +1,9 @@
 import Model
 
-/// The name of a `_glob` rule. `*` stands for any bytes but `/`, and `**` at the end for any bytes at all.
+/// The pattern of a `_glob` rule. `*` matches any bytes except `/`, and a final `**` matches any bytes.
 ///
-/// Each part between slashes has at most one wildcard. So a name matches in only one way, which takes one pass to find.
+/// Each part between slashes has at most one wildcard, so a name can match in only one way, and matching takes one
+/// pass.
 struct Glob: Sendable {
   private enum Wildcard { case none, withinPart, anything }
 
@@ -16,7 +17,7 @@ struct Glob: Sendable {
   private static let star = UInt8(ascii: "*")
 
   private var parts: [Part] = []
-  /// The number of its bytes that are not wildcards.
+  /// The number of bytes in the pattern that are not wildcards.
   let literalCount: Int
 
   /// Nil if a part has several wildcards, or if `**` is not at the end.
@@ -38,10 +39,11 @@ struct Glob: Sendable {
     }
   }
 
-  /// Whether it also matches whatever continues a name that it matches.
+  /// Whether the pattern ends in `**`, and so matches every extension of a name that it matches.
   var isOpenEnded: Bool { parts.last?.wildcard == .anything }
 
-  /// How many bytes of the name precede the wildcard at the end, or all if there is none; nil if it does not match.
+  /// The number of bytes of the name that precede the pattern's trailing wildcard, or the whole length if there is no
+  /// trailing wildcard; nil if the name does not match.
   func reach(in name: UnsafeRawBufferPointer) -> Int? {
     var start = 0
     for (place, part) in parts.enumerated() {
@@ -55,7 +57,7 @@ struct Glob: Sendable {
     return nil
   }
 
-  /// Whether it matches any name that begins with these bytes.
+  /// Whether the pattern matches at least one name with this prefix.
   func matchesSome(under prefix: UnsafeRawBufferPointer) -> Bool {
     var start = 0
     for part in parts {

@@ -6,7 +6,7 @@ package struct Rule: Sendable, Equatable {
   package var resource: RuleResource
   /// Whether it applies to all names with the prefix `name`.
   package var isPrefix = false
-  /// Whether it applies to the names that match `name` as a `Glob`.
+  /// Whether `name` is a `Glob` pattern.
   package var isGlob = false
   /// "" for resources without names.
   package var name = ""
@@ -15,9 +15,9 @@ package struct Rule: Sendable, Equatable {
   package var intentions: AccessLevel?
   /// The position in the text.
   package var position = HCLPosition.start
-  /// The block around it; nil if it is about the namespace of its policy.
+  /// The enclosing namespace block; nil if the rule applies to the namespace of its policy.
   package var block: NamespaceBlock?
-  /// The partition block around it; nil if it is about the partition of its policy.
+  /// The enclosing partition block; nil if the rule applies to the partition of its policy.
   package var partition: PartitionBlock?
 
   package init(_ resource: RuleResource, _ level: AccessLevel) {
@@ -25,10 +25,10 @@ package struct Rule: Sendable, Equatable {
     self.level = level
   }
 
-  /// The word that begins it, such as `key_prefix`.
+  /// The keyword that starts the rule, such as `key_prefix`.
   package var keyword: String { resource.rawValue + (isPrefix ? "_prefix" : isGlob ? "_glob" : "") }
 
-  /// In HCL, on one line and without the blocks around it.
+  /// The rule as one line of HCL, without its enclosing blocks.
   package var text: String {
     if RuleResource.scalars.contains(resource) { return "\(keyword) = \"\(level.rawValue)\"" }
     let aboutIntentions = intentions.map { ", intentions = \"\($0.rawValue)\"" } ?? ""
@@ -38,27 +38,27 @@ package struct Rule: Sendable, Equatable {
 
 /// `namespace "name" { … }` or `namespace_prefix "name" { … }`.
 package struct NamespaceBlock: Sendable, Hashable {
-  /// In lower case.
+  /// The namespace's name or prefix, in lower case.
   package var name: String
   package var isPrefix: Bool
 
-  /// The block around it.
+  /// The enclosing partition block, if any.
   var partition: PartitionBlock?
 
-  /// - Parameter own: the scope of its policy.
+  /// - Parameter own: the namespace of the policy that contains the block.
   func contains(_ scope: Scope, from own: Scope) -> Bool {
     (partition?.contains(scope) ?? scope.isInSamePartition(as: own)) && containsName(of: scope)
   }
 
   func containsName(of scope: Scope) -> Bool { isPrefix ? scope.namespace.hasPrefix(name) : scope.namespace == name }
 
-  /// Of the blocks that contain a namespace, the one with the highest is asked first.
+  /// If several blocks match a namespace, the block with the highest specificity is consulted first.
   var specificity: Int { isPrefix ? name.utf8.count : .max }
 }
 
 /// `partition "name" { … }` or `partition_prefix "name" { … }`.
 package struct PartitionBlock: Sendable, Hashable {
-  /// In lower case.
+  /// The partition's name or prefix, in lower case.
   var name: String
   var isPrefix: Bool
 
@@ -72,11 +72,11 @@ package struct PolicyRules: Sendable, Equatable {
   package var rules: [Rule] = []
   /// Warnings about parts that were accepted but grant nothing.
   package var warnings: [String] = []
-  /// Each block, with its `policy` for the record of the namespace itself.
+  /// Each block with its `policy` attribute, which governs access to the namespace's own record.
   package var blocks: [NamespaceBlock: AccessLevel?] = [:]
-  /// Without those that only stand for the rules directly in a partition block.
+  /// The explicit namespace blocks. Excludes the implicit blocks for rules that stand directly in a partition block.
   private var namespaceBlocks: Set<NamespaceBlock> = []
-  /// Whether a namespace block has a rule about the whole partition, which release 0.4.0 cannot read.
+  /// Whether a namespace block contains a partition-wide rule. Release 0.4.0 cannot parse such a policy.
   package private(set) var hasWideRuleInBlock = false
 
   package init() {}
@@ -86,8 +86,8 @@ package struct PolicyRules: Sendable, Equatable {
   /// For the wrapped form (`Name = "…"`, `Rules = <<EOF … EOF`), parses the rules inside.
   ///
   /// - Parameters:
-  ///   - readsBlocks: if not, `namespace` and `partition` blocks grant nothing, like any unknown word.
-  ///   - readsGlobs: the same for `_glob` rules.
+  ///   - readsBlocks: if false, `namespace` and `partition` blocks grant nothing, like any unknown keyword.
+  ///   - readsGlobs: if false, `_glob` rules grant nothing.
   package init(_ text: String, readsBlocks: Bool = false, readsGlobs: Bool = true) throws(RuleError) {
     var parser = RuleParser(readsBlocks: readsBlocks, readsGlobs: readsGlobs)
     try parser.parse(text)
@@ -98,7 +98,7 @@ package struct PolicyRules: Sendable, Equatable {
     hasWideRuleInBlock = parser.hasWideRuleInBlock
   }
 
-  /// - Throws: for the first rule or block with which a policy of this namespace would reach beyond it.
+  /// - Throws: for the first rule or block that would let a policy in `scope` grant access outside that scope.
   package func requireConfined(to scope: Scope) throws(RuleError) {
     if scope.isDefault { return }
     if let other = blocks.keys.lazy.compactMap(\.partition).first(where: { !$0.contains(scope) }) {
@@ -118,13 +118,14 @@ package struct PolicyRules: Sendable, Equatable {
 }
 
 extension Rule {
-  /// Whether a `namespace` block, or a policy in another namespace than the default, may have it.
+  /// Whether the rule is allowed in a `namespace` block, or in a policy outside the default namespace.
   var fitsInNamespace: Bool { resource.isNamespaced || (resource == .node && level != .write) }
 
-  /// Policies for DNS have such a rule in any partition, although running a query needs none.
+  /// Whether the rule grants read access to prepared queries. Policies for DNS contain such a rule in any partition,
+  /// although executing a query does not need it.
   var readsQueries: Bool { resource == .query && level == .read }
 
-  /// Whether a policy of this namespace may have it. Its blocks must be those of `placed(in:from:)`.
+  /// Whether a policy in `scope` may contain this rule. The rule's blocks must have been set by `placed(in:from:)`.
   func canBeStored(in scope: Scope) -> Bool {
     if scope.isDefault { return true }
     return partition == nil && !resource.isOfDatacenter
@@ -133,7 +134,8 @@ extension Rule {
 }
 
 extension String {
-  /// As a string of HCL, in which `${` would keep the quote after it from ending the string.
+  /// The text as an HCL string literal. `${` is escaped, because it would keep the closing quote from ending the
+  /// string.
   var hclQuoted: String {
     var text = "\""
     for scalar in unicodeScalars {

@@ -16,7 +16,7 @@ package enum RuleError: Error, Equatable, CustomStringConvertible {
   case tooManyRules(limit: Int)
   case glob(kind: String, name: String, HCLPosition)
   case tooManyGlobs(limit: Int)
-  /// A rule about the whole datacenter, where only those about one namespace may be.
+  /// A rule that is wider than one namespace, in a place that allows only rules for one namespace.
   case beyondNamespace(Rule)
   case otherNamespace(String, own: Scope)
   case beyondPartition(Rule)

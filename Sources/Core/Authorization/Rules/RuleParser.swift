@@ -6,7 +6,7 @@ struct RuleParser {
   /// Limits for the bytes and rules of a policy.
   static let sizeMax = 512 * 1024
   static let ruleMax = 16_384
-  /// Each decision tries all globs of its resource.
+  /// The maximum number of glob rules in a policy. Each decision tries all globs for its resource.
   static let globMax = 256
   private static let depthMax = 32
 
@@ -15,7 +15,7 @@ struct RuleParser {
   /// The line offset of wrapped rules in the whole text.
   private var lineOffset = 0
   private(set) var blocks: [NamespaceBlock: AccessLevel?] = [:]
-  /// The `namespace` blocks among them.
+  /// The explicit `namespace` and `namespace_prefix` blocks in `blocks`.
   private(set) var namespaceBlocks: Set<NamespaceBlock> = []
   private(set) var hasWideRuleInBlock = false
   private let readsBlocks: Bool
@@ -132,7 +132,7 @@ struct RuleParser {
       block = nil
       if isPartition { partition = nil }
     }
-    // The rules directly in a partition block are about its default namespace.
+    // The rules directly in a partition block apply to its default namespace.
     let named = NamespaceBlock(
       name: isPartition ? Scope.defaultName : name.folded, isPrefix: isPrefix && !isPartition, partition: partition)
     guard blocks.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
@@ -269,7 +269,7 @@ struct RuleParser {
   private mutating func add(_ rule: Rule) throws(RuleError) {
     guard rules.count < Self.ruleMax else { throw .tooManyRules(limit: Self.ruleMax) }
     if let block, !rule.fitsInNamespace {
-      // The default namespace stands for its partition, as in the guides of Consul Enterprise.
+      // A block for the default namespace may hold partition-wide rules, as in Consul Enterprise's guides.
       guard block.containsName(of: .default), rule.resource != .operator, rule.resource != .keyring
       else { throw .beyondNamespace(rule) }
       hasWideRuleInBlock = true

@@ -1,13 +1,14 @@
 import Model
 
-/// A token that an agent keeps for later. It makes no request while nothing changes, but must not lose its permissions.
+/// A token that an agent keeps for later use. The token appears in no request while nothing changes, but it must keep
+/// its permissions.
 package struct HeldToken: Sendable {
-  /// "" for the anonymous token.
+  /// The token's secret ID; "" for the anonymous token.
   package let secret: String
   private let scope: Scope
   private let permissions: @Sendable () -> [Permission]
 
-  /// - Parameter permissions: is called only while the token is recorded.
+  /// - Parameter permissions: called only while the token is being recorded.
   package init(
     _ secret: String, in scope: Scope = .default, needs permissions: @escaping @Sendable () -> [Permission] = { [] }
   ) {

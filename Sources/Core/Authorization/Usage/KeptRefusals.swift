@@ -1,27 +1,30 @@
 import Model
 
-/// Under a default policy of allow, and beside the defaults of a namespace, a rule also takes access away. Dropping it would
-/// grant more, so the least policy denies the names that such a rule was about.
+/// The denials that a least-privilege policy has to keep.
 ///
-/// Whatever the precedence, each of those names is then decided by a denial, or by a rule for a use, which the token had anyway.
+/// If the default policy is allow, or if the namespace has default policies, a rule can also restrict access. Dropping
+/// such a rule would grant more, so the least-privilege policy denies the names that the rule covered.
+///
+/// Whatever the precedence, each of these names is then decided either by a denial or by the rule for a recorded use,
+/// which grants only what the token already had.
 struct KeptRefusals {
-  /// The namespace of the token, and of its least policy.
+  /// The namespace of the token and of its least-privilege policy.
   let own: Scope
   let hasTenancy: Bool
-  /// The rules for the uses, with their blocks.
+  /// The rules that grant the recorded uses, with their blocks.
   let grants: [Rule]
 
-  /// Nil if the rule refuses nothing, or the rules for the uses decide about all of its names.
+  /// The denial that replaces a rule; nil if the rule restricts nothing, or if `grants` covers all of its names.
   func denial(for rule: Rule, of policy: PolicySource) -> Rule? {
-    // A rule for a service lets its intentions only be read, unless it says otherwise.
+    // By default, a service rule allows only reading the service's intentions, which is a restriction.
     guard rule.level != .write || (rule.resource == .service && rule.intentions != .write) else { return nil }
-    // Templates have rules that are void in the token's namespace.
+    // Templates may contain rules that have no effect in the token's namespace.
     guard own.isDefault || !rule.resource.isOfDatacenter else { return nil }
     var denial = rule
     denial.level = .deny
     denial.intentions = nil
     guard own.isDefaultNamespace || denial.fitsInNamespace else { return nil }
-    // A glob could outrank the prefix of a use.
+    // Turn a glob into a prefix, because the glob could outrank the prefix rule of a recorded use.
     if rule.isGlob {
       denial.isGlob = false
       denial.isPrefix = true
@@ -31,7 +34,7 @@ struct KeptRefusals {
     return grants.contains { $0.covers(denial) } ? nil : denial
   }
 
-  /// Leaves only the blocks that make a difference, and adds those that a built-in policy implies.
+  /// Removes redundant blocks from the rule, and adds the blocks that a built-in policy implies.
   private func place(_ rule: inout Rule, reach: PolicySource.Reach) {
     rule.block?.partition = nil
     if reach == .everywhere, own.isDefault {
@@ -50,14 +53,14 @@ struct KeptRefusals {
 }
 
 extension Rule {
-  /// Whether it is about all names of another rule, in the same blocks.
+  /// Whether this rule covers all names of another rule in the same blocks.
   fileprivate func covers(_ other: Rule) -> Bool {
     guard resource == other.resource, block == other.block, partition == other.partition else { return false }
     return isPrefix
       ? other.name.wireBytes.starts(with: name.wireBytes) : !other.isPrefix && name.utf8.elementsEqual(other.name.utf8)
   }
 
-  /// The same rule about another namespace than that of its policy.
+  /// The rule wrapped in the blocks that make it apply to `scope` from a policy in `own`.
   func placed(in scope: Scope, from own: Scope) -> Rule {
     var rule = self
     if resource.isNamespaced, scope.namespace != own.namespace {
@@ -69,7 +72,7 @@ extension Rule {
     return rule
   }
 
-  /// In HCL, on one line.
+  /// The rule with its enclosing blocks, as one line of HCL.
   var textInBlocks: String {
     let inner = block.map { "namespace\($0.isPrefix ? "_prefix" : "") \($0.name.hclQuoted) { \(text) }" } ?? text
     return partition.map { "partition\($0.isPrefix ? "_prefix" : "") \($0.name.hclQuoted) { \(inner) }" } ?? inner

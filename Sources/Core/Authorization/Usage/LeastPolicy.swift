@@ -1,17 +1,19 @@
 import Model
 import ProconsulHCL
 
-/// The smallest policy that grants what a token has used, and how it differs from the token's rules. It never grants more than those.
+/// The least-privilege policy for a token's recorded uses, and how it differs from the token's current rules. It never
+/// grants more than the current rules.
 package struct LeastPolicy: Record {
-  /// A rule that only one of the two has.
+  /// A rule that is only in the token's current policies, or only in the least-privilege policy.
   package struct Difference: Record {
     package var rule = ""
-    /// The name of its policy; "" for a rule of the least policy.
+    /// The name of the rule's policy; "" for a rule of the least-privilege policy.
     package var policy = ""
     package var line = 0
-    /// For a rule of the token: whether it decided any use, and so is only wider than needed.
+    /// For a current rule: whether it decided any recorded use. If so, the rule is needed but too wide.
     package var isUsed = false
-    /// For a rule of the least policy: whether the token owes this to a default policy of allow.
+    /// For a rule of the least-privilege policy: whether the token has this permission only because the default policy
+    /// is allow.
     package var isByDefault = false
 
     package init() {}
@@ -25,7 +27,7 @@ package struct LeastPolicy: Record {
     }
   }
 
-  /// In HCL, for a policy in the token's namespace.
+  /// The rules in HCL, for a policy in the token's namespace.
   package var rules = ""
   package var removed: [Difference] = []
   package var added: [Difference] = []
@@ -33,8 +35,9 @@ package struct LeastPolicy: Record {
   package init() {}
 
   /// - Parameters:
-  ///   - uses: those that `authorizer` does not grant are left out: whoever holds the token could have made them up.
-  ///   - policies: the sources of `authorizer`.
+  ///   - uses: the recorded uses. Those that `authorizer` does not grant are ignored, since the token's holder could
+  ///     have forged them.
+  ///   - policies: the policies that `authorizer` was compiled from.
   package init(
     for uses: [PermissionUse], of authorizer: PolicyAuthorizer, _ policies: [PolicySource], hasTenancy: Bool = false
   ) {
@@ -46,7 +49,7 @@ package struct LeastPolicy: Record {
       for (rule, uses) in Self.rules(for: uses, within: authorizer.rules(in: scope)) {
         var difference = Difference()
         let placed = rule.placed(in: scope, from: authorizer.ownScope)
-        // The token owes such a use to the defaults of its namespace or to the default policy, and those stay.
+        // Such a use was granted by the namespace's defaults or by the default policy, which both remain.
         guard placed.canBeStored(in: authorizer.ownScope) else { continue }
         grants.append(placed)
         difference.rule = placed.textInBlocks
@@ -109,7 +112,8 @@ package struct LeastPolicy: Record {
     }
   }
 
-  /// Gives a name to each use of "any name", unless another use includes it.
+  /// Replaces each use that any name would satisfy with a use of one specific name, unless another use already covers
+  /// it.
   private static func named(_ uses: [PermissionUse], _ authorizer: PolicyAuthorizer) -> [PermissionUse] {
     var named = uses.filter { $0.extent != .any }
     let unnamed = uses.filter { $0.extent == .any }
@@ -132,8 +136,8 @@ package struct LeastPolicy: Record {
     return named
   }
 
-  /// - Parameter uses: minimal, and of one namespace.
-  /// - Returns: each rule with the uses that it is for.
+  /// - Parameter uses: a minimal list of uses in one namespace.
+  /// - Returns: each rule with the uses that it grants.
   private static func rules(for uses: [PermissionUse], within current: CompiledRules) -> [(
     rule: Rule, uses: [PermissionUse]
   )] {
@@ -164,9 +168,10 @@ package struct LeastPolicy: Record {
     return completedForOperator(rules)
   }
 
-  /// One rule states the access to a service and to its intentions. The first implies reading the second.
+  /// The rule that grants access to a service and to its intentions. Access to the service implies read access to the
+  /// intentions.
   ///
-  /// - Parameter name: nil for all services.
+  /// - Parameter name: the service; nil for all services.
   private static func serviceRule(_ name: String?, for uses: [PermissionUse], within current: CompiledRules) -> Rule {
     func level(of resource: RuleResource) -> AccessLevel? {
       uses.filter { $0.resource == resource }.map(\.level).max { $0.grantsLess(than: $1) }
@@ -181,7 +186,7 @@ package struct LeastPolicy: Record {
     return rule
   }
 
-  /// Without rules of their own, the mesh and peerings would follow that for the operator.
+  /// Adds denials for `mesh` and `peering`, which would otherwise follow the `operator` rule.
   private static func completedForOperator(_ rules: [(rule: Rule, uses: [PermissionUse])]) -> [(
     rule: Rule, uses: [PermissionUse]
   )] {

@@ -1,16 +1,16 @@
 import Model
 
-/// A permission that a token has used, in terms of the rule that it takes.
+/// A permission that a token has used, expressed as the rule that is needed to grant it.
 package struct PermissionUse: Record, Hashable {
-  /// Which names it is about.
+  /// Which names the use covers.
   package enum Extent: String, FieldChoice {
     case exact = ""
     case prefix
-    /// At least one, no matter which.
+    /// Any one name is sufficient.
     case any
   }
 
-  // As texts, so that a release can skip those that it does not know.
+  // These fields are strings, so that a release can skip values that it does not know.
   private var resourceName = ""
   private var access = ""
   private var scopeName = ""
@@ -28,7 +28,7 @@ package struct PermissionUse: Record, Hashable {
     scopeName = home.isDefault ? "" : home.description
   }
 
-  /// Nil for what needs no rule.
+  /// Returns nil for a permission that needs no rule.
   package init?(_ permission: Permission, in scope: Scope) {
     let (resource, level, name) = permission.target
     switch permission {
@@ -43,10 +43,10 @@ package struct PermissionUse: Record, Hashable {
   var resource: RuleResource? { RuleResource(rawValue: resourceName) }
   var level: AccessLevel { AccessLevel(rawValue: access) ?? .deny }
   var scope: Scope { scopeName.isEmpty ? .default : Scope(described: scopeName) }
-  /// About the bytes that it takes when stored.
+  /// The approximate stored size in bytes.
   package var size: Int { name.utf8.count + scopeName.utf8.count + 64 }
 
-  /// Nil if no request needs this. Reading a prefix of keys has no `Permission` either.
+  /// The corresponding permission; nil if no request needs one like it. Reading a key prefix also has no `Permission`.
   private var permission: Permission? {
     switch (resource, level, extent) {
     case (.key, .write, .prefix): .keyWritePrefix(name)
@@ -60,15 +60,16 @@ package struct PermissionUse: Record, Hashable {
     }
   }
 
-  /// The key and its namespace, if this is about a single one.
+  /// The key and its namespace, if the use covers a single key.
   package var singleKey: (name: String, scope: Scope)? { resource == .key && extent == .exact ? (name, scope) : nil }
 
-  /// The service, if this is about a single one at the given level.
+  /// The service, if the use covers a single service at the given level.
   package func singleService(at wanted: AccessLevel) -> ServiceName? {
     resource == .service && extent == .exact && level == wanted ? ServiceName(name, in: scope) : nil
   }
 
-  /// The folder in front of a UUID in a key. Semaphores and `consul exec` name keys after their session, which is new each time.
+  /// The part of a key that precedes a UUID path segment. Semaphores and `consul exec` name keys after their session,
+  /// whose ID differs on every run.
   var folderOfGeneratedName: String? {
     guard resource == .key else { return nil }
     let parts = name.wireBytes.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
@@ -90,12 +91,12 @@ package struct PermissionUse: Record, Hashable {
     authorizer.rules(in: scope).reason(for: readsKeyPrefix ? .keyRead(name) : permission ?? .open)
   }
 
-  /// Whether both are about the same type of resource in the same namespace.
+  /// Whether both uses have the same resource type and namespace.
   func isSameKind(as other: PermissionUse) -> Bool {
     (resourceName, scopeName) == (other.resourceName, other.scopeName)
   }
 
-  /// The same for a prefix of its name.
+  /// The same use, widened to a prefix of its name.
   func widened(to prefix: String) -> PermissionUse {
     var use = self
     use.extent = .prefix
@@ -103,13 +104,13 @@ package struct PermissionUse: Record, Hashable {
     return use
   }
 
-  /// Canonically equivalent Unicode strings are different names.
+  /// Compares names bytewise, because canonically equivalent Unicode strings are different names.
   package static func == (a: PermissionUse, b: PermissionUse) -> Bool {
     a.name.utf8.elementsEqual(b.name.utf8)
       && (a.resourceName, a.access, a.scopeName, a.extent) == (b.resourceName, b.access, b.scopeName, b.extent)
   }
 
-  /// By namespace, resource and name. A prefix precedes all that it covers.
+  /// Orders by namespace, resource and name. A prefix precedes all uses that it covers.
   static func precedes(_ a: PermissionUse, _ b: PermissionUse) -> Bool {
     if (a.scopeName, a.resourceName) != (b.scopeName, b.resourceName) {
       return (a.scopeName, a.resourceName) < (b.scopeName, b.resourceName)
@@ -128,7 +129,7 @@ package struct PermissionUse: Record, Hashable {
 }
 
 extension [PermissionUse] {
-  /// Sorted, and without those that another one includes.
+  /// The uses in sorted order, without those that another use covers.
   package func minimal() -> [PermissionUse] {
     var kept: [PermissionUse] = []
     // The prefixes of the current name, shortest first.
@@ -139,7 +140,7 @@ extension [PermissionUse] {
       if let last = kept.last, last.isSameKind(as: use), last.extent == use.extent,
         last.name.utf8.elementsEqual(use.name.utf8)
       {
-        // Of `read` and `list`, the sorting puts the lower one first.
+        // For `read` and `list`, the sort order puts the lower level first.
         if !last.level.grants(use.level) { kept[kept.count - 1] = use }
         continue
       }
@@ -149,9 +150,10 @@ extension [PermissionUse] {
     return kept
   }
 
-  /// Replaces keys by their folders, and nodes that are read by all nodes, wherever the token has that permission too.
+  /// Widens keys to their parent prefixes, and reads of nodes to all nodes, wherever the token has the wider permission
+  /// too.
   ///
-  /// - Parameter keyDepth: the number of slashes in those folders; nil replaces only keys with generated names.
+  /// - Parameter keyDepth: the number of slashes in those prefixes; nil widens only keys with generated names.
   package func widened(keyDepth: Int?, toAllNodes: Bool, within authorizer: PolicyAuthorizer) -> [PermissionUse] {
     var verdicts: [PermissionUse: Bool] = [:]
     func ifGranted(_ wider: PermissionUse?) -> PermissionUse? {

@@ -1,7 +1,7 @@
 import Model
 import ProconsulSystem
 
-/// Collects which tokens an agent sees, and what the recorded ones use, until the agent takes them for its next report.
+/// Collects the tokens that an agent sees and the permissions that recorded tokens use, until the agent's next report.
 package final class UsageJournal: Sendable {
   /// One recording of one token.
   package struct Recording: Hashable, Sendable {
@@ -15,28 +15,30 @@ package final class UsageJournal: Sendable {
   }
 
   package struct Entries: Sendable {
-    /// By secret: whether it came to this agent first, rather than in a call from another.
+    /// The tokens by secret. True if a request brought the token directly to this agent; false if another agent
+    /// forwarded it.
     package var tokens: [String: Bool] = [:]
     package var permissions: [Recording: Set<PermissionUse>] = [:]
-    /// The recordings of which something did not fit.
+    /// The recordings that lost uses because they reached `countMax`.
     package var overflowed: Set<Recording> = []
-    /// One request passes several of the places that note its token.
+    /// Skips repeated work, since one request notes its token in several places.
     fileprivate var lastToken: String?
     fileprivate var lastResolved: String?
 
     package init() {}
   }
 
-  /// For each thread and between two reports: of tokens, and of the permissions of one recording. Callers can make up both.
+  /// The maximum number of tokens, and of permissions per recording, that one thread collects between two reports.
+  /// Callers can invent any number of both.
   package static let countMax = 32_768
-  /// No real secret is this long.
+  /// The maximum length of a noted secret. No real secret is this long.
   private static let secretBytesMax = 256
 
   private let entries = Striped(Entries())
 
   package init() {}
 
-  /// A request to this agent has this token, which need not exist; "" for the anonymous one.
+  /// Notes the token of a request to this agent. The token need not exist; "" is the anonymous token.
   package func note(_ token: String) {
     entries.withOwn { entries in
       guard entries.lastToken != token, token.utf8.count <= Self.secretBytesMax else { return }
@@ -46,13 +48,13 @@ package final class UsageJournal: Sendable {
     }
   }
 
-  /// A server has resolved this token, perhaps for an agent that does not report.
+  /// Notes a token that this server has resolved, possibly for an agent that does not report usage itself.
   package func noteResolved(_ token: String) {
     entries.withOwn { entries in
       guard entries.lastToken != token, entries.lastResolved != token else { return }
       guard token.utf8.count <= Self.secretBytesMax else { return }
       entries.lastResolved = token
-      // Made-up secrets must not crowd out those that exist.
+      // The limit is higher here, so that invented secrets cannot crowd out existing tokens.
       if entries.tokens.count < 2 * Self.countMax, entries.tokens[token] == nil { entries.tokens[token] = false }
     }
   }
@@ -67,7 +69,7 @@ package final class UsageJournal: Sendable {
     }
   }
 
-  /// Removes everything.
+  /// Returns all entries, and empties the journal.
   package func take() -> Entries {
     var all = Entries()
     var parts: [Entries] = []
@@ -80,7 +82,7 @@ package final class UsageJournal: Sendable {
     return all
   }
 
-  /// Nil for a token that is not being recorded.
+  /// The recorder for a token; nil if the token is not being recorded.
   package func recorder(for token: ACLToken) -> PermissionRecorder? {
     token.recording.map {
       PermissionRecorder(journal: self, recording: Recording(token: token.secretID.revealed, since: $0.since))
@@ -95,7 +97,7 @@ package struct PermissionRecorder: Sendable {
   func note(_ use: PermissionUse) { journal.note(use, in: recording) }
 }
 
-/// Notes each token that it resolves as used through this agent.
+/// A resolver that notes in the journal each token that it resolves.
 package struct NotingResolver: AuthorizerResolver {
   private let inner: any AuthorizerResolver
   private let journal: UsageJournal

@@ -1,6 +1,6 @@
 import ProconsulSystem
 
-/// The agent's configured tokens. Each request and DNS lookup without a token of its own reads them.
+/// The agent's configured tokens. They are read for every request and DNS lookup that has no token of its own.
 package final class AgentCredentials: Sendable {
   private let tokens = Striped((user: "", agent: "", dns: "", others: [String]()))
 

@@ -79,7 +79,7 @@ extension SinglePermissionQuery {
 /// A value whose visibility depends on ACLs.
 package protocol Guarded {
   func isVisible(to reader: Reader) -> Bool
-  /// A requirement so that the loop is compiled for each type. A generic one copies each element.
+  /// A protocol requirement, so that the loop is specialised for each type. A generic loop would copy each element.
   static func areVisible(_ list: [Self], to reader: Reader) -> Bool
 }
 

@@ -7,7 +7,7 @@ package struct RequestAuthorization: Sendable {
   package let resolver: any AuthorizerResolver
   /// Whether listing keys requires the `list` permission (`acl.enable_key_list_policy`).
   package let listsKeysByPolicy: Bool
-  /// The namespace that the request is about.
+  /// The namespace that the request targets.
   package private(set) var scope: Scope
 
   package init(_ token: String, in scope: Scope, _ resolver: any AuthorizerResolver, listsKeysByPolicy: Bool = false) {
@@ -68,7 +68,7 @@ package final class StreamAuthorization: Sendable {
   package func lifetime() -> Int64? { resolver.lifetime(of: token) }
 }
 
-/// The caller of a read, with its permissions at one point in time. It is a class because it is passed on often.
+/// The caller of a read, with its permissions at one point in time. It is a class so that it is cheap to pass around.
 package final class Reader: Sendable {
   private let authorizer: any Authorizer
   private let access: RequestAuthorization
@@ -87,7 +87,7 @@ package final class Reader: Sendable {
 
   /// Whether the token has no permission in the namespace of the request.
   package var isOutsider: Bool { !isUnlimited && authorizer.isOutsider(in: access.scope) }
-  /// The same for the whole partition of that namespace.
+  /// Whether the token has no permission anywhere in the partition of the request.
   package var isOutsideOfPartition: Bool {
     isOutsider && !authorizer.reachesPartition && !ownScope.isInSamePartition(as: scope)
   }
@@ -97,13 +97,14 @@ package final class Reader: Sendable {
   /// The namespace that the token itself is in.
   package var ownScope: Scope { authorizer.ownScope }
 
-  /// Whether it may read what other partitions export to the partition of `scope`.
+  /// Whether the token may read what other partitions export to the partition of `scope`.
   package func mayImport(into scope: Scope) -> Bool {
     let authorizer = authorizer.in(ownScope.isInSamePartition(as: scope) ? ownScope : scope)
     return authorizer.allows(.serviceWriteAny)
       || (authorizer.allows(.serviceReadAll) && authorizer.allows(.nodeReadAll))
   }
-  /// Whether its permissions in its own namespace let it read what peers export from the namespace of the request.
+  /// Whether the token's permissions in its own namespace allow it to read what peers export from the request's
+  /// namespace.
   package var mayReadPeers: Bool {
     scope != ownScope && ownScope.isInSamePartition(as: scope) && mayImport(into: scope)
   }
@@ -115,7 +116,7 @@ package final class Reader: Sendable {
     scope == access.scope ? self : Reader(authorizer.in(scope), access.in(scope))
   }
 
-  /// Refuses an outsider before any other error can tell it what the namespace has.
+  /// Rejects a token that has no permission in the namespace, before another error can reveal the namespace's contents.
   package func requireMembership() throws(ServerError) {
     if isOutsider {
       throw .permissionDenied("the token has no permission in namespace \(access.scope.description.goQuoted)")

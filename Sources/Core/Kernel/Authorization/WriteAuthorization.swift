@@ -10,7 +10,7 @@ package struct RequiredPermission: Sendable, Equatable {
   package var alternative: Permission?
   /// Whether the record exists and the request does not name it. A denial then must not reveal its name.
   package var isHidden = false
-  /// Nil for the namespace of the command.
+  /// The namespace in which the permission is needed; nil for the namespace of the command.
   package var scope: Scope?
 
   package init(

@@ -10,11 +10,12 @@ import Synchronization
 ///                       ▲▼
 ///                LastGoodAnswers: the archive, and whether any server answers
 package final class AgentCache: Sendable {
-  /// An idle entry may cost a server a blocking query.
+  /// The limits on entries. Idle entries have their own limit, because each may keep a blocking query open on a server.
   package static let retention = Retention(countMax: 16_384, idleTime: .minutes(5), idleMax: 1024, lifetime: .hours(72))
-  /// An agent notices only after some seconds that the server of a stream is silent, so it cannot promise less staleness than this.
+  /// The lowest `max_stale` that a stream can satisfy. An agent needs several seconds to notice that a stream's server
+  /// has gone silent.
   package static let leastMaxStale = GoDuration.minutes(1)
-  /// Only an agent with so many stale reads per second answers them from streams, each of which costs a server memory.
+  /// The stale reads per second above which the agent serves them from streams. Each stream costs memory on a server.
   private static let busyRate = 100
   private static let staleStreamsMax = 4096
 
@@ -28,8 +29,8 @@ package final class AgentCache: Sendable {
   }
 
   /// - Parameters:
-  ///   - isRemote: whether another agent answers a read. The others use the cache only with `?cached`.
-  ///   - time: seconds since 1970.
+  ///   - isRemote: whether a read goes to another agent. Local reads use the cache only with `?cached`.
+  ///   - time: returns the seconds since 1970.
   package init(
     backend: any Backend, streams: (any EventStreams)? = nil, lastGood: (any LastGoodAnswers)? = nil,
     isRemote: @escaping @Sendable (QueryOptions) -> Bool = { _ in false },
@@ -48,7 +49,8 @@ package final class AgentCache: Sendable {
     context.rate.withLock { $0 = FetchRate(perSecond, burst: burst) }
   }
 
-  /// - Parameter isCached: whether the entry answers, as for `?cached`. Otherwise the answer is as fresh as that of a server.
+  /// - Parameter isCached: whether to serve the cached entry, as `?cached` does. If false, the result is as fresh as a
+  ///   server's.
   @discardableResult
   package func read<Question: CacheQuestion>(
     _ question: Question, _ options: QueryOptions, isCached: Bool = true, on loop: any EventLoop,
@@ -60,7 +62,7 @@ package final class AgentCache: Sendable {
     return begin(question, options, isCached: isCached, fallback, on: loop, Self.typed(completion))
   }
 
-  /// Nil if an entry would be of no use.
+  /// When the read falls back to the last good answer; nil if the read gains nothing from a cache entry.
   private func fallback(for question: any CacheQuestion, _ options: QueryOptions) -> ReadFallback? {
     guard let category = question.category(for: options.token) else { return nil }
     if let fallback = context.lastGood?.fallback(for: category, options) { return fallback }
@@ -83,7 +85,7 @@ package final class AgentCache: Sendable {
     on loop: any EventLoop, _ completion: @escaping CacheRead.Completion
   ) -> (any PendingQuery)? {
     let isBlocking = options.minIndex > 0 || options.heldAccessIndex != nil
-    // A stream comes from any server, and carries one namespace.
+    // A stream may come from any server, and covers only one namespace.
     var mayStream =
       (isBlocking || options.consistency == .stale) && options.consistency != .consistent && options.mayStream
       && !options.scope.isAllNamespaces && question.streamedService != nil && context.streams?.isSupported == true
@@ -102,7 +104,8 @@ package final class AgentCache: Sendable {
     return read.isOver ? nil : read
   }
 
-  /// Counts a stale read that a stream could answer, and tells whether there were many in the second before.
+  /// Counts a stale read that a stream could serve, and returns whether the previous second had at least `busyRate`
+  /// such reads.
   private func isBusy(with options: QueryOptions, now: NIODeadline) -> Bool {
     guard options.maxStale <= .zero || options.maxStale >= Self.leastMaxStale, context.isOwn(options.datacenter) else {
       return false
@@ -126,7 +129,8 @@ package final class AgentCache: Sendable {
     return table.entry(key, on: loop) { CacheEntry(question, key, context, on: loop) }
   }
 
-  /// What the token last got for this question or a wider one. Without either, the agent's own registrations may make an answer.
+  /// The last result that the token got for this question or a wider one. If there is none, the answer may be built
+  /// from the agent's own registrations.
   package func lastGood(of entry: CacheEntry, on loop: any EventLoop) -> KeptResult? {
     guard let archive = context.lastGood else { return nil }
     let question = entry.question
@@ -143,7 +147,7 @@ package final class AgentCache: Sendable {
       let time = archive.lastContactTime,
       question.corrected(answer: blank, by: archive.firstHand(for: entry.options)) != nil
     {
-      // It is kept, so that watchers also learn when the last instance goes.
+      // Store the empty answer, so that watchers are also notified when the last instance is removed.
       best = entry.last { KeptResult(.success(blank), confirmedAt: time) }
       if let best { archive.save(best, of: entry, change: .index) }
     }

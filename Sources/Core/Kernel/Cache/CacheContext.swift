@@ -29,7 +29,7 @@ final class CacheContext: Sendable {
 
   func isOwn(_ datacenter: String) -> Bool { datacenter.isEmpty || datacenter == servers.datacenter }
 
-  /// Whether a result has to wait until the servers have been surveyed. A failure may mean that none answers.
+  /// Whether a result has to wait for a survey of the servers. A failure may mean that no server is reachable.
   func needsSurvey(after error: ServerError?) -> Bool {
     guard let lastGood else { return false }
     switch error {
@@ -38,15 +38,16 @@ final class CacheContext: Sendable {
     }
   }
 
-  /// Whether a call that has no entry has found out that an outage is over, or that a token was deleted.
+  /// Whether the outcome of an uncached call shows that an outage is over, or that a token was deleted.
   ///
-  /// - Parameter error: nil if the call has succeeded.
+  /// - Parameter error: nil if the call succeeded.
   func learns(from error: ServerError?) -> Bool {
     guard let lastGood else { return false }
     return error.map { $0 == .tokenNotFound } ?? lastGood.contact.isLost
   }
 
-  /// An outage ends before its first success is passed on, so that whoever has seen one gets no older answer afterwards.
+  /// Ends the outage before the first success is delivered, so that a caller who has seen a success never gets an older
+  /// answer afterwards.
   func learn(from error: ServerError?, token: String, in datacenter: String, then done: @escaping @Sendable () -> Void)
   {
     let proceed: @Sendable () -> Void = { [self] in
@@ -56,7 +57,7 @@ final class CacheContext: Sendable {
     if needsSurvey(after: nil) { lastGood?.afterSurvey(proceed) } else { proceed() }
   }
 
-  /// Another datacenter does not know the local tokens of this one.
+  /// Forgets the token's answers, unless the error came from another datacenter, which does not know our local tokens.
   func tokenNotFound(_ token: String, in datacenter: String) {
     if isOwn(datacenter), !contact.isLost { lastGood?.forget(token: token) }
   }
@@ -68,7 +69,7 @@ extension Result {
 
 /// The refresh rate limit of an entry.
 package struct FetchRate: Sendable {
-  /// Infinite by default.
+  /// Refreshes per second; unlimited by default.
   var perSecond: Double
   package var burst: Int
 

@@ -11,9 +11,9 @@ package final class CacheEntry: SweptEntry {
     var allowance: FetchAllowance?
     var stream: (any EventStream)?
     var pending: (any PendingQuery)?
-    /// The events that wait for a survey of the servers, and those behind them.
+    /// The events that wait for a survey of the servers, and the events queued behind them.
     var delayed: [(event: CacheUpdate, attempt: Int)] = []
-    /// Whether `core.last` may differ from what the archive has, if only in its time.
+    /// Whether `core.last` may differ from the archived result, even if only in its confirmation time.
     var isUnsaved = false
     var savedVersion: UInt64?
   }
@@ -23,7 +23,7 @@ package final class CacheEntry: SweptEntry {
   package let options: QueryOptions
   let held = HeldReply()
   private let context: CacheContext
-  /// Runs the updater. It is the loop of the first read.
+  /// The event loop that runs the updater: the loop of the entry's first read.
   private let loop: any EventLoop
   private let state: Mutex<State>
 
@@ -40,10 +40,11 @@ package final class CacheEntry: SweptEntry {
     if let index = context.lastGood?.savedRaisedIndex(of: self) { state.withLock { $0.core.raisedIndex.value = index } }
   }
 
-  /// A read may have started the updater just after the entry has left the table.
+  /// Cancels the updater, which a read may have started just after the entry left the table.
   deinit { state.withLock { $0.pending }?.cancel() }
 
-  /// A stream costs a server memory, and the archive has what is needed of an entry without an updater.
+  /// How long to keep the entry. Streams expire early because they cost server memory. Entries without an updater
+  /// expire early because the archive already has their result.
   package var standing: EntryStanding {
     state.withLock { state in
       if !state.reads.isEmpty || state.core.isListed { return .inDemand }
@@ -60,7 +61,7 @@ package final class CacheEntry: SweptEntry {
 
   // MARK: Reads
 
-  /// A read that has to wait is registered in the same step, so that it misses no change.
+  /// Advances a read. A read that has to wait is registered under the same lock, so that it misses no change.
   func advance(
     _ read: CacheRead, _ progress: inout ReadState, lastGood: UntypedResult?,
     _ conditions: CacheEntryState.ReadConditions
@@ -77,7 +78,8 @@ package final class CacheEntry: SweptEntry {
 
   package func wakeReads() { tellReads(.changed) }
 
-  /// Thousands of reads may wait, so they take turns with the other work of their loops.
+  /// Passes an event to all waiting reads. There may be thousands, so they take turns with the other work of their
+  /// loops.
   private func tellReads(_ event: ReadState.Event) {
     let reads = state.withLock { Array($0.reads.values) }
     for group in Dictionary(grouping: reads, by: { ObjectIdentifier($0.loop) }).values {
@@ -90,7 +92,8 @@ package final class CacheEntry: SweptEntry {
     }
   }
 
-  /// The answer as callers get it: corrected by what the agent knows first hand, and with an index that tells of each change.
+  /// The answer as callers see it: corrected with the agent's local knowledge, and with an index that rises on each
+  /// change.
   func shown(_ answer: UntypedAnswer, _ contact: ServerContact) -> UntypedAnswer {
     guard contact != .steady || hasRaisedIndex, options.datacenter.isEmpty, let lastGood = context.lastGood else {
       return answer
@@ -113,14 +116,15 @@ package final class CacheEntry: SweptEntry {
 
   // MARK: The archive
 
-  /// Takes note of what a server has said to a read.
+  /// Records a server's response to a read.
   func record(_ result: UntypedResult) {
     if case .failure(.tokenNotFound) = result { context.tokenNotFound(options.token, in: options.datacenter) }
     let time = context.time()
     changing { $0.core.record(result, at: time) }
   }
 
-  /// Saves a result with a new index at once. Other changes are rare, and wait for `save`.
+  /// Applies a change, and archives the result immediately if its index is new. Other changes are rare, and wait for
+  /// `save`.
   private func changing(_ change: (inout State) -> Void) {
     let news = state.withLock { state -> (KeptResult, KeptResult.Change)? in
       let wasWhole = state.core.last?.isWhole
@@ -136,7 +140,7 @@ package final class CacheEntry: SweptEntry {
     if let (kept, change) = news { context.lastGood?.save(kept, of: self, change: change) }
   }
 
-  /// Brings the archive up to date, also with the time up to which the updater has confirmed the answer.
+  /// Updates the archive, including the time at which the updater last confirmed the answer.
   package func save() {
     let time = context.confirmationTime
     let unsaved = state.withLock { state in
@@ -270,7 +274,7 @@ package final class CacheEntry: SweptEntry {
     tellReads(effects.news)
   }
 
-  /// Nothing retries during an outage. `resumeUpdater` continues afterwards.
+  /// Stops the updater. Nothing is retried during an outage; `resumeUpdater` restarts the updater afterwards.
   package func stopUpdater(forGood: Bool = false) {
     save()
     state.withLock { state in

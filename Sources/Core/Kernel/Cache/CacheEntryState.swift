@@ -2,9 +2,10 @@ import Basics
 import Model
 import NIOCore
 
-/// Decides whether an entry is fresh enough for a read, how it is kept current, and what happens without servers. A pure core.
+/// Decides whether an entry is fresh enough for a read, how it is kept current, and what happens without servers. It
+/// performs no I/O.
 struct CacheEntryState: Sendable {
-  /// How the entry gets its answers, besides those that reads bring.
+  /// How the entry is refreshed, apart from the results of its reads.
   enum UpdaterKind { case none, onDemand, blockingQuery, stream }
 
   struct ReadConditions {
@@ -23,13 +24,14 @@ struct CacheEntryState: Sendable {
   var raisedIndex = RaisedIndex()
   /// The latest result from any source.
   var last: KeptResult?
-  /// The latest answer of the updater. Reads do not replace it: the updater may be behind them, and its readers must never go back.
+  /// The updater's latest answer. The results of reads do not replace it: the updater may lag behind them, and its
+  /// readers must never see the state go backwards.
   private(set) var latestUpdate: UntypedAnswer?
   private(set) var updater = UpdaterKind.none
-  /// Counts the attempts of the updater, and each one that is given up.
+  /// Identifies the updater's current attempt. It increases whenever an attempt starts or is abandoned.
   private(set) var attempt = 0
   private(set) var isUpdating = false
-  /// Since when `latestUpdate` may be out of date; nil while a server keeps it current.
+  /// The time since which `latestUpdate` may be out of date; nil while a server keeps it current.
   private var unconfirmedSince: NIODeadline?
   private var isReusable = true
   private var failures = 0
@@ -42,7 +44,7 @@ struct CacheEntryState: Sendable {
 
   // MARK: Reads
 
-  /// - Parameter lastGood: what the read would get, if it wants the last good answer and there is one.
+  /// - Parameter lastGood: the last good answer, if there is one and the read accepts it.
   /// - Returns: the next step of the read, and whether the updater has to start.
   mutating func advance(_ read: inout ReadState, lastGood: UntypedResult?, _ conditions: ReadConditions) -> (
     step: ReadState.Step, startsUpdater: Bool
@@ -59,14 +61,14 @@ struct CacheEntryState: Sendable {
       read.call += 1
     case .answerFromEntry, .answerFromServer, .answerLastGood: read.phase = .over
     }
-    // A read without any answer does not wait for the end of a back-off.
+    // If there is no answer at all, the read starts the updater without waiting for the back-off to end.
     let isNeeded = read.phase == .waitingForEntry && (latestUpdate == nil || updater == .onDemand)
     return (step, !isUpdating && !conditions.contact.isLost && (isNeeded || (!hadUpdater && updater != .none)))
   }
 
   private mutating func step(_ read: inout ReadState, _ conditions: ReadConditions) -> ReadState.Step {
     if read.phase == .waitingOutOutage {
-      // It does not block again, since the caller may hold an index from before a restore.
+      // The read does not block again, since the caller may hold an index from before a restore.
       read.position = .start
       read.result = nil
       read.hasTimedOut = false
@@ -124,7 +126,7 @@ struct CacheEntryState: Sendable {
 
   // MARK: Results
 
-  /// Takes note of what a server has said. Failures other than denials say nothing about the question.
+  /// Records a server's response. Failures other than denials are ignored, since they say nothing about the result.
   ///
   /// - Parameter time: seconds since 1970.
   mutating func record(_ result: UntypedResult, at time: Int, onlyIfNewer: Bool = false) {
@@ -137,14 +139,14 @@ struct CacheEntryState: Sendable {
     if !onlyIfNewer || kept.supersedes(last) { last = kept }
   }
 
-  /// An answer that an updater has not changed was still right at `time`.
+  /// Records that the updater's unchanged answer was still current at `time`.
   mutating func confirm(at time: Int) {
     if let latestUpdate, unconfirmedSince == nil { record(.success(latestUpdate), at: time, onlyIfNewer: true) }
   }
 
   // MARK: The updater
 
-  /// - Returns: the position from which the attempt continues; nil if there is nothing to begin.
+  /// - Returns: the position from which the attempt continues; nil if no attempt needs to start.
   mutating func beginAttempt() -> ReadPosition? {
     guard updater != .none, !isUpdating else { return nil }
     isUpdating = true
@@ -152,8 +154,8 @@ struct CacheEntryState: Sendable {
     return updater == .onDemand ? .start : latestUpdate?.position ?? .start
   }
 
-  /// - Parameter isReusable: false for an answer that is only good for the reads that wait for it.
-  /// - Returns: what those reads have to hear, and the pause before the next attempt if there is to be one.
+  /// - Parameter isReusable: false if the answer is valid only for the reads that are waiting for it.
+  /// - Returns: the event for those reads, and the pause before the next attempt; nil if there is no next attempt.
   mutating func take(_ event: CacheUpdate, isReusable: Bool, at time: Int, now: NIODeadline) -> (
     news: ReadState.Event, pause: TimeAmount?
   ) {
@@ -178,7 +180,7 @@ struct CacheEntryState: Sendable {
       if error.isRefusal { latestUpdate = nil }
       let retry = pause ?? TimeAmount(Self.backoff.delay(after: failures))
       if latestUpdate != nil, isFollowed { return (.changed, retry) }
-      // Unlike a stream, a query is held during an election and tries other servers.
+      // Waiting reads fall back to a query, which, unlike a stream, waits out an election and tries other servers.
       let news: ReadState.Event = updater == .stream && !error.isRefusal ? .streamFailed : .entryFailed(error)
       if !isListed, latestUpdate == nil { updater = .none }
       return (news, isListed ? retry : nil)
@@ -190,7 +192,7 @@ struct CacheEntryState: Sendable {
     }
   }
 
-  /// The next attempt starts afresh, since `last` may get ahead of the updater meanwhile.
+  /// Stops the updater. The next attempt starts from scratch, since `last` may overtake the updater in the meantime.
   mutating func stopUpdater(forGood: Bool = false) {
     if forGood { updater = .none }
     attempt += 1

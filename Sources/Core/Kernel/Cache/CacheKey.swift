@@ -38,7 +38,7 @@ package final class CacheKey: Hashable, Sendable {
   }
 }
 
-/// How old a cached response may be if it is fetched on request. In seconds.
+/// How old a cached response may be, in seconds, for entries that are fetched on demand.
 package struct CacheFreshness: Sendable, Equatable {
   /// Maximum age; nil for any, 0 to always fetch.
   package var maxAge: UInt64?

@@ -2,12 +2,13 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 
-/// Something whose answer the agent's cache can hold. Equal questions have equal answers.
+/// A query whose result the agent's cache can hold. Equal questions have equal answers.
 package protocol CacheQuestion: Hashable, Sendable {
   associatedtype Reply: Sendable
-  /// Whether a blocking query can follow the answer. If not, it is fetched again when it is too old for a reader.
+  /// Whether a blocking query can keep the answer current. If not, the answer is fetched again when it is too old for a
+  /// reader.
   static var canBlock: Bool { get }
-  /// Asks the servers, which for some questions takes more than one call.
+  /// Queries the servers. Some questions need more than one call.
   func fetch(
     from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
@@ -16,20 +17,22 @@ package protocol CacheQuestion: Hashable, Sendable {
   var streamedService: StreamedService? { get }
   /// A question whose answer contains this one's, such as all instances of a service or all keys under a listed prefix.
   func wider(keyPrefixes: [String]) -> (any CacheQuestion)?
-  /// Selects from the reply to the wider question; nil if that reply does not settle this question.
+  /// Extracts this question's reply from the reply to the wider question; nil if the wider reply does not determine it.
   func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Reply?
 
   // MARK: Outages
 
   func category(for token: String) -> AnswerCategory?
-  /// Identifies the question across restarts and releases, without what only orders the result.
+  /// Identifies the question across restarts and releases. Omits the arguments that affect only the order of the
+  /// result.
   var storedName: (method: String, arguments: [UInt8]) { get }
-  /// Nil for a result that servers send as an error, such as an unknown prepared query.
+  /// Encodes the reply for the archive; nil for a result that servers send as an error, such as an unknown prepared
+  /// query.
   static func stored(_ reply: Reply) -> [UInt8]?
   static func reply(stored bytes: [UInt8]) -> Reply?
   /// False if the reply could do harm once it is out of date.
   static func isSafeWhenStale(_ reply: Reply) -> Bool
-  /// The reply with what the agent knows first hand; nil if nothing has to change.
+  /// The reply corrected with the agent's local knowledge; nil if it needs no correction.
   func corrected(_ reply: Reply, by facts: FirstHand) -> Reply?
   /// An empty reply, if the agent's own registrations alone make a useful answer.
   var blankReply: Reply? { get }
@@ -40,7 +43,7 @@ package enum AnswerCategory: Sendable, Equatable {
   case discovery
   /// A key, or the keys under a prefix.
   case keys(String)
-  /// The description of the token that asks.
+  /// The description of the caller's own token.
   case ownToken
 }
 
@@ -55,7 +58,7 @@ extension CacheQuestion {
   package var blankReply: Reply? { nil }
 }
 
-/// The cache is not generic, since each use of a generic type costs a lookup at run time.
+/// The cache erases the reply type, because each use of a generic type costs a metadata lookup at run time.
 package typealias UntypedAnswer = Answer<any Sendable>
 package typealias UntypedResult = Result<UntypedAnswer, ServerError>
 
@@ -99,11 +102,11 @@ extension CacheQuestion {
   }
 }
 
-/// A query whose answers pass through the cache of a client agent, which keeps them for an outage. It has to name its
-/// `Reply`, which the compiler does not infer reliably for two protocols.
+/// A query whose answers pass through a client agent's cache, which keeps them for an outage. A conforming type has to
+/// declare its `Reply`, because the compiler does not infer it reliably across two protocols.
 package protocol KeptQuery: ReadQuery, CacheQuestion {}
 
-/// A query that `?cached` and proxies may follow, too.
+/// A kept query that is also available to `?cached` reads and to proxies.
 package protocol CacheableQuery: KeptQuery {}
 
 extension KeptQuery {
@@ -128,7 +131,7 @@ extension KeptQuery where Self: GRPCQuery {
   package static func reply(stored bytes: [UInt8]) -> Reply? { try? Reply(protobuf: bytes) }
 }
 
-/// MessagePack of values that need not be records.
+/// MessagePack encoding for values that need not be records.
 extension FieldValue {
   package var packed: [UInt8] {
     var writer = MessagePackWriter()

@@ -42,7 +42,7 @@ final class CacheRead: PendingQuery {
 
   var isOver: Bool { state.withLock { $0.completion == nil } }
 
-  /// Call it on `loop`.
+  /// Advances the read after an event. Must be called on `loop`.
   func take(_ event: ReadState.Event) {
     guard var read = state.withLock({ $0.completion == nil ? nil : $0.core }) else { return }
     let isNew = read.phase == .deciding
@@ -61,7 +61,7 @@ final class CacheRead: PendingQuery {
     if isNew, read.policy == .cache { (read.phase == .over ? CacheMetrics.hit : CacheMetrics.miss).increment() }
     perform(step, of: read, contact)
     if startsUpdater { source.startUpdater() }
-    // A change just before the registration has not woken this read.
+    // If the contact changed just before the read was registered, nothing has woken the read.
     if read.phase != .over, contact != context.contact { take(.changed) }
   }
 
@@ -143,7 +143,7 @@ final class CacheRead: PendingQuery {
     take(.serverAnswered(result, call: call))
   }
 
-  /// Does nothing while the timer of the same phase runs.
+  /// Starts the timeout of the current phase, unless it is already running.
   private func setTimer(_ delay: @autoclosure () -> TimeAmount) {
     state.withLock { state in
       guard state.completion != nil, state.timer == nil else { return }

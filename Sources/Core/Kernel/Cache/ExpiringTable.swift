@@ -26,7 +26,7 @@ package enum EntryStanding: Sendable, Equatable {
   /// Something depends on it now, such as a waiting request. That counts as a use, and it is never evicted.
   case inDemand
   case ordinary
-  /// Ordinary, with a shorter lifetime of its own.
+  /// Like `ordinary`, but with a shorter lifetime.
   case expiring(after: TimeAmount)
   /// It has nothing to answer with. It is evicted before all others, and as soon as it is idle.
   case empty

@@ -1,8 +1,8 @@
 import Model
 import Synchronization
 
-/// The last reply that a server has sent for an entry. A server that would send the same again only confirms its digest (wire/rpc.md,
-/// section 7.5).
+/// The last reply that a server sent for an entry. If the reply has not changed, the server only confirms its digest
+/// (wire/rpc.md, section 7.5).
 package final class HeldReply: Sendable, Equatable {
   package typealias Content = (digest: Bytes, answer: UntypedAnswer)
 
@@ -14,7 +14,7 @@ package final class HeldReply: Sendable, Equatable {
     set { state.withLock { $0 = newValue } }
   }
 
-  /// The encoded request that has last asked for a confirmation. Only the transport knows its type.
+  /// The last encoded request that asked for a confirmation. Only the transport knows its type.
   package var lastRequest: (any AnyObject & Sendable)? {
     get { request.withLock { $0 } }
     set { request.withLock { $0 = newValue } }

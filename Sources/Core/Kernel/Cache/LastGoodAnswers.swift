@@ -4,21 +4,21 @@ import NIOCore
 /// What a client agent knows about its servers.
 package enum ServerContact: UInt8, Sendable {
   case steady
-  /// A server answers, but may not have the agent's latest registrations: it has just returned, or has no leader.
+  /// A server is reachable, but may lack the agent's latest registrations: it has just come back, or has no leader.
   case recovering
-  /// No server answers. Reads in the default mode still wait, since a restart takes only a moment.
+  /// No server is reachable. Reads in the default mode still wait, since a server may only be restarting.
   case interrupted
   case outage
 
   package var isLost: Bool { self == .interrupted || self == .outage }
 }
 
-/// When a read takes the last good answer.
+/// When a read falls back to the last good answer.
 package enum ReadFallback: Sendable { case never, inOutage, whenInterrupted }
 
-/// What the servers last said to a question: an answer or a denial. Proxies need a denial as much as any other answer.
+/// The servers' last response to a question: an answer or a denial. Proxies need denials as much as answers.
 package struct KeptResult: Sendable {
-  /// How a result differs from the one that was saved before, which decides how soon it is written.
+  /// How a result differs from the previously saved one. This decides how soon it is written to disk.
   package enum Change: Sendable {
     case time, index
     /// The first result of an entry is filtered or denied.
@@ -28,7 +28,7 @@ package struct KeptResult: Sendable {
   }
 
   package var result: UntypedResult
-  /// When a server last had it, in seconds since 1970.
+  /// When a server last confirmed the result, in seconds since 1970.
   package var confirmedAt: Int
 
   package init(_ result: UntypedResult, confirmedAt: Int) {
@@ -39,7 +39,8 @@ package struct KeptResult: Sendable {
   var answer: UntypedAnswer? { if case .success(let answer) = result { answer } else { nil } }
   var isWhole: Bool { answer?.isFiltered == false }
 
-  /// The index decides between results of about the same time. It cannot decide alone, since a restore may lower it.
+  /// Whether this result is newer than `other`. The index decides only between results at most 2 seconds apart, since a
+  /// restore may lower it.
   func supersedes(_ other: KeptResult?) -> Bool {
     guard let other else { return true }
     guard let own = answer?.index, let theirs = other.answer?.index, own != theirs,
@@ -51,24 +52,25 @@ package struct KeptResult: Sendable {
   }
 }
 
-/// What the cache of a client agent needs for an outage: a watch over the servers, and an archive that outlasts its entries.
+/// What a client agent's cache needs during an outage: a monitor of the servers, and an archive that outlives the
+/// cache's entries.
 package protocol LastGoodAnswers: AnyObject, Sendable {
   var contact: ServerContact { get }
   /// Whether a result has to wait for a survey of the servers: it may end an outage, or come from another cluster.
   var needsSurvey: Bool { get }
   /// Runs `body` on any thread, once `contact` is up to date.
   func afterSurvey(_ body: @escaping @Sendable () -> Void)
-  /// Reads that begin and stay unanswered lead to a survey.
+  /// Notes that a read has started or was answered. Reads that stay unanswered trigger a survey.
   func noteRead(isAnswered: Bool)
   func firstHand(for options: QueryOptions) -> FirstHand
   /// When the agent's cluster last answered, in seconds since 1970; nil if it never has, or if another cluster answers.
   var lastContactTime: Int? { get }
 
-  /// Nil if the answer to this read is not kept.
+  /// When the read falls back to the last good answer; nil if its answer is not kept.
   func fallback(for category: AnswerCategory, _ options: QueryOptions) -> ReadFallback?
   var keyPrefixes: [String] { get }
   func mayServe(_ kept: KeptResult, to token: String) -> Bool
-  /// The servers do not know the token.
+  /// Forgets the answers for a token that the servers do not know.
   func forget(token: String)
 
   func save(_ kept: KeptResult, of entry: CacheEntry, change: KeptResult.Change)
@@ -76,33 +78,34 @@ package protocol LastGoodAnswers: AnyObject, Sendable {
   /// See `RaisedIndex`.
   func save(raisedIndex: UInt64, of entry: CacheEntry)
   func savedRaisedIndex(of entry: CacheEntry) -> UInt64?
-  /// Keeps something that the servers gave to a token, other than the answer to a question; nil forgets it.
+  /// Stores data other than an answer that the servers issued to a token. Nil removes the data.
   func keep(_ bytes: [UInt8]?, named name: String, token: String)
   func kept(named name: String, token: String) -> [UInt8]?
 }
 
 package enum LastGood {
-  /// How long the agent waits for servers that seem to be away. Resolvers of DNS wait 2 s or more.
+  /// How long the agent waits for servers that seem unreachable. DNS resolvers wait 2 s or more.
   package static let patience = TimeAmount.seconds(1)
 }
 
 /// Finds out whether any server of the datacenter can answer a stale read.
 package protocol ServerSurvey: Sendable {
-  /// Grows with each new connection to a server.
+  /// The number of connections that have been opened to servers. It never decreases.
   var connectionCount: Int { get }
   /// - Parameter completion: runs on `loop`, with nil if no server can answer.
   func survey(on loop: any EventLoop, _ completion: @escaping @Sendable (ClusterIdentity?) -> Void)
 }
 
 package struct ClusterIdentity: Sendable, Equatable {
-  /// The id of a cluster whose first leader has yet to choose one.
+  /// The ID of a cluster whose first leader has not chosen an ID yet.
   package static let undecided = "new"
-  /// What a server says while it answers no reads. A survey passes it over.
+  /// The ID that a server reports while it serves no reads. A survey skips that server.
   package static let unread = "unread"
 
-  /// "" if the server does not tell.
+  /// The cluster's ID; "" if the server does not report one.
   package var id: String
-  /// Whether the cluster takes the place of any other: it was restored from a snapshot, or an operator has accepted it.
+  /// Whether the cluster may replace the one that the agent knew: it was restored from a snapshot, or an operator has
+  /// accepted it.
   package var isAccepted: Bool
 
   package init(id: String, isAccepted: Bool) {
@@ -118,11 +121,12 @@ package struct FirstHand: Sendable {
   /// Changes whenever the registrations or the members do.
   package var version = 0
   package var node = Row(Node())
-  /// By their folded ids. `isPermitted` means that the token of the registration is known to allow it.
+  /// The agent's services by case-folded ID. `isPermitted` means that the registration's token is known to allow the
+  /// registration.
   package var services: [ServiceName: Registration] = [:]
-  /// By the folded ids of their services, or "" in the default scope for the checks of the node.
+  /// The agent's checks by case-folded service ID. Node checks are under "" in the default scope.
   package var checks: [ServiceName: [Row<HealthCheck>]] = [:]
-  /// By the folded name of a node: whether gossip has it as alive. It is empty while a server answers.
+  /// Whether gossip considers each node alive, by case-folded node name. Empty while a server is reachable.
   package var members: [String: Bool] = [:]
   /// The namespace of the read.
   package var scope = Scope.default

@@ -1,13 +1,13 @@
 import Model
 
-/// What one read asks of the cache, and how far it has got. `CacheEntryState` advances it.
+/// The requirements and the progress of one read through the cache. `CacheEntryState` advances it.
 struct ReadState: Sendable {
   enum Policy {
     /// A server answers each read.
     case ask
-    /// The same, unless a stream is as current as a server would be. It is for the stale reads of a busy agent.
+    /// A server answers, unless a stream is as current as a server would be. Used for the stale reads of a busy agent.
     case askUnlessStreamed
-    /// A stream answers, if there can be one. It is for blocking queries and proxies.
+    /// A stream answers if one is available. Used for blocking queries and proxies.
     case stream
     /// The entry answers, and is kept current in whichever way its question allows.
     case cache
@@ -16,7 +16,7 @@ struct ReadState: Sendable {
   enum Phase { case deciding, waitingForEntry, waitingForServer, waitingOutOutage, over }
 
   enum Event {
-    /// The entry, the contact with the servers or the agent's own registrations may be different.
+    /// The entry, the contact with the servers or the agent's own registrations may have changed.
     case changed
     /// The entry has an answer that satisfies the read, whatever its index or age.
     case replaced
@@ -33,7 +33,7 @@ struct ReadState: Sendable {
     case answerLastGood(UntypedResult)
   }
 
-  /// Bounds the work of a read whose calls keep finding no server although each survey finds one.
+  /// The maximum number of retries for a read whose calls find no server although each survey finds one.
   private static let repeatsMax = 4
 
   var policy: Policy
@@ -41,7 +41,7 @@ struct ReadState: Sendable {
   let mayStream: Bool
   /// The index that the caller holds; 0 if the read does not block.
   let heldIndex: UInt64
-  /// What the read waits to get past, in the servers' own indexes.
+  /// The position that the result has to pass, in the servers' indexes rather than raised ones.
   var position: ReadPosition
   let maxStale: GoDuration
   let freshness: CacheFreshness?
@@ -66,15 +66,15 @@ struct ReadState: Sendable {
     }
   }
 
-  /// Relates the caller's index to the servers' index, for an answer that is shown with a raised one.
+  /// Translates the caller's index into the servers' index, for an answer that is served with a raised index.
   mutating func align(shown: UInt64, original: UInt64) {
     guard position.index > 0, result == nil, shown >= heldIndex else { return }
     position.index = shown == heldIndex ? original : 0
     if position.index == 0, phase == .waitingForServer { phase = .deciding }
   }
 
-  /// A call that finds no server is followed by a survey. If a server is back by then, there is no outage and so no last good
-  /// answer, and the read asks again instead of failing.
+  /// Retries a read that found no server if the survey after the failure found one. There is then no outage, and so no
+  /// last good answer to fall back to.
   mutating func dropOutdatedFailure(_ contact: ServerContact) {
     guard case .failure(.noServers)? = result, fallback == .inOutage, !contact.isLost, repeats < Self.repeatsMax else {
       return
@@ -84,21 +84,24 @@ struct ReadState: Sendable {
     phase = .deciding
   }
 
-  /// A stale read also takes it when it has tried all servers in vain, although one of them responds to surveys.
+  /// Whether the read falls back to the last good answer. A stale read also does so if all servers have failed it, even
+  /// though one of them responds to surveys.
   func wantsLastGood(_ contact: ServerContact, isOwnDatacenter: Bool) -> Bool {
     if contact.isLost { return fallback != .never }
     guard case .failure(let error)? = result, error == .noLeader || error == .noServers else { return false }
     return fallback == .whenInterrupted && isOwnDatacenter && phase != .waitingOutOutage
   }
 
-  /// Whether a last good answer is fresh enough. As with Consul, `Cache-Control` does not limit an entry that is followed.
+  /// Whether a last good answer is fresh enough. As with Consul, `Cache-Control` does not limit an entry that is
+  /// refreshed in the background.
   func accepts(lastGood answer: UntypedAnswer, isFollowed: Bool) -> Bool {
     if maxStale > .zero, answer.isOlder(than: maxStale) { return false }
     guard let freshness, let age = answer.lastGoodAge, !isFollowed else { return true }
     return freshness.accepts(age: age) || freshness.acceptsAfterError(age: age)
   }
 
-  /// A blocking read waits until the answer changes or the servers return, and never gets less than its caller has seen.
+  /// The next step of a read that has a last good answer. A blocking read waits until the answer changes or the servers
+  /// return, and never gets an older index than its caller has seen.
   func step(withLastGood kept: UntypedResult, _ contact: ServerContact) -> Step {
     if fallback == .inOutage, contact != .outage { return .waitOutOutage }
     guard case .success(let answer) = kept, answer.index <= heldIndex else { return .answerLastGood(kept) }
@@ -107,8 +110,8 @@ struct ReadState: Sendable {
   }
 }
 
-/// The index that an entry shows once the agent has corrected its answer. Watchers ignore an answer whose index they have seen, so
-/// each other content gets the next index, until the servers' own index has passed the raised one.
+/// The index that an entry reports once the agent has corrected its answer. Watchers ignore an answer whose index they
+/// have already seen, so each change of content increments the index, until the servers' own index overtakes it.
 struct RaisedIndex: Sendable {
   /// Answers of the same origin have the same content.
   struct Origin: Equatable {
@@ -118,11 +121,11 @@ struct RaisedIndex: Sendable {
     var facts: Int?
   }
 
-  /// 0 while the servers' index is shown.
+  /// The raised index; 0 while the entry reports the servers' index.
   var value: UInt64 = 0
   private var shown: (origin: Origin, contentHash: Int)?
 
-  /// - Parameter highest: the highest index of the servers that the entry may have shown.
+  /// - Parameter highest: the highest server index that the entry may have reported.
   mutating func index(of origin: Origin, highest: UInt64, contentHash: () -> Int) -> UInt64 {
     if origin.facts == nil, origin.position.index > value {
       self = RaisedIndex()

@@ -25,9 +25,10 @@ package struct RPCQueryOptions: Record {
   package var heldDigest = Bytes()
   /// Asks for `ReadPosition.accessIndex`.
   package var wantsAccessIndex = false
-  /// That of the result that the caller holds. The query does not wait if the token's permissions have changed since.
+  /// The access index of the result that the caller holds. If the token's permissions have changed since then, the
+  /// query does not block.
   package var heldAccessIndex: UInt64 = 0
-  /// Whether the caller would notice a namespace in the result.
+  /// Whether the caller understands namespaces in the result.
   package var knowsNamespaces = false
 
   package init() {}

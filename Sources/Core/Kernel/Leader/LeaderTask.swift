@@ -31,7 +31,7 @@ package struct AppliedBatch: Sendable {
   /// The types of their bodies, each once. Every task asks for its own after every batch, and mostly there are none.
   private var types: [ObjectIdentifier] = []
 
-  /// The same for each other namespace that may have changed.
+  /// The result of applying the batch in each other namespace that it may have changed.
   package private(set) var namespaces: [Scope: AppliedBatch] = [:]
 
   package init() {}
@@ -74,7 +74,7 @@ package struct LeaderContext: Sendable {
   package let logger: Logger
   /// The clock of `loop`, in nanoseconds.
   package let now: @Sendable () -> UInt64
-  /// Decides when keys and tokens expire.
+  /// The clock that decides when keys and tokens expire.
   package var wallClock: @Sendable () -> Timestamp = WallClock.now
   /// Whether this server may answer as the leader at this moment.
   package let holdsLease: @Sendable () -> Bool
@@ -101,7 +101,7 @@ package struct LeaderContext: Sendable {
   /// The latest state, as seen from `scope`.
   package var current: @Sendable () -> StateSnapshot { { [store, scope] in store.current.in(scope) } }
 
-  /// The same for the tasks of a namespace, of which it has none yet.
+  /// A copy of the context for the tasks of one namespace. It starts without tasks.
   package func `in`(_ scope: Scope) -> LeaderContext {
     var context = self
     context.scope = scope

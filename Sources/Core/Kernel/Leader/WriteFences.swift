@@ -1,7 +1,7 @@
 /// The node that a write is for, and the epoch under which its agent sent it.
 package struct WriteFence: Sendable, Equatable {
   package var node: String
-  /// 0 if the agent has none.
+  /// The agent's epoch; 0 if it has none.
   package var epoch: UInt64
 
   package init(node: String, epoch: UInt64) {
@@ -15,16 +15,17 @@ package struct StaleEpoch: Sendable, Equatable {
   package var replacement: UInt64
 }
 
-/// Keeps a write that an agent has given up on from overtaking that agent's later ones (wire/rpc.md, section 7.7). A pure core.
+/// Keeps a write that an agent has abandoned from being applied after that agent's later writes (wire/rpc.md, section
+/// 7.7). Performs no I/O.
 ///
-/// Epochs are issued in increasing order and are valid for one term. So nothing is replicated: Raft puts the writes of an
-/// earlier term before those of a later one.
+/// Epochs are issued in increasing order and are valid for one term. So nothing is replicated: Raft puts the writes of
+/// an earlier term before those of a later one.
 package struct WriteFences: Sendable {
-  /// Past this number of nodes all epochs expire, which costs each agent one more call.
+  /// The maximum number of tracked nodes. Beyond it, all epochs expire, which costs each agent one extra call.
   static let nodesMax = 200_000
 
   private var term: UInt64 = 0
-  /// Valid epochs are above `expired`, up to `issued`.
+  /// An epoch is valid if it is above `expired` and at most `issued`.
   private var expired: UInt64 = 0
   private var issued: UInt64 = 0
   /// The highest epoch that each node has used.
@@ -32,7 +33,7 @@ package struct WriteFences: Sendable {
 
   package init() {}
 
-  /// - Returns: nil if the write may be logged. That must happen before the next call.
+  /// - Returns: nil if the write may be logged. The caller must log it before calling this method again.
   package mutating func refusal(of fence: WriteFence, in term: UInt64) -> StaleEpoch? {
     if term != self.term {
       self.term = term

@@ -7,11 +7,11 @@ package enum ChangeCause: String, Sendable, CaseIterable {
   case ttl
   /// The end of the session that held the key.
   case session
-  /// An agent syncs its node: a registration with it, or the result of a check.
+  /// An agent syncs its node, after a local registration or a check result.
   case agent
-  /// The leader follows what gossip says of a node.
+  /// The leader reconciles a node with its gossip status.
   case gossip
-  /// An operator begins or ends maintenance centrally.
+  /// An operator starts or ends central maintenance.
   case maintenance
   /// A secondary datacenter copies a config entry from the primary.
   case replication
@@ -24,14 +24,14 @@ extension CommandAuthor {
     self.accessorID = accessorID
   }
 
-  /// The author for the `Token` field of a command, which no release of Consul or Proconsul needs to apply it (wire/raft.md,
-  /// "The author of a command").
+  /// The author, encoded for a command's `Token` field. No release of Consul or Proconsul needs that field to apply the
+  /// command (wire/raft.md, "The author of a command").
   package var logged: String {
     if self == CommandAuthor() { return "" }
     return "\(cause.isEmpty ? ChangeCause.write.rawValue : cause):\(accessorID)"
   }
 
-  /// Nil for any other text, such as the secret that Consul's leaders log there.
+  /// Parses `logged`. Returns nil for any other text, such as the secret that Consul's leaders write to that field.
   package init?(logged text: String) {
     guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")),
       let cause = ChangeCause(rawValue: String(text[..<colon]))

@@ -8,24 +8,24 @@ package struct Command: Sendable, Equatable {
   package static let ignoreFlag = CommandOrigin.ignoreFlag
 
   package let body: any LogCommand
-  /// Nil leaves the namespace to the request or the task that proposes the command.
+  /// The command's namespace. If nil, the request or task that proposes the command chooses it.
   package private(set) var chosenScope: Scope?
   /// Whether it was read from a `CommandEnvelope`.
   var wasEnveloped = false
 
   package init(_ body: some LogCommand) { self.body = body }
 
-  /// The namespace in which it is applied.
+  /// The namespace in which the command is applied.
   package var scope: Scope { chosenScope ?? .default }
 
-  /// The same command in a namespace, unless it has one.
+  /// The command placed in a namespace, unless it already has one.
   package func `in`(_ scope: Scope) -> Command {
     var command = self
     command.chosenScope = chosenScope ?? scope
     return command
   }
 
-  /// The namespaces besides the default that it writes into.
+  /// The namespaces other than the default that the command writes to.
   package var writtenScopes: [Scope] { scope.isDefault ? body.otherScopes : [scope] + body.otherScopes }
 
   fileprivate var usesNamespaces: Bool { wasEnveloped || !scope.isDefault }
@@ -60,13 +60,13 @@ extension LogCommand {
   fileprivate func isEqual(to other: Command) -> Bool { self == other.as(Self.self) }
 }
 
-/// The form in the log of a command that has anything to do with namespaces (wire/raft.md, "Commands in namespaces"). Servers
-/// without them stop at its type, whereas they might skip a field.
+/// The log encoding of a command that uses namespaces (wire/raft.md, "Commands in namespaces"). Servers without
+/// namespace support stop at its unknown type, whereas they might skip an unknown field.
 struct CommandEnvelope: Record {
   static let type: UInt8 = 59
 
   var scope = Scope.default
-  /// Its type and its body.
+  /// The type byte and the body of the wrapped command.
   var command = Bytes()
 
   static let schema = Schema<CommandEnvelope>("CommandEnvelope") {

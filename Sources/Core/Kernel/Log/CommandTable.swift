@@ -73,7 +73,8 @@ package struct CommandTable: Sendable {
 package struct LoggableCommand: Sendable {
   package let bytes: [UInt8]
 
-  /// Whether it needs `LogFeature.namespaces`. For a command in the default namespace only its encoding shows that.
+  /// Whether the command needs `LogFeature.namespaces`. For a command in the default namespace, only the encoding shows
+  /// this.
   package var usesNamespaces: Bool { bytes.first == CommandEnvelope.type }
 
   /// - Throws: if the command must not be logged.

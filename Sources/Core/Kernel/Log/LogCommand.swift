@@ -39,7 +39,7 @@ package protocol LogCommand: Sendable, Equatable {
   var requiredFeatures: [LogFeature] { get }
   /// All features that `requiredFeatures` may name besides those of the types.
   static var contentFeatures: [LogFeature] { get }
-  /// The namespaces besides its own and the default that it writes into, each once.
+  /// The distinct namespaces that the command writes to, apart from its own and the default.
   var otherScopes: [Scope] { get }
 
   /// Which limit it exceeds, if any. Such a command is never logged.
@@ -48,11 +48,11 @@ package protocol LogCommand: Sendable, Equatable {
   static var alwaysDecodes: Bool { get }
   /// Whether operators need it to end an overload, so that it is never refused.
   var isEssential: Bool { get }
-  /// How it counts against the writes per second of its namespace, which `state` shows.
+  /// How the command counts against its namespace's write rate. `state` is the view from that namespace.
   func rateClass(in state: StateSnapshot) -> RateClass
-  /// Whether it stores what the primary datacenter has accepted, so that no budget may refuse it.
+  /// Whether the command stores data that the primary datacenter has already accepted. No quota may reject it then.
   var isReplicated: Bool { get }
-  /// Whether it is about the catalog of a peer.
+  /// Whether the command changes the catalog that is imported from a peer.
   var isImport: Bool { get }
   /// Its result if it would leave the state as it is, although Consul would assign a new index; otherwise nil.
   func resultWithoutChange(in state: StateSnapshot) -> CommandResult?

@@ -5,11 +5,11 @@ import Synchronization
 
 /// A token or an address that sends a server many requests.
 package struct BusyCaller: Record {
-  /// Exactly one of these two is set.
+  /// Exactly one of `accessorID` and `address` is set.
   package var accessorID = ""
   package var address = ""
   package var perSecond = 0
-  /// The RPC method or the route that it uses most.
+  /// The RPC method or HTTP route that the caller uses most.
   package var operation = ""
 
   package init() {}
@@ -22,7 +22,7 @@ package struct BusyCaller: Record {
   }
 }
 
-/// A sample of the latest requests to a server, from which its busiest callers follow. Its cost and its size do not depend on the
+/// A sample of a server's latest requests, which identifies its busiest callers. Its cost and size do not depend on the
 /// number of callers.
 package final class CallerSamples: Sendable {
   private struct Sample {
@@ -32,13 +32,14 @@ package final class CallerSamples: Sendable {
     let operation: String
   }
 
-  /// One in two to the power of this is sampled.
+  /// One in 2^rateBits requests is sampled.
   private static let rateBits: UInt64 = 4
   private static let countMax = 4096
-  /// In nanoseconds.
+  /// How long samples are kept, in nanoseconds.
   private static let window: UInt64 = 10_000_000_000
   private static let reportedMax = 5
-  /// No real token or method is this long, and the samples must not retain whatever a caller sends.
+  /// The maximum length of a sampled token or method. No real one is this long, and the limit keeps callers from
+  /// filling memory.
   private static let textBytesMax = 256
 
   private let requests = Atomic<UInt64>(0)
@@ -46,7 +47,8 @@ package final class CallerSamples: Sendable {
 
   package init() {}
 
-  /// Counts a request, and says whether to `add` it. The golden ratio keeps callers that take turns from hiding each other.
+  /// Counts a request, and returns whether to `add` it. Hashing the count with the golden ratio samples callers fairly
+  /// even if they alternate regularly.
   package func isDue() -> Bool {
     (requests.wrappingAdd(1, ordering: .relaxed).newValue &* 0x9E37_79B9_7F4A_7C15) >> (64 - Self.rateBits) == 0
   }

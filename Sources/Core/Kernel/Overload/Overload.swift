@@ -111,10 +111,10 @@ package final class Overload: Sendable {
 package final class LoopLoad: NIOScheduledCallbackHandler, Sendable {
   // Sendable so that its timer can capture it: everything here is used on `loop` only.
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var share: FairShare
-    /// Nil between rounds.
+    /// When the current round ends; nil between rounds.
     var roundEnd: NIODeadline?
 
     init(share: FairShare) {
@@ -157,7 +157,8 @@ package final class LoopLoad: NIOScheduledCallbackHandler, Sendable {
   private func beginRound() {
     let end = loop.now + .nanoseconds(Int64(confined.share.delayMax / 10))
     confined.roundEnd = end
-    // On a quiet agent each request begins a round, and a task would also cost a promise. Only a stopped loop refuses.
+    // A callback is cheaper than a task, which allocates a promise; on a quiet agent, every request starts a round.
+    // Scheduling fails only on a stopped loop.
     _ = try? loop.scheduleCallback(at: end, handler: self)
   }
 

@@ -4,7 +4,7 @@ import Model
 import ProconsulTelemetry
 import Synchronization
 
-/// A rate to which an operator has slowed the requests of one token, or of one address.
+/// A request rate limit that an operator has set for one token or one address.
 package struct Throttle: Record {
   package enum Target: Hashable, Sendable, CustomStringConvertible {
     case token(accessor: String)
@@ -20,7 +20,7 @@ package struct Throttle: Record {
 
   package static let countMax = 1024
 
-  /// Exactly one of these two is set.
+  /// Exactly one of `accessorID` and `address` is set.
   package var accessorID = ""
   package var address = ""
   /// Requests per second, at each server.
@@ -34,7 +34,7 @@ package struct Throttle: Record {
     $0.field("Rate", \.rate)
   }
 
-  /// Nil unless it names either an accessor or an IP address.
+  /// The throttled caller; nil unless the record names exactly one valid accessor ID or IP address.
   package var target: Target? {
     if accessorID.isEmpty { return IPAddress(address).map { .address($0) } }
     guard address.isEmpty, UUIDSyntax.problem(of: accessorID) == nil else { return nil }
@@ -42,7 +42,8 @@ package struct Throttle: Record {
   }
 }
 
-/// Enforces throttles on one server. A request over the rate waits, because a program that is refused often just asks again.
+/// Enforces throttles on one server. Requests over the rate are delayed, because a client that is rejected often
+/// retries immediately.
 package final class ThrottleEnforcer: Sendable {
   package enum Admission: Equatable {
     case now
@@ -55,10 +56,10 @@ package final class ThrottleEnforcer: Sendable {
     var bucket: TokenBucket
   }
 
-  /// Nanoseconds. It is well below the time for which agents wait for a server.
+  /// The longest delay of a request, in nanoseconds. It is well below the agents' timeout for a server.
   private static let waitMax: UInt64 = 5_000_000_000
-  /// Without these, an operator could not lift a throttle, agents would give up their server or apply their down policy, and
-  /// locks would be lost.
+  /// The RPC methods that are never throttled. Otherwise an operator could not lift a throttle, agents would abandon
+  /// their server or apply their ACL down policy, and locks would be lost.
   private static let exemptMethods = [
     "Operator.", "Status.", "ACL.TokenRead", "ACL.PolicyResolve", "ACL.RoleResolve", "Session.Renew",
   ]
@@ -71,14 +72,14 @@ package final class ThrottleEnforcer: Sendable {
 
   package init() {}
 
-  /// Whether there is any throttle. Asking takes no lock.
+  /// Whether any throttle exists. Reading this takes no lock.
   package var isActive: Bool { hasAny.load(ordering: .relaxed) }
 
   package var all: [Throttle] {
     enforced.withLock { $0.sorted { $0.key.description < $1.key.description }.map(\.value.throttle) }
   }
 
-  /// Those that have not changed keep what they have counted.
+  /// Replaces all throttles. Unchanged throttles keep their token buckets.
   package func replace(by throttles: [Throttle], now: UInt64 = MonotonicClock.now()) {
     enforced.withLock { enforced in
       let before = exchange(&enforced, with: [:])

@@ -1,7 +1,7 @@
 import NIOCore
 import ProconsulSystem
 
-/// Runs long work in turns, so that the loop's other connections wait for one turn at most. It is used on `loop` only.
+/// Runs long work in turns, so that the loop's other connections wait for one turn at most. Must be used on `loop`.
 package final class TurnQueue {
   /// An event loop runs all ready tasks, including newly added ones, before it polls its sockets. So only one turn is scheduled at
   /// a time, after a short delay.
@@ -19,20 +19,20 @@ package final class TurnQueue {
     self.jobsPerTurn = jobsPerTurn
   }
 
-  /// Enqueues a job. Unfinished work enqueues its own next one.
+  /// Enqueues a job. A job that has work left enqueues its own continuation.
   package func add(_ job: @escaping () -> Void) {
     waiting.append(job)
     schedule()
   }
 
-  /// Whether a job may run at once, instead of being added. If so, it counts towards the current turn.
+  /// Whether a job may run immediately instead of being enqueued. If so, it counts towards the current turn.
   package func admitsNow() -> Bool {
     guard waiting.isEmpty, jobs < jobsPerTurn else { return false }
     jobs += 1
     return true
   }
 
-  /// Runs a job at once if this turn has room for it.
+  /// Runs a job immediately if the current turn has room for it, and enqueues it otherwise.
   package func run(_ job: @escaping () -> Void) {
     if admitsNow() { job() } else { add(job) }
   }
@@ -42,7 +42,7 @@ package final class TurnQueue {
     isScheduled = true
     loop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
       jobs = 0
-      // What these add has to wait for the next turn.
+      // Jobs that these jobs enqueue wait for the next turn.
       for _ in 0..<min(waiting.count, jobsPerTurn) {
         jobs += 1
         waiting.removeFirst()()
@@ -53,17 +53,17 @@ package final class TurnQueue {
   }
 }
 
-/// A `TurnQueue` for each event loop, which all threads may hold.
+/// One `TurnQueue` for each event loop. Any thread may hold this object.
 package final class LoopTurns: Sendable {
   private let jobsPerTurn: Int
   private let queues = Striped<[ObjectIdentifier: NIOLoopBound<TurnQueue>]>([:])
 
   package init(jobsPerTurn: Int) { self.jobsPerTurn = jobsPerTurn }
 
-  /// For blocking queries that begin or are woken. One change may wake thousands, and they all ask again.
+  /// The queues for blocking queries that start or wake up. One change may wake thousands, which then all query again.
   package static func forWatches() -> LoopTurns { LoopTurns(jobsPerTurn: 64) }
 
-  /// Call it on `loop`.
+  /// The queue of an event loop. Must be called on that loop.
   package func queue(of loop: any EventLoop) -> TurnQueue {
     queues.withOwn { queues in
       if let known = queues[ObjectIdentifier(loop)] { return known }

@@ -6,8 +6,8 @@ import NIOCore
 package protocol CacheableElement: Sendable {
   /// Appends the identities of all rows, in order.
   func appendRows(to rows: inout [ObjectIdentifier])
-  /// A requirement so that the loop is compiled for each type. A generic one copies each element, which retains its rows and
-  /// so waits for each to be loaded from memory.
+  /// A protocol requirement, so that the loop is specialised for each type. A generic loop would copy each element,
+  /// which retains its rows and so stalls while each row is loaded from memory.
   static func appendRows(of list: [Self], to rows: inout [ObjectIdentifier])
   /// The same value, made of the rows that the agent already holds wherever those are equal.
   func sharingRows(_ pool: inout RowPool.Rows) -> Self

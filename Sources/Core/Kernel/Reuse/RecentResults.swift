@@ -71,8 +71,8 @@ package final class RecentResults: Sendable {
   private let limit: Int
   private let sweepInterval: TimeAmount
   private let state = Mutex(State())
-  /// What each thread has found lately, at a place that follows from the key. A hit here takes no lock that other threads want.
-  /// It has only entries that are marked as used, and is filled and emptied under the lock of `state`.
+  /// A per-thread table of recent hits, indexed by the key's digest. A hit here takes no contended lock. The table
+  /// holds only entries that are marked as used, and it is filled and emptied under the lock of `state`.
   private let shortcuts = Striped<[(key: Key, value: Value)?]>([])
 
   /// - Parameters:
@@ -104,7 +104,7 @@ package final class RecentResults: Sendable {
     }
   }
 
-  /// The last step of the digest is a multiplication, which mixes its high bits best.
+  /// The slot for a key. It uses the digest's high bits, which the digest's final multiplication mixes best.
   private static func shortcut(of key: Key) -> Int { key.digest >> 40 & (shortcutCount - 1) }
 
   private func markUnused(_ state: inout State) {

@@ -1,12 +1,13 @@
 import Model
 
-/// Some records of one namespace (wire/snapshot.md, "Namespaces"). They are wrapped, so that a program without namespaces cannot
-/// take them for those of the default.
+/// A batch of snapshot records of one namespace (wire/snapshot.md, "Namespaces"). The wrapper keeps software without
+/// namespace support from mistaking them for records of the default namespace.
 ///
-/// One for the default namespace has no records. It says that other programs would misread records outside.
+/// A wrapper for the default namespace has no records. It marks a snapshot whose unwrapped records other software would
+/// misread.
 package struct NamespaceContents: Record {
   package var scope = Scope.default
-  /// Each is a type and a value, as in the snapshot itself.
+  /// The records, each encoded as a type and a value, as in the snapshot itself.
   package var records = Bytes()
 
   package init() {}

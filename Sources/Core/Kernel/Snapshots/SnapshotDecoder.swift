@@ -15,7 +15,8 @@ package struct SnapshotDecoder: ~Copyable {
   private var unknownField: UnknownField?
   /// The first field outside `NamespaceContents` that refers to a namespace.
   private var optInField: UnknownField?
-  /// Without any, the snapshot has namespaces only if it is from Consul Enterprise, whose records all lie side by side.
+  /// Whether the snapshot contains a `NamespaceContents`. If not, it uses namespaces only if it comes from Consul
+  /// Enterprise, which does not wrap its records.
   private var hasNamespaceContents = false
 
   package init(_ format: SnapshotFormat) { self.format = format }
@@ -130,7 +131,7 @@ package struct SnapshotDecoder: ~Copyable {
       }
       unknownField = unknownField ?? unknown
     } catch {
-      // Not a `MessagePackError`, which would mean that more bytes may follow.
+      // Do not throw a `MessagePackError`: the caller would take it to mean that more bytes may follow.
       throw .inconsistent("namespace \(name) cannot be restored: \(error)")
     }
   }

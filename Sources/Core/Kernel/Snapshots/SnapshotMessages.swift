@@ -24,7 +24,7 @@ package struct SnapshotRequest: RPCRequest {
 package struct SnapshotResponse: Record {
   /// "" for success; after an error no archive follows.
   package var error = ""
-  /// Ours, as in the body of other error responses (wire/rpc.md, section 6).
+  /// Proconsul's error code, as in the body of other error responses (wire/rpc.md, section 6).
   package var errorCode = ""
   package var meta = RPCQueryMeta()
 

@@ -22,16 +22,16 @@ package struct SnapshotSection: Sendable {
   /// The rows of the index table that count towards the snapshot's `LastIndex`.
   package let indexes: [String]
   package private(set) var write: Write
-  /// Writes only the records that all servers must agree on; nil if those are all.
+  /// Writes only the records that all servers must agree on; nil if they must agree on all records.
   private var writeCompared: Write?
   package let read: Read
   /// Whether a leader recreates such records, so that a snapshot for an older server may leave them out.
   package var isRenewable = false
   /// Whether Consul writes these records after the index table.
   package var followsIndexes = false
-  /// Whether each namespace has such records.
+  /// Whether each namespace has its own records of this section.
   private(set) var isNamespaced = false
-  /// Nil unless some records need a newer server than others of their type.
+  /// The features that individual records need; nil if all records of this type need the same server release.
   package private(set) var recordFeatures: RecordFeatures?
   /// Runs after the last record of the snapshot.
   package var finish: (@Sendable (inout StateTransaction) throws(SnapshotError) -> Void)?
@@ -55,7 +55,7 @@ package struct SnapshotSection: Sendable {
     }
   }
 
-  /// The same section, for records that need more than `feature` depending on their content.
+  /// A copy of the section whose records may need features beyond `feature`, depending on their content.
   ///
   /// - Parameter inState: the features of all such records in the tables.
   package func withFeatures<Value: FieldValue>(

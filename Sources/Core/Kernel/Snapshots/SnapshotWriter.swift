@@ -12,7 +12,7 @@ extension StateSnapshot {
     }
   }
 
-  /// Writes only the records of one section, those of all namespaces after one another.
+  /// Writes only the records of one section, one namespace after another.
   package func write(_ section: SnapshotSection, to sink: (UnsafeRawBufferPointer) throws -> Void) throws {
     try withoutActuallyEscaping(sink) { sink in
       var writer = SnapshotWriter(sink: sink)
@@ -82,7 +82,7 @@ package struct SnapshotWriter {
     if hasOptInField || writer.hasOptInField { try add(NamespaceContents()) }
     for scope in tables.allScopes.dropFirst() {
       try flush()
-      // Pieces end between records.
+      // The writer flushes only between records, so each wrapper holds whole records.
       var inner = SnapshotWriter { [sink] records in
         var contents = NamespaceContents()
         contents.scope = scope

@@ -17,7 +17,7 @@ package final class SpoolFile: SnapshotContent, Sendable {
     var position = 0
   }
 
-  /// Nil for bytes in memory.
+  /// The temporary file; nil if the bytes are in memory.
   private let file: OpenFile?
   private let memory: Mutex<Memory>
 

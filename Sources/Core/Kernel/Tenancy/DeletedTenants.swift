@@ -1,27 +1,30 @@
 import Model
 import ProconsulStore
 
-// A namespace can be absent because somebody deleted it, or because the servers were restored to a time before it. Agents and
-// secondary datacenters give up their own part of it only in the first case, so the servers remember the ids of deleted ones.
+// A namespace can be missing because it was deleted, or because the servers were restored from a snapshot that predates
+// it. Agents and secondary datacenters discard their own data in the namespace only in the first case, so the servers
+// remember the IDs of deleted namespaces.
 
 extension LogFeature {
   package static let rememberedDeletions = ofTenants("telling a deleted namespace from a lost one")
 }
 
 extension IndexName {
-  /// Followed by an id. The value is the log index of the deletion.
+  /// The prefix of index rows that are named after a deleted ID. A row's value is the log index of the deletion.
   fileprivate static let deletedTenant = "deleted-tenant/"
 }
 
 extension Tables {
-  /// Tells a namespace from others that have had its name. A default namespace has the id of its partition.
+  /// The ID that distinguishes a namespace from earlier ones with the same name. A default namespace has the ID of its
+  /// partition.
   package func id(of scope: Scope) -> String {
     (scope.isDefaultNamespace ? partition(of: scope)?.id : record(of: scope)?.id) ?? ""
   }
 }
 
 extension StateTransaction {
-  /// Twice the namespaces and partitions that can exist at once.
+  /// The maximum number of remembered deletions: twice the number of namespaces and partitions that can exist at the
+  /// same time.
   private static let rememberedMax = 22_000
 
   package mutating func rememberDeletion(of scopes: [Scope]) {
@@ -33,7 +36,8 @@ extension StateTransaction {
   }
 }
 
-/// Which of some namespaces were deleted. It needs no permission: their tokens went with them, and ids cannot be guessed.
+/// Reports which of the given namespace IDs were deleted. It needs no permission, because the tokens were deleted with
+/// their namespaces, and IDs cannot be guessed.
 package struct DeletedNamespaces: DescribedQuery, IndexedQuery {
   package static let method = "Namespace.Deleted"
   package private(set) var ids: [String] = []
@@ -59,7 +63,7 @@ package struct DeletedNamespaces: DescribedQuery, IndexedQuery {
   package static let schema = describe("DeletedNamespacesResponse", "IDs")
 }
 
-/// The id of a namespace; "" if it takes no writes, or the token has no permission in it.
+/// Reads the ID of a namespace; "" if the namespace accepts no writes, or if the token has no permission in it.
 package struct NamespaceIdentity: PlainQuery, IndexedQuery, NamespacedQuery {
   package static let method = "Namespace.Identity"
 

@@ -2,7 +2,7 @@ import Model
 import ProconsulStore
 
 extension Tables {
-  /// The records of all namespaces. A default one has one only once it was edited.
+  /// The records of all namespaces. A default namespace has a record only after it has been edited.
   package var namespaceRecords: Table<Row<Namespace>> {
     _read { yield self[shared: Schemas.namespaces] }
     _modify { yield &self[shared: Schemas.namespaces] }
@@ -10,7 +10,8 @@ extension Tables {
 
   package func record(of scope: Scope) -> Namespace? { namespaceRecords[exact: scope.description]?.value }
 
-  /// Not counted in the default namespace of the default partition, which has no budget.
+  /// The current namespace's usage. It is not counted for the default namespace of the default partition, which has no
+  /// quota.
   package var usage: NamespaceUsage { self[Schemas.usage] }
 }
 
@@ -34,7 +35,7 @@ extension LogFeature {
   package static let namespacesOfPeers = ofTenants("a namespace that is shared with a peer")
   package static let furtherLimits = ofTenants("a limit on tokens or config entries")
 
-  /// What release 0.4.1 has added to namespaces and partitions.
+  /// A feature of namespaces and partitions that requires release 0.4.1.
   package static func ofTenants(_ name: String) -> LogFeature {
     LogFeature(name: name, consul: nil, own: ReleaseNumber(0, 4, 1))
   }
@@ -44,12 +45,12 @@ extension NamespaceBudget {
   package var features: [LogFeature] { limits.tokens > 0 || limits.configEntries > 0 ? [.furtherLimits] : [] }
 }
 
-/// What has a budget, and can be deleted.
+/// A namespace or a partition: something that can have a quota and can be deleted.
 package enum Tenant: Sendable, Hashable, CustomStringConvertible {
   case namespace(Scope)
   case partition(String)
 
-  /// For reports.
+  /// The tenant's name in reports, such as `namespace shop`.
   package var title: String {
     switch self {
     case .namespace(let scope): "namespace \(scope)"
@@ -57,7 +58,7 @@ package enum Tenant: Sendable, Hashable, CustomStringConvertible {
     }
   }
 
-  /// What follows the phrase of a refusal, each of which ends with the word "namespace".
+  /// The tenant's name in a `NamespaceRefusal`. It follows a fixed phrase that ends with the word "namespace".
   package var description: String {
     switch self {
     case .namespace(let scope): "\"\(scope)\""
@@ -66,7 +67,7 @@ package enum Tenant: Sendable, Hashable, CustomStringConvertible {
   }
 }
 
-/// Why a namespace or its partition does not take a write.
+/// Why a namespace or its partition rejects a write.
 package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
   case missing(Tenant)
   case beingDeleted(Tenant)
@@ -90,10 +91,10 @@ package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
     MatchedPhrase.unwritableNamespace, MatchedPhrase.overBudget, MatchedPhrase.overWriteRate,
   ]
 
-  /// Whether this is the description of one. Commands report errors as text.
+  /// Whether the text describes a `NamespaceRefusal`. Commands report their errors as text.
   package static func isDescription(_ text: String) -> Bool { phrases.contains(where: text.hasPrefix) }
 
-  /// The description in an error that has passed other servers; nil if it has none.
+  /// Extracts the description of a refusal from an error that other servers have wrapped; nil if it contains none.
   package static func description(in error: ErrorChain) -> String? { phrases.lazy.compactMap(error.cause).first }
 }
 
@@ -111,7 +112,7 @@ extension Tables {
 
   package func isWritable(_ scope: Scope) -> Bool { (try? requireWritable(scope)) != nil }
 
-  /// The budgets that a write into these namespaces counts against, each once.
+  /// The distinct quotas that a write to these namespaces counts against.
   func budgets(toWrite scopes: [Scope]) throws(NamespaceRefusal) -> [(tenant: Tenant, budget: NamespaceBudget)] {
     var budgets: [(tenant: Tenant, budget: NamespaceBudget)] = []
     for scope in scopes {
@@ -142,10 +143,10 @@ extension StateTransaction {
     bumpIndex(IndexName.namespaces, to: namespace.modifyIndex)
   }
 
-  /// Gives a namespace its tables, unless it has them.
+  /// Creates the tables of a namespace, unless they exist.
   package mutating func create(_ scope: Scope, at createIndex: UInt64) {
     if tables.contains(scope) { return }
-    // Queries watch for the effects of other namespaces only while there are any.
+    // Queries watch other namespaces only if any exist, so the first namespace has to wake them all.
     if !tables.hasNamespaces { notifyAllWatchers() }
     addTables(for: scope, createIndex: createIndex)
   }
@@ -167,14 +168,15 @@ extension StateTransaction {
     }
   }
 
-  /// Subjects call it whenever they add or remove something that budgets limit.
+  /// Updates the usage of the namespace and its partition. Subjects call this whenever they add or remove something
+  /// that quotas limit.
   @inline(__always) package mutating func countUsage(_ change: (inout NamespaceUsage) -> Void) {
     if scope.isDefault { return }
     change(&tables[Schemas.usage])
     if !scope.isDefaultPartition { change(&tables[ofPartition: Schemas.partitionUsage]) }
   }
 
-  /// Call it before the tables of the current namespace are dropped, so that its partition has room again.
+  /// Subtracts the current namespace's usage from its partition. Call this before the namespace's tables are dropped.
   package mutating func releaseUsage() {
     let held = tables.usage
     countUsage { usage in
@@ -182,7 +184,7 @@ extension StateTransaction {
     }
   }
 
-  /// Runs a command that writes into these namespaces. It changes nothing if it takes one of them past a limit.
+  /// Runs a command that writes to these namespaces. If the command would exceed a quota, it changes nothing.
   ///
   /// - Throws: `NamespaceRefusal`, or what `body` throws.
   mutating func writing(into scopes: [Scope], isLimited: Bool, _ body: (inout StateTransaction) throws -> CommandResult)
@@ -198,7 +200,7 @@ extension StateTransaction {
         let after = transaction.tables.usage(of: tenant)
         for (name, count) in NamespaceUsage.counts {
           let limit = budget.limits[keyPath: count]
-          // A namespace whose limit was lowered can still replace and remove what it has.
+          // A namespace that is over a lowered limit can still replace and remove its data.
           if limit > 0, after[keyPath: count] > max(limit, before[keyPath: count]) {
             throw NamespaceRefusal.overBudget(tenant, of: name, limit: limit)
           }

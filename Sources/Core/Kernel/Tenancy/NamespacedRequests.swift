@@ -1,15 +1,15 @@
 import Model
 import ProconsulStore
 
-/// A query about what each namespace has to itself. It is evaluated on the tables of the namespace that was asked for, and its
-/// reader has the token's permissions there.
+/// A query for data that belongs to a namespace. It is evaluated on the tables of the requested namespace, with the
+/// token's permissions in that namespace.
 package protocol NamespacedQuery: ReadQuery {}
 
 extension NamespacedQuery {
   package static var isNamespaced: Bool { true }
 }
 
-/// A query about what each partition has to itself. It is evaluated on the tables of that partition's default namespace.
+/// A query for data that belongs to a partition. It is evaluated on the tables of the partition's default namespace.
 package protocol PartitionedQuery: ReadQuery {}
 
 extension PartitionedQuery {
@@ -22,7 +22,7 @@ extension PartitionedWrite {
   package static var isPartitioned: Bool { true }
 }
 
-/// A write about what each namespace has to itself. Its command is applied in that namespace.
+/// A write of data that belongs to a namespace. Its command is applied in that namespace.
 package protocol NamespacedWrite: WriteRequest {}
 
 extension NamespacedWrite {
@@ -45,7 +45,8 @@ extension Scope {
 }
 
 extension StateSnapshot {
-  /// A namespace as a reader may know it. To an outsider it is empty, so that no index, count or error tells of it.
+  /// A namespace as the reader is allowed to see it. It is empty for a token without any permission there, so that no
+  /// index, count or error reveals anything about it.
   package func `in`(_ scope: Scope, for reader: Reader?) -> StateSnapshot {
     guard let reader, reader.isOutsider else { return self.in(scope) }
     return reader.isOutsideOfPartition ? nowhere : self.in(scope.with(namespace: Scope.impossibleName))
@@ -56,9 +57,9 @@ extension StateSnapshot {
 }
 
 extension ReadQuery {
-  /// Answers the query in one namespace or in all.
+  /// Evaluates the query in one namespace or in all.
   ///
-  /// - Parameter reader: with the permissions in `scope`.
+  /// - Parameter reader: the caller, with its permissions in `scope`.
   @inline(__always)
   package func answer(_ state: StateSnapshot, in scope: Scope, for reader: Reader?) throws(ServerError)
     -> LimitedResult<Reply>
@@ -79,7 +80,7 @@ extension ReadQuery {
       return try answer(from: isHidden ? state.nowhere : state.in(scope), for: reader)
     }
     if scope.isAllNamespaces { return try answerInAll(state.in(scope.defaultNamespace), for: reader) }
-    // Rules name the namespaces of this cluster, not those of a peer.
+    // ACL rules refer to the namespaces of this cluster, not to those of a peer.
     if !peerOfCatalog.isEmpty, reader?.mayReadPeers == true { return try answer(from: state.in(scope), for: nil) }
     if let found = try answerToImporter(state, scope, for: reader) { return found }
     return try answer(from: state.in(scope, for: reader), for: reader)
@@ -91,7 +92,8 @@ extension ReadQuery {
     return found
   }
 
-  /// The answer to another partition, which sees what is exported to it; nil for readers who go by their own permissions.
+  /// The result for a reader in another partition, which sees only what is exported to it; nil if the reader's own
+  /// permissions decide.
   private func answerToImporter(_ state: StateSnapshot, _ scope: Scope, for reader: Reader?) throws(ServerError)
     -> LimitedResult<Reply>?
   {
@@ -111,14 +113,14 @@ extension ReadQuery {
     return found
   }
 
-  /// Leaves out the namespaces in which the reader may not ask, and is refused if that is all of them.
+  /// Evaluates the query in all namespaces, and omits those that deny the reader. Fails only if all of them deny it.
   @inline(never)
   private func answerInAll(_ state: StateSnapshot, for reader: Reader?) throws(ServerError) -> LimitedResult<Reply> {
     var parts: [LimitedResult<Reply>] = []
     var refusal: ServerError?
     for scope in state.tables.scopes {
       let reader = reader?.in(scope)
-      // The default namespace has the nodes, which outsiders may read too.
+      // The default namespace holds the nodes, which a token may read without any permission in that namespace.
       if reader?.isOutsider == true, !scope.isDefaultNamespace { continue }
       do throws(ServerError) {
         parts.append(

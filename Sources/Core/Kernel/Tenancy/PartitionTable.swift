@@ -2,7 +2,7 @@ import Model
 import ProconsulStore
 
 extension Tables {
-  /// The records of all partitions. The default has one only once it was edited.
+  /// The records of all partitions. The default partition has a record only after it has been edited.
   package var partitionRecords: Table<Row<Partition>> {
     _read { yield self[shared: Schemas.partitions] }
     _modify { yield &self[shared: Schemas.partitions] }
@@ -10,7 +10,7 @@ extension Tables {
 
   package func partition(of scope: Scope) -> Partition? { partitionRecords[exact: scope.partition]?.value }
 
-  /// The default namespace of each partition, by name after the default partition.
+  /// The default namespace of each partition: the default partition first, then the others by name.
   package var partitions: [Scope] {
     [.default] + partitionRecords.rows.values.map(\.value.scope).filter { !$0.isDefault }
   }
@@ -22,7 +22,7 @@ extension Schemas {
 
 extension IndexName {
   package static let partitions = "partitions"
-  /// The last change, in any partition, of what it exports to others.
+  /// The index of the last change to what any partition exports to other partitions.
   package static let partitionExports = "partition-exports"
 }
 
@@ -32,7 +32,7 @@ extension WatchPoint {
 }
 
 extension QueryResult {
-  /// Makes it depend on what partitions export to each other.
+  /// Makes the result depend on what partitions export to each other.
   package mutating func followExports(in state: StateSnapshot) {
     index = max(index, state.tables.sharedIndex(of: IndexName.partitionExports))
     watch.append(.index(IndexName.partitionExports).in(.default))

@@ -2,27 +2,31 @@ import Basics
 import Model
 import ProconsulStore
 
-/// Each class of writes has the rate of the budget to itself, so a flood of one cannot hold up the others.
+/// A class of writes. Each class gets the quota's full write rate, so a flood of writes in one class cannot block the
+/// others.
 package enum RateClass: Sendable, Hashable {
   case ordinary
-  /// A check recovers, maintenance begins, a semaphore is released, or a transaction does what would be relief on its own.
+  /// A check recovers, maintenance begins, a semaphore is released, or a transaction contains operations that would
+  /// count as `relief` on their own.
   case health
   /// A token, a policy, a role or an intention is changed, or former values are purged.
   case permissions
-  /// Removes, releases or fails something that exists. It has no limit, since a limited write must undo it before it can be repeated.
+  /// Removes, releases or fails something that exists. This class is unlimited, because such a write can be repeated
+  /// only after a rate-limited write has undone it.
   case relief
 
 }
 
-/// Holds namespaces and partitions to the writes per second of their budgets. A pure core, which only the leader runs.
+/// Enforces the write rates in the quotas of namespaces and partitions. Only the leader uses it. It performs no I/O.
 package struct WriteRates: Sendable {
   private struct Account {
     var buckets: [RateClass: TokenBucket] = [:]
-    /// In monotonic nanoseconds.
+    /// When a write was last rejected, in monotonic nanoseconds.
     var lastRefusal: UInt64?
   }
 
-  /// Writes per second for the other classes than `ordinary`, since a cure may take several in a row.
+  /// The minimum writes per second for classes other than `ordinary`, since fixing a problem may take several writes in
+  /// a row.
   private static let cureRateMin = 20
 
   private var accounts: [Tenant: Account] = [:]
@@ -31,7 +35,7 @@ package struct WriteRates: Sendable {
 
   /// - Parameter now: monotonic nanoseconds.
   package mutating func admit(_ command: Command, in state: StateSnapshot, now: UInt64) throws(NamespaceRefusal) {
-    // Most of them then belong to tenants that are gone.
+    // Most accounts then belong to deleted tenants.
     if accounts.count > 2 * (state.tables.namespaceRecords.count + state.tables.partitionRecords.count) {
       accounts = [:]
     }
@@ -49,7 +53,7 @@ package struct WriteRates: Sendable {
     }
   }
 
-  /// The tenants that were refused a write within the last minute.
+  /// The tenants that had a write rejected within the last minute.
   package func throttled(now: UInt64) -> [Tenant] {
     accounts.filter { $0.value.lastRefusal.map { now < $0 + 60_000_000_000 } ?? false }.map(\.key)
   }

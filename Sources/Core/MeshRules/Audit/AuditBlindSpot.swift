@@ -3,7 +3,7 @@ package import Model
 /// A time during which calls to a service may go unreported.
 package struct AuditBlindSpot: Record {
   package enum Cause: String, FieldChoice {
-    /// A connection keeps the filters of the listener that has accepted it, until Envoy's drain time ends.
+    /// A connection keeps the filters of the listener that accepted it until Envoy's drain time ends.
     case openConnections = "open-connections"
     /// The bootstrap configuration of consul-dataplane has no cluster for the reports.
     case agentlessEnvoy = "agentless-envoy"
@@ -21,7 +21,7 @@ package struct AuditBlindSpot: Record {
     self.cause = cause
     name = destination.name
     scopeName = destination.scope.isDefault ? "" : destination.scope.description
-    // The default of Envoy's --drain-time-s is ten minutes. Its callers then get one more to connect again.
+    // Envoy's --drain-time-s defaults to ten minutes. Callers get one more minute to reconnect.
     until = now.adding(cause == .tooManySources ? .hours(24) : .minutes(11))
   }
 
@@ -29,7 +29,7 @@ package struct AuditBlindSpot: Record {
     ServiceName(name, in: scopeName.isEmpty ? .default : Scope(described: scopeName))
   }
 
-  /// One sentence for each cause that still holds.
+  /// One sentence for each cause that still applies.
   package static func caveats(_ all: [AuditBlindSpot], now: Timestamp) -> [String] {
     Dictionary(grouping: all.filter { $0.until > now }, by: \.cause).map { cause, spots in
       let names = Set(spots.map(\.destination.label)).sorted()

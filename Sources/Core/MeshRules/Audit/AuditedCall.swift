@@ -1,13 +1,14 @@
 package import Model
 import Synchronization
 
-/// The calls from one service to another that a denial in audit mode would have cut.
+/// The calls from one service to another that a denial in audit mode would have blocked.
 package struct AuditedCall: Record {
-  /// Requests that the permissions of an intention tell apart.
+  /// The attributes of a request that the permissions of an intention can match.
   package struct Request: Record {
-    /// "" for one that no permission can name.
+    /// The HTTP method; "" for a method that no permission can match.
     package var method = ""
-    /// Without the query. "" stands for those that are not listed, because they are too many, too long or not printable.
+    /// The path without the query string. "" stands for all unlisted paths: those that are too many, too long or not
+    /// printable.
     package var path = ""
 
     package init() {}
@@ -21,7 +22,7 @@ package struct AuditedCall: Record {
       if httpMethods.contains(method) { self.method = method }
     }
 
-    /// Whether a permission can allow it without allowing others.
+    /// Whether a permission can allow this request without allowing others.
     package var canBeNamed: Bool { !method.isEmpty && !path.isEmpty }
 
     package static let schema = Schema<Request>("AuditedRequest") {
@@ -31,10 +32,10 @@ package struct AuditedCall: Record {
   }
 
   package static let requestsMax = 64
-  /// Of a path or a name.
+  /// The maximum length of a path or a name, in bytes.
   package static let textBytesMax = 512
 
-  // As in `Intention`.
+  // These fields have the same meaning as in `Intention`.
   private var sourceName = ""
   private var sourceNS = Scope.defaultName
   private var sourcePartition = ""
@@ -42,11 +43,11 @@ package struct AuditedCall: Record {
   private var destinationName = ""
   private var destinationNS = Scope.defaultName
   private var destinationPartition = ""
-  /// Of connections or requests. One that is still open may not be counted yet.
+  /// The number of connections or requests. A connection that is still open may not be counted yet.
   package var count: UInt64 = 0
   package var first = Timestamp()
   package var last = Timestamp()
-  /// Empty unless the destination has permissions.
+  /// The distinct requests; empty unless the destination's intentions have permissions.
   package var requests: [Request] = []
 
   package init() {}
@@ -74,13 +75,13 @@ package struct AuditedCall: Record {
     [destinationPartition, destinationNS, destinationName, sourcePeer, sourcePartition, sourceNS, sourceName]
   }
 
-  /// Whether it is about two single services, with names of a sensible length.
+  /// Whether the source and the destination are single services with names of a reasonable length.
   package var isValid: Bool {
     ends.allSatisfy { $0.utf8.count <= Self.textBytesMax && !$0.contains("*") } && !sourceName.isEmpty
       && !destinationName.isEmpty
   }
 
-  /// Adds other calls with the same ends.
+  /// Merges other calls that have the same source and destination.
   package mutating func add(_ other: AuditedCall) {
     count = count.addingReportingOverflow(other.count).overflow ? .max : count + other.count
     first = first.isUnset ? other.first : min(first, other.first)
@@ -106,9 +107,9 @@ package struct AuditedCall: Record {
   }
 }
 
-/// Audited calls, added up by their ends.
+/// Audited calls, aggregated by source and destination.
 package struct AuditedCalls: Sendable {
-  /// A peered cluster can make up any number of identities.
+  /// The maximum number of pairs, since a peered cluster can invent any number of identities.
   package static let countMax = 4096
 
   private var byEnds: [[String]: AuditedCall] = [:]
@@ -117,7 +118,7 @@ package struct AuditedCalls: Sendable {
 
   package var all: [AuditedCall] { byEnds.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value) }
 
-  /// Ignores one that is invalid, or beyond the limit.
+  /// Adds a call, unless it is invalid or would exceed `countMax`.
   package mutating func add(_ call: AuditedCall) {
     let ends = call.ends
     guard byEnds[ends] != nil || (byEnds.count < Self.countMax && call.isValid) else { return }
@@ -125,14 +126,14 @@ package struct AuditedCalls: Sendable {
   }
 }
 
-/// The audited calls that an agent has heard of since its last report.
+/// The audited calls that an agent has received since its last report.
 package final class AuditJournal: Sendable {
   private let byToken = Mutex<[String: AuditedCalls]>([:])
   private let blindSpots = Mutex<[[String]: (spot: AuditBlindSpot, token: String)]>([:])
 
   package init() {}
 
-  /// - Parameter token: may write the destination. The servers check that again.
+  /// - Parameter token: a token with write access to the destination. The servers verify this again.
   package func note(_ call: AuditedCall, token: String) {
     byToken.withLock { byToken in
       // Without ACLs, any text passes as a token.
@@ -142,17 +143,17 @@ package final class AuditJournal: Sendable {
     }
   }
 
-  /// - Parameter token: that of the proxy, which may write the destination.
+  /// - Parameter token: the proxy's token, which has write access to the destination.
   package func note(_ spot: AuditBlindSpot, token: String) {
     let key = [spot.destination.scope.description, spot.destination.name, spot.cause.rawValue]
     blindSpots.withLock { if $0[key]?.spot.until ?? Timestamp() <= spot.until { $0[key] = (spot, token) } }
   }
 
-  /// Removes them.
+  /// Removes and returns the blind spots.
   package func takeBlindSpots() -> [(spot: AuditBlindSpot, token: String)] {
     Array(blindSpots.withLock { exchange(&$0, with: [:]) }.values)
   }
 
-  /// Removes the calls.
+  /// Removes and returns the calls, by token.
   package func take() -> [String: AuditedCalls] { byToken.withLock { exchange(&$0, with: [:]) } }
 }

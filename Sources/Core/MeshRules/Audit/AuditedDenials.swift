@@ -1,10 +1,10 @@
 package import Model
 
 extension Intention {
-  /// Whether a denial of it, or of one of its permissions, is in audit mode.
+  /// Whether the intention, or one of its permissions, has a denial in audit mode.
   package var isAudited: Bool { auditsDenial || permissions.contains(where: \.auditsDenial) }
 
-  /// The intention once those denials are enforced.
+  /// The intention as it would be with its audited denials enforced.
   package var enforcingAuditedDenials: Intention {
     var enforced = self
     if auditsDenial {
@@ -18,25 +18,26 @@ extension Intention {
   }
 }
 
-/// What the denials in audit mode mean for the calls from one service to another, by the intentions as they are now.
+/// Evaluates the calls from one service to another against the audited denials of the current intentions.
 package struct AuditedDenials {
   private let call: AuditedCall
-  /// Nil if the default decides.
+  /// The intention that decides the calls; nil if the default intention policy decides.
   private let deciding: Intention?
   private let auditsDefaultDeny: Bool
 
-  /// - Parameter intentions: those for the destination, in order of precedence.
+  /// - Parameter intentions: the destination's intentions, in order of precedence.
   package init(of call: AuditedCall, among intentions: [Intention], auditsDefaultDeny: Bool) {
     self.call = call
     self.auditsDefaultDeny = auditsDefaultDeny
-    // Like proxies, this tells capitals apart.
+    // Names are case-sensitive here, as they are in proxies.
     deciding = intentions.first {
       $0.sourcePeer == call.sourcePeer && $0.source.covers(call.source)
         && [anyService, call.source.name].contains($0.sourceName)
     }
   }
 
-  /// Those of the calls that would still be cut; nil for none. Reports have no headers or JWTs, so a request stays if it depends on those.
+  /// The calls that would still be blocked; nil if there are none. Reports contain no headers or JWTs, so a request is
+  /// kept if the decision depends on them.
   package var remaining: AuditedCall? {
     var call = call
     guard let deciding, !deciding.permissions.isEmpty else {
@@ -45,15 +46,16 @@ package struct AuditedDenials {
     }
     if deciding.auditsDenial { return call }
     guard deciding.isAudited || auditsDefaultDeny else { return nil }
-    // Nobody knows the paths of the unlisted requests, so no permission is known to allow them.
+    // The paths of unlisted requests are unknown, so no permission is known to allow them.
     call.requests.removeAll { !$0.path.isEmpty && denials(of: $0, in: deciding.permissions).isEmpty }
     return call.requests.isEmpty ? nil : call
   }
 
-  /// The intention between the two services with which the calls would not be cut. It allows nothing that is denied now.
+  /// An intention between the two services that keeps the calls from being blocked. It allows nothing that is denied
+  /// now.
   ///
-  /// - Parameter jwt: what the entry of the destination requires of all its sources.
-  /// - Returns: nil if nothing would be cut.
+  /// - Parameter jwt: the JWT that the destination's entry requires of all its sources.
+  /// - Returns: nil if no call would be blocked.
   /// - Throws: if there is no such intention.
   package func intentionAllowingCalls(jwt: IntentionJWTRequirement?) throws(ConfigEntryError) -> SourceIntention? {
     guard let remaining else { return nil }
@@ -97,7 +99,8 @@ package struct AuditedDenials {
     return source
   }
 
-  /// The positions of the permissions that may cut a request. Their count stands for the default.
+  /// The positions of the permissions that may block a request. The position `permissions.count` stands for the default
+  /// policy.
   private func denials(of request: AuditedCall.Request, in permissions: [IntentionPermission]) -> [Int] {
     var sample = SampleRequest()
     sample.method = request.method
@@ -116,7 +119,7 @@ package struct AuditedDenials {
       if permission.auditsDenial || (auditsDefaultDeny && needsJWT && permission.knownAction == .deny) {
         found.append(index)
       }
-      // What is allowed with a JWT is denied without one, so nothing gets past either.
+      // An allowing permission with a JWT denies requests without the JWT, so no request reaches later permissions.
       if headers.isEmpty, !needsJWT || permission.knownAction == .allow { return found }
     }
     return auditsDefaultDeny ? found + [permissions.count] : found

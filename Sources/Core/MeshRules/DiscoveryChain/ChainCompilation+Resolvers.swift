@@ -5,7 +5,7 @@ extension ChainCompilation {
   private struct Resolution {
     let address: TargetAddress
     let entry: ServiceResolver?
-    /// The further members, if a redirect leads to a sameness group.
+    /// The remaining members of the sameness group, if a redirect leads to one.
     var alternatives: [Resolution] = []
   }
 
@@ -89,8 +89,8 @@ extension ChainCompilation {
     }
   }
 
-  /// The entries of another partition cannot redirect this one's traffic, and are none of its business. Only the subsets of an
-  /// exported service apply, since its gateways route by them.
+  /// Resolves a service in another partition. That partition's entries cannot redirect this partition's traffic, and
+  /// are private to it. Only the subsets of an exported service apply, since its gateways route by them.
   private func resolveInOtherPartition(_ address: TargetAddress) throws(DiscoveryChainError) -> Resolution {
     let resolution = subsetResolution(address)
     guard address.subset.isEmpty || resolution.address.subset == address.subset else {
@@ -99,7 +99,7 @@ extension ChainCompilation {
     return resolution
   }
 
-  /// Resolves only the subset. One that the service does not have is replaced by its default.
+  /// Resolves only the subset. A subset that the service does not define is replaced by the service's default subset.
   private func subsetResolution(_ address: TargetAddress) -> Resolution {
     let isVisible =
       isInOwnPartition(address.service)
@@ -141,7 +141,7 @@ extension ChainCompilation {
     let address = resolution.address
     guard let entry = resolution.entry, let definition else {
       if !resolution.alternatives.isEmpty { return resolution.alternatives }
-      // A target that names a place has been chosen for that place.
+      // A target that names a datacenter, peer or partition was chosen for that location, so it does not fail over.
       guard address == self.address(address.service, subset: address.subset), isInOwnPartition(address.service),
         source.entry(ServiceDefaults.self, address.service)?.externalSNI.isEmpty ?? true
       else { return [] }
@@ -179,7 +179,7 @@ extension ChainCompilation {
     target.sni = target.name
     let preferences = [entry?.prioritizeByLocality, proxyDefaults?.prioritizeByLocality]
     target.prioritizeByLocality = preferences.compactMap(\.self).first { !$0.mode.isEmpty }
-    // As for peers, the local entry for the same name applies to a service of another partition.
+    // For a service in another partition, the local entry with the same name applies, as it does for peers.
     let namesake = ServiceName(address.service.name, in: address.service.scope.with(partition: service.partition))
     let defaults = source.entry(ServiceDefaults.self, namesake)
     target.transparentProxy.dialedDirectly =

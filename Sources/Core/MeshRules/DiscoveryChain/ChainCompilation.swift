@@ -84,7 +84,8 @@ struct ChainCompilation<Source: ConfigEntrySource> {
   }
 }
 
-/// What a reference in an entry leads to. Without a name, it keeps the spelling by which the entry was found.
+/// The service that a reference in an entry points to. A reference without a name keeps the spelling by which the entry
+/// was found.
 func leading(
   from entry: some ChainEntry, as own: ServiceName, to name: String, in namespace: String, _ partition: String
 ) -> ServiceName {

@@ -1,13 +1,13 @@
 package import Model
 
 extension ConfigEntry {
-  /// Decodes an entry from a request or file: field names in any case, for most kinds also with underscores, and values with
-  /// unambiguous type conversions. Server-side fields (indexes, hash, precedence, status) are ignored.
+  /// Decodes an entry from a request or file: field names in any case, for most kinds also with underscores, and values
+  /// with unambiguous type conversions. Server-side fields (indexes, hash, precedence, status) are ignored.
   ///
   /// - Parameters:
-  ///   - blocks: whether `body` was written in HCL, where an object is a list of one object, also in opaque maps, and integers
-  ///     stay integers.
-  ///   - acceptsNamespaces: if not, the fields that exist only with namespaces are unknown.
+  ///   - blocks: whether `body` was written in HCL, where an object is a list of one object, also in opaque maps, and
+  ///     integers stay integers.
+  ///   - acceptsNamespaces: if false, the fields that exist only with namespaces are unknown.
   /// - Throws: `ConfigEntryError` with all unknown fields, or all values of the wrong type.
   package init(body: Dynamic, blocks: Bool = false, acceptsNamespaces: Bool = false) throws(ConfigEntryError) {
     let members: DynamicObject

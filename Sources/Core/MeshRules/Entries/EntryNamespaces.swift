@@ -1,7 +1,8 @@
 import Model
 
 extension ConfigEntry {
-  /// The rules without namespaces. Routers, splitters and exports may still have the fields, which are then ignored.
+  /// Validates the entry for a cluster without namespaces. Routers, splitters and exports may still set the namespace
+  /// fields, which are then ignored.
   func refuseNamespaces() throws(ConfigEntryError) {
     for (place, namespace, partition) in self.as(ServiceResolver.self)?.references ?? [] {
       try refuseUnsupported([("Namespace", namespace), ("Partition", partition)], place)
@@ -17,7 +18,7 @@ extension ConfigEntry {
       "the entry names a namespace: set tenancy.enabled on all servers")
   }
 
-  /// The rules with them.
+  /// Validates the entry for a cluster with namespaces.
   func checkNamespaces() throws(ConfigEntryError) {
     try require(
       scope.isDefaultNamespace || kind.traits.isNamespaced,

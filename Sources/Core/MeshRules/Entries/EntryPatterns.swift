@@ -87,7 +87,7 @@ extension HTTPMatch {
   }
 }
 
-/// - Parameter place: what an error calls the pattern.
+/// - Parameter place: the name of the pattern in error messages.
 package func checkPattern(_ text: String, _ place: String) throws(ConfigEntryError) {
   if text.isEmpty { return }
   do throws(Pattern.Invalid) {

@@ -2,7 +2,8 @@ package import Model
 
 /// An entry by which the discovery chain of its service can lead to other services.
 package protocol ChainEntry: ConfigEntryRecord {
-  /// The services of its own namespace in the entry. No namespace can hold up changes in another, so nothing follows the others.
+  /// The services in the entry's own namespace that it refers to. References to other namespaces are not followed,
+  /// because one namespace must not block changes in another.
   var destinations: [String] { get }
 }
 

@@ -1,9 +1,9 @@
 package import Model
 
-/// Identifies a config entry within a datacenter. Names are compared without case.
+/// Identifies a config entry within a datacenter. Names are case-insensitive.
 package struct ConfigEntryID: Sendable, Hashable, Comparable, CustomStringConvertible {
   package let kind: ConfigEntryKind
-  /// Its namespace is `*` for the intentions that apply to all namespaces.
+  /// The entry's name and namespace. The namespace is `*` for the intentions that apply to all namespaces.
   package let service: ServiceName
   private let foldedName: String
 
@@ -17,7 +17,7 @@ package struct ConfigEntryID: Sendable, Hashable, Comparable, CustomStringConver
     foldedName = service.name.folded
   }
 
-  /// For names from outside.
+  /// Creates an ID from untrusted input, and rejects a misplaced wildcard namespace.
   package init(checking kind: ConfigEntryKind, _ name: String, in scope: Scope) throws(ConfigEntryError) {
     self.init(kind, name, in: scope)
     try require(

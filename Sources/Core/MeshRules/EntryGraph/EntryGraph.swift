@@ -20,7 +20,7 @@ package enum EntryGraph {
     try checkOtherNamespaces(change, from: source, to: after, datacenter: datacenter)
   }
 
-  /// Judges changes that take effect together, by the entries that result from all of them.
+  /// Validates changes that take effect together, against the entries that result from all of them.
   ///
   /// - Parameter includesOtherNamespaces: whether a change must also leave the chains of other namespaces valid.
   /// - Returns: each violation once, with the position of the change that is most likely to blame.
@@ -29,7 +29,7 @@ package enum EntryGraph {
     includesOtherNamespaces: Bool = true
   ) -> [RuleViolation] {
     var violations: [RuleViolation] = []
-    // By text and namespace, the place in `violations`.
+    // The position in `violations` of each message, by text and namespace.
     var reported: [ServiceName: Int] = [:]
     // Building the rules reads all gateways and exports, so the changes of a namespace share them.
     var rules: [Scope: ChainRules<Source, Source>] = [:]
@@ -77,7 +77,7 @@ package enum EntryGraph {
     }
   }
 
-  /// Two kinds of entry affect the chains of all namespaces.
+  /// Validates the chains of the other namespaces, which `proxy-defaults` and `exported-services` can affect.
   private static func checkOtherNamespaces(
     _ change: ConfigEntryChange, from before: some ConfigEntrySource, to after: some ConfigEntrySource,
     datacenter: String
@@ -91,7 +91,7 @@ package enum EntryGraph {
         try ChainRules(change, from: before, to: after.in(scope), datacenter: datacenter).check()
       } catch {
         if isExport { throw error }
-        // A namespace whose chains a change in another has already broken holds nothing up.
+        // A namespace whose chains were already broken by a change elsewhere does not block this change.
         guard (try? ChainRules(change, from: before, to: before, datacenter: datacenter).check()) != nil else {
           continue
         }
@@ -148,7 +148,7 @@ package enum EntryGraph {
     }
   }
 
-  /// Without its group, a denial would allow.
+  /// Rejects deleting a sameness group that is in use. Without its group, a deny intention would no longer apply.
   private static func checkUnused(group: String, in source: some ConfigEntrySource) throws(ConfigEntryError) {
     let all =
       source.entries(ServiceIntentions.self).map { ConfigEntry($0) }
@@ -187,7 +187,8 @@ package struct RuleViolation: Sendable, Equatable {
 }
 
 extension ConfigEntryChange {
-  /// Higher if the entry has more of the names that a message quotes. In a tie, an entry that refers to services comes before defaults.
+  /// How likely this change is to have caused an error: higher if the entry contains more of the names that the message
+  /// quotes. In a tie, an entry that refers to services ranks above defaults.
   fileprivate func relevance(to message: String) -> Int {
     guard case .put(let entry) = self else { return 0 }
     func quoted(in text: String) -> Set<Substring> {

@@ -11,7 +11,7 @@ package struct AttachedListener {
 
   /// The listeners of a gateway, except those that the servers have not bound yet.
   ///
-  /// - Parameter find: looks up those routes of a kind that exist, in order.
+  /// - Parameter find: returns the existing routes of a kind, in the order of the names.
   package static func all(
     of gateway: APIGateway, _ bound: BoundAPIGateway?, find: (ConfigEntryKind, [ServiceName]) -> [ConfigEntry]
   ) -> [AttachedListener] {

@@ -36,7 +36,7 @@ struct RecordedEntries<Base: ConfigEntrySource>: ConfigEntrySource {
 
   init(_ base: Base) { self.base = base }
 
-  /// In all namespaces.
+  /// The entries that were looked up, in all namespaces.
   var names: Set<EntryName> { lookups.names }
   var scope: Scope { base.scope }
   var scopes: [Scope] { base.scopes }

@@ -1,12 +1,13 @@
 package import Model
 
-/// What a config entry for an object of the Kubernetes Gateway API means beyond Consul's fields.
+/// The settings of a Kubernetes Gateway API object that Consul's config entry fields cannot express.
 ///
-/// It is stored as JSON in the entry's `Meta`, which every server keeps. See decision 0010.
+/// They are stored as JSON in the entry's `Meta`, which every server keeps. See decision 0010.
 package protocol GatewayAPIDetails: Record {}
 
 extension GatewayAPIDetails {
-  /// Nil if the entry has no details, or if they cannot be read. An unknown field could be a restriction, so it is not skipped.
+  /// Reads the details of an entry; nil if there are none or they cannot be decoded. An unknown field fails the
+  /// decoding, because it could be a restriction.
   package init?(of entry: some ConfigEntryRecord) {
     let pieces = (0..<entry.meta.count).map { entry.meta[detailsKey($0)] }.prefix { $0 != nil }.compactMap(\.self)
     var context = DecodingContext()
@@ -14,7 +15,7 @@ extension GatewayAPIDetails {
     try? self.init(json: pieces.joined().utf8, context)
   }
 
-  /// Spreads the JSON over as many values as the limit on their size requires.
+  /// Stores the JSON in the entry's `Meta`, split into as many values as the size limit requires.
   package func store(in entry: inout some ConfigEntryRecord) {
     assert(!entry.hasGatewayAPIDetails, "pieces of longer details would remain")
     var pieces = [""]
@@ -39,7 +40,7 @@ package struct GatewayDetails: GatewayAPIDetails {
     package var port = 0
     /// A `HostPattern`. The listener owns these hosts even while it has no routes, or is broken.
     package var hostname = HostPattern.any
-    /// The names of its certificate entries.
+    /// The names of the listener's certificate entries.
     package var certificates: [String] = []
 
     package init() {}
@@ -52,7 +53,8 @@ package struct GatewayDetails: GatewayAPIDetails {
   }
 
   package var listeners: [Listener] = []
-  /// The catalog node that has the endpoints of backends without a sidecar; "" if the operator does not allow such backends.
+  /// The catalog node that holds the endpoints of backends without a sidecar; "" if the operator does not allow such
+  /// backends.
   package var backendNode = ""
 
   package init() {}
@@ -73,7 +75,7 @@ package struct RouteDetails: GatewayAPIDetails {
     /// Replaces the `Host` header, or the host in a redirect; "" keeps it.
     package var hostname = ""
     package var redirect: RouteRedirect?
-    /// One for each service of the rule.
+    /// One backend for each service of the rule.
     package var backends: [Backend] = []
 
     package init() {}
@@ -89,9 +91,9 @@ package struct RouteDetails: GatewayAPIDetails {
 
   package struct Backend: Record {
     package var kind = BackendKind.mesh
-    /// For a service of the mesh: the Kubernetes namespace whose pods alone may be reached; "" for all instances.
+    /// For a mesh service, restricts traffic to the pods in this Kubernetes namespace; "" allows all instances.
     package var podNamespace = ""
-    /// The name of the Service, if it does not select all pods of the service; otherwise "".
+    /// The name of the Kubernetes Service, if it selects only some pods of the mesh service; otherwise "".
     package var selectedBy = ""
 
     package init() {}
@@ -109,21 +111,22 @@ package struct RouteDetails: GatewayAPIDetails {
     case mesh = ""
     /// Endpoints without a sidecar, which get TCP or HTTP/1.1 without TLS.
     case plain
-    /// The same with HTTP/2.
+    /// Endpoints without a sidecar, which get HTTP/2 without TLS.
     case plainHTTP2 = "h2c"
     /// A Service without endpoints. Its requests get status 503.
     case empty
-    /// Its requests get status 500.
+    /// An invalid backend. Its requests get status 500.
     case invalid
   }
 
-  /// The time of its creation in RFC 3339, and then `namespace/name`. Of two equal matches, the lower value wins.
+  /// The route's creation time in RFC 3339, followed by `namespace/name`. If two routes match equally, the lower value
+  /// wins.
   package var seniority = ""
-  /// The host names of the listeners that it is attached to.
+  /// The host names of the listeners that the route is attached to.
   package var listeners: [String] = []
-  /// Its own `HostPattern`s; empty for those of its listeners.
+  /// The route's own `HostPattern`s; empty to use those of its listeners.
   package var hostnames: [String] = []
-  /// One for each rule of the entry. A TCP route has one.
+  /// The details of each rule of the entry. A TCP route has exactly one rule.
   package var rules: [Rule] = []
 
   package init() {}
@@ -148,7 +151,7 @@ package struct RouteRedirect: Record {
   package var status = 302
   /// `http` or `https`; "" for the scheme of the listener.
   package var scheme = ""
-  /// 0 for the usual port of `scheme`, or without a scheme for the port of the listener.
+  /// The port to redirect to. 0 means the default port of `scheme`, or the listener's port if there is no scheme.
   package var port = 0
 
   package init() {}

@@ -34,7 +34,7 @@ extension IngressService {
 }
 
 extension ServiceName {
-  /// The name that resolves to the gateways of a kind that lead to the service.
+  /// The DNS name that resolves to the service's gateways of one kind, such as `ingress`.
   package func dnsName(behind gateways: String, domain: String) -> String {
     "\(name).\(gateways).\(scope.isDefaultNamespace ? "" : "\(scope.namespace).ns.")\(domain)"
   }

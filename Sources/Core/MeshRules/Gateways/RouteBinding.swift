@@ -4,7 +4,7 @@ import Model
 struct Attachment: Equatable, Sendable {
   let listener: String
   let route: ResourceReference
-  /// As seen from the namespace of the gateway.
+  /// The route's services, named relative to the gateway's namespace.
   let services: [String]
 }
 
@@ -126,7 +126,7 @@ protocol GatewayRoute: StatusRecord {
   var serviceNames: [ServiceName] { get }
   /// Empty for all.
   var hostnames: [String] { get }
-  /// Whether it is bound only if its services have the protocol of its listener.
+  /// Whether the route is bound only if its services use the listener's protocol.
   var dependsOnProtocols: Bool { get }
 }
 

@@ -4,7 +4,7 @@ import Model
 package enum SelectingServices {
   package static let key = "k8s-selected-by"
 
-  /// Digests stand for the names, so that 57 Services fit into the value.
+  /// The metadata value for these Services. It holds digests instead of names, so that 57 Services fit.
   package static func value(_ names: [String]) -> String {
     String(names.map(digest).joined(separator: ",").prefix(MetadataRules.valueLimit))
   }

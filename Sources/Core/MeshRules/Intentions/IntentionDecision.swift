@@ -6,7 +6,8 @@ package enum IntentionSide: String, Sendable, CaseIterable {
 }
 
 extension Intention {
-  /// Whether it is about calls from a local service; `*` only matches explicit wildcards. Names are case-insensitive.
+  /// Whether the intention applies to calls from a local service; `*` matches only explicit wildcards. Names are
+  /// case-insensitive.
   fileprivate func concerns(_ service: ServiceName) -> Bool { sourcePeer.isEmpty && source.covers(service) }
 }
 

@@ -47,9 +47,9 @@ extension ServiceIntentions {
     sources.first(where: isWanted).map { Intention($0, of: self) }
   }
 
-  /// Those of the `intentions` that concern a local service as their source.
+  /// The `intentions` whose source matches a local service.
   ///
-  /// - Parameter source: has the sameness groups of the entry's partition.
+  /// - Parameter source: provides the sameness groups of the entry's partition.
   package func intentions(from service: ServiceName, in source: some ConfigEntrySource) -> [Intention] {
     guard sources.allSatisfy(\.samenessGroup.isEmpty) else {
       return source.in(scope.defaultNamespace).expandedIntentions(of: self).filter {
@@ -69,7 +69,7 @@ extension Intention {
     sourcePeer = source.peer
     if !source.peer.isEmpty || (!source.samenessGroup.isEmpty && source.partition.isEmpty) { sourcePartition = "" }
     sourceSamenessGroup = source.samenessGroup
-    // Without the field, programs would take the source for one in the destination's partition.
+    // Without the field, clients would assume that the source is in the destination's partition.
     if !entry.scope.isDefaultPartition, source.peer.isEmpty, source.samenessGroup.isEmpty {
       sourcePartition = self.source.scope.partition
     }

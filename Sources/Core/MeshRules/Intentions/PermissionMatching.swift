@@ -25,7 +25,7 @@ package struct SampleRequest: Record {
       && conditions.header.allSatisfy { matches($0, isDenial: isDenial) }
   }
 
-  /// As in the proxies, what is in doubt counts against the caller.
+  /// Matches a header condition. As in the proxies, an ambiguous case is decided against the caller.
   private func matches(_ condition: IntentionHTTPHeaderPermission, isDenial: Bool) -> Bool {
     guard let value = headers.first(where: { $0.key.isSameName(as: condition.name) })?.value else {
       return condition.invert && (isDenial || condition.present)

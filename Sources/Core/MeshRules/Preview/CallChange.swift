@@ -11,7 +11,7 @@ package struct CallChange: Record {
   package var destination = ServiceName()
   /// The service that the source asks for, if a router, splitter or resolver leads from there to the destination.
   package var upstream: ServiceName?
-  /// Each is an `Access`. Both are `conditional` if only the conditions change.
+  /// The `Access` before and after the change. Both are `conditional` if only the conditions change.
   package var before = ""
   package var after = ""
   /// Whether a registered proxy of the source has the upstream.
@@ -43,11 +43,11 @@ private struct Verdict: Equatable {
   var rank: Int { CallChange.Access.allCases.firstIndex(of: access) ?? 0 }
 }
 
-/// Decides on calls as proxies do, in a time that does not grow with the number of intentions.
+/// Decides calls as proxies do, in a time that is independent of the number of intentions.
 private struct IntentionIndex<Source: ConfigEntrySource> {
   let source: Source
   let allowsByDefault: Bool
-  /// By the service of a `service-intentions` entry.
+  /// The verdicts of each `service-intentions` entry, by the entry's service.
   var entries: [ServiceName: [Caller: Verdict]] = [:]
 
   /// The entries that apply to a destination, in order of precedence.
@@ -109,7 +109,7 @@ extension MeshPreview {
     var changes: [CallChange] = []
     var listed: Set<[Caller]> = []
 
-    /// Proxies enforce the intentions of the service at which a call ends, whichever service the caller has asked for.
+    /// Proxies enforce the intentions of the service that finally receives a call, not of the requested service.
     func compare(
       _ registered: Set<ServiceName>?, _ upstream: ServiceName, from was: [ServiceName], to now: [ServiceName]
     ) {

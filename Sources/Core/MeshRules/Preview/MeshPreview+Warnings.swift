@@ -1,7 +1,7 @@
 package import Model
 
 extension ConfigEntrySource {
-  /// By service, the ingress and API gateways of all namespaces that lead to the service.
+  /// The ingress and API gateways, in all namespaces, that route to each service.
   package var gatewaysByService: [ServiceName: Set<ServiceName>] {
     var gateways: [ServiceName: Set<ServiceName>] = [:]
     for scope in allScopes {
@@ -22,7 +22,7 @@ extension ConfigEntrySource {
 }
 
 extension MeshPreview {
-  /// The other ways in which the change can cut traffic, and the effects that cannot be predicted.
+  /// Warns about the other ways in which the change can interrupt traffic, and about effects that cannot be predicted.
   ///
   /// - Parameter mayRead: whether a service and its intentions may be shown.
   package func warnings(mayRead: (ServiceName) -> Bool) -> [String] {

@@ -54,7 +54,7 @@ package struct MeshPreview<Source: ConfigEntrySource> {
       }
     }
     if origins.isEmpty { return [] }
-    // No index leads back along references between namespaces.
+    // No index covers references between namespaces, so scan the entries of each namespace.
     for scope in after.allScopes {
       func add(_ kind: (some ChainEntry).Type) {
         for entry in after.in(scope).entries(kind) where entry.common.namesNamespaces { origins.insert(entry.service) }
@@ -69,7 +69,7 @@ package struct MeshPreview<Source: ConfigEntrySource> {
       })
   }
 
-  /// Empty if the service's chain cannot be compiled.
+  /// How the service's traffic is divided among targets; empty if its chain cannot be compiled.
   func shares(of service: ServiceName, in source: Source) -> [Share] {
     let compiler = DiscoveryChainCompiler(datacenter: datacenter, trustDomain: "")
     guard let chain = try? compiler.compile(service.name, in: source.in(service.scope)) else { return [] }
@@ -112,7 +112,7 @@ package struct MeshPreview<Source: ConfigEntrySource> {
     target.datacenter == datacenter && target.peer.isEmpty && !target.external
   }
 
-  /// The local services at which these shares end.
+  /// The local services that receive these shares.
   func ends(_ shares: [Share]) -> [ServiceName] {
     Array(Set(shares.map { $0.serving ?? $0.target }.filter(isLocal).map(\.serviceName)))
   }
@@ -125,7 +125,7 @@ package struct MeshPreview<Source: ConfigEntrySource> {
 }
 
 extension DiscoveryRoute {
-  /// No request reaches the routes after such a route.
+  /// Whether the route matches all requests, so that later routes get none.
   fileprivate var matchesEverything: Bool {
     guard var http = definition?.match?.http else { return true }
     if http.pathPrefix == "/" { http.pathPrefix = "" }

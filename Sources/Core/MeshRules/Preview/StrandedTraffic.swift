@@ -7,11 +7,11 @@ package struct StrandedTraffic: Record {
   package var target = ServiceName()
   package var subset = ""
   package var datacenter = ""
-  /// Of the service's traffic, or of one route's.
+  /// The affected percentage of the service's traffic, or of one route's traffic.
   package var percent = 0.0
   /// Whether a failover target takes the traffic. If not, the calls fail.
   package var failsOver = false
-  /// The same as a sentence.
+  /// A sentence that describes this finding.
   package var text = ""
 
   package init() {}
@@ -28,7 +28,7 @@ package struct StrandedTraffic: Record {
 }
 
 extension MeshPreview {
-  /// Leaves out the traffic that already fares as badly.
+  /// The traffic that the change strands. Omits traffic that was already equally affected before the change.
   package var strandedTraffic: [StrandedTraffic] {
     rerouted.flatMap { service, old, new in
       new.filter { share in

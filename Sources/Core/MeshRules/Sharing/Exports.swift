@@ -5,7 +5,7 @@ package struct Export: Sendable, Equatable {
   /// The name and the namespace may be `*`.
   package var service: ServiceName
   package var peers: [String] = []
-  /// In lower case, without the exporting one.
+  /// The importing partitions in lower case, excluding the exporting partition.
   package var partitions: [String] = []
 }
 
@@ -36,10 +36,11 @@ extension ConfigEntrySource {
     }
   }
 
-  /// The other partitions that may use a service of this namespace: it, or a chain that leads to it, is exported to them.
+  /// The other partitions that may use a service of this namespace, because the service or a chain that leads to it is
+  /// exported to them.
   package func partitions(importing service: String) -> Set<String> {
     let exports = exports.filter { !$0.partitions.isEmpty }
-    // That of the servers is never exported.
+    // The servers' own `consul` service is never exported.
     if exports.isEmpty || (scope.isDefault && service.isSameName(as: "consul")) { return [] }
     let names = chains(leadingTo: service).map { ServiceName($0, in: scope) }
     return Set(exports.filter { names.contains(where: $0.service.covers) }.flatMap(\.partitions))

@@ -1,7 +1,7 @@
 package import Model
 
 extension SamenessGroup: EntryRules {
-  /// Each member is a cluster in every proxy, for each of its upstreams.
+  /// The maximum number of members. Each member adds an Envoy cluster per upstream to every proxy.
   static let membersMax = 64
 
   func validate() throws(ConfigEntryError) {
@@ -39,14 +39,15 @@ extension SamenessGroupMember {
     peer.isEmpty ? SamenessGroupMember(partition: partition.folded) : SamenessGroupMember(peer: peer.folded)
   }
 
-  /// Where the member's twin of a local service is stored. What a peer exports is in the partition of the peering.
+  /// The name under which this member's counterpart of a local service is stored. A peer's services are stored in the
+  /// partition of the peering.
   package func twin(of service: ServiceName) -> ServiceName {
     peer.isEmpty ? ServiceName(service.name, in: service.scope.with(partition: partition)) : service
   }
 }
 
 extension ConfigEntry {
-  /// The sameness groups that it refers to.
+  /// The sameness groups that the entry refers to.
   package var groupNames: [String] {
     let names: [String] =
       switch record {
@@ -61,7 +62,7 @@ extension ConfigEntry {
 }
 
 extension ConfigEntrySource {
-  /// Empty for a group that does not exist.
+  /// The members of a group in order of preference; empty if the group does not exist.
   package func members(ofGroup name: String) -> [SamenessGroupMember] {
     entry(SamenessGroup.self, name)?.orderedMembers ?? []
   }
@@ -69,9 +70,10 @@ extension ConfigEntrySource {
   /// The group to which services without a failover of their own fail over.
   var defaultGroup: SamenessGroup? { entries(SamenessGroup.self).first(where: \.defaultForFailover) }
 
-  /// Replaces each intention for a sameness group with one for each member, unless the entry has its own for that member.
+  /// Expands each intention for a sameness group into one intention per member, unless the entry has an explicit
+  /// intention for that member.
   ///
-  /// - Parameter entry: of this partition.
+  /// - Parameter entry: an entry of this partition.
   package func expandedIntentions(of entry: ServiceIntentions) -> [Intention] {
     if entry.sources.allSatisfy(\.samenessGroup.isEmpty) { return entry.intentions }
     func caller(_ intention: Intention) -> [String] { [intention.sourcePeer.folded, intention.source.label] }

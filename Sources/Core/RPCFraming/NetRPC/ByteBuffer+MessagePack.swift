@@ -5,7 +5,7 @@ extension ByteBuffer {
   /// A value as MessagePack.
   package static func messagePack(_ value: some FieldValue) -> ByteBuffer { encoding(value).bytes }
 
-  /// The same, and whether it has a field with `FieldOptions.optIn`.
+  /// Encodes a value, and reports whether it has a field with `FieldOptions.optIn`.
   package static func encoding(_ value: some FieldValue, omitsUnsetFields: Bool = false) -> (
     bytes: ByteBuffer, hasOptInField: Bool
   ) {

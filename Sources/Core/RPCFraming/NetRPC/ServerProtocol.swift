@@ -17,7 +17,8 @@ package enum ServerProtocol: UInt8, Sendable, CaseIterable {
   case insecureTLS = 7
   case grpc = 8
   case raftForwarding = 9
-  /// TLS without a client certificate, for a machine that enrolls or renews its certificate. Consul has no such byte.
+  /// TLS without a client certificate, for a machine that enrolls or renews its certificate. Consul does not define
+  /// this protocol byte.
   case enrollment = 200
 
   /// The first byte of native TLS (RFC 8446, section 5.1: a handshake record).

@@ -173,7 +173,7 @@ package struct YamuxSession: Sendable {
       throw error
     }
     if received.readableBytes == 0 { received = ByteBuffer() } else { received.discardReadBytes() }
-    // Calls show that the peer is alive, and a server has thousands of sessions to ping.
+    // Traffic shows that the peer is alive, so postpone the ping. A server has thousands of sessions to ping.
     if !events.isEmpty, settings.keepAliveInterval > 0 { pingAt = now &+ settings.keepAliveInterval }
     defer { events = [] }
     return events

@@ -1,13 +1,14 @@
-/// When a follower last had everything that its leader had committed.
+/// Tracks when a follower last had every entry that its leader had committed.
 ///
-/// Contact alone does not tell: heartbeats also reach a follower that is waiting for a snapshot, and carry no commit index.
+/// Contact with the leader is not enough: heartbeats carry no commit index, and also reach a follower that is waiting
+/// for a snapshot.
 struct FollowerLag: Sendable {
-  /// A commit index that the follower has not reached yet. The oldest is kept, so that one who always trails a busy leader
-  /// still makes progress.
+  /// A commit index that the follower has not reached yet. The oldest such index is kept, so that `caughtUpAt` still
+  /// advances on a follower that always trails a busy leader.
   private var awaited: (index: LogIndex, heardAt: MonotonicInstant)?
   /// The follower has everything that was committed at this time.
   private(set) var caughtUpAt: MonotonicInstant?
-  /// Its commit index when it first caught up after its start.
+  /// The follower's commit index when it first caught up after starting.
   private(set) var firstCaughtUpIndex: LogIndex?
 
   /// - Parameter ownCommit: nil until an entry of the leader's term is committed here. Before that, the leader itself may not know

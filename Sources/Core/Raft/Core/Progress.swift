@@ -20,7 +20,8 @@ struct Progress: Sendable, Equatable {
     var deadline: MonotonicInstant?
   }
 
-  /// A follower installs a snapshot only if it is ahead of its log. So it gets no entries until the leader has such a snapshot.
+  /// A pending replacement of a follower's state. A follower installs a snapshot only if the snapshot is ahead of its
+  /// log, so it gets no entries until the leader has such a snapshot.
   struct Replacement: Sendable, Equatable {
     /// The last entry that the follower may have.
     var lastSent: LogIndex

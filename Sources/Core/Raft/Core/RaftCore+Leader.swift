@@ -176,8 +176,8 @@ extension RaftCore {
     advanceTransfer(now: now)
   }
 
-  /// Sends TimeoutNow once the target's log is up to date, and no heartbeat could arrive after it. A write that was not committed by
-  /// then would fail, although the next leader commits it.
+  /// Sends TimeoutNow once the target's log is up to date, all entries are committed, and no heartbeat could arrive
+  /// after the message. An uncommitted write would be reported as failed, although the next leader commits it.
   mutating func advanceTransfer(now: MonotonicInstant) {
     guard let leadership, let transfer = leadership.transfer, !transfer.timeoutNowSent,
       let position = leadership.position(of: transfer.target)

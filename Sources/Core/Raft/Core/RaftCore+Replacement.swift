@@ -1,8 +1,8 @@
-// Replaces the state of a follower that differs from the others. To the follower, it is an ordinary snapshot: it keeps its vote,
-// and loses no entry that it has acknowledged.
+// Replaces the state of a follower that has diverged from the other servers. The follower sees an ordinary snapshot: it
+// keeps its vote, and loses no entry that it has acknowledged.
 
 extension RaftCore {
-  /// Nanoseconds that the leader may take for its snapshot.
+  /// How long the leader may take to create its snapshot, in nanoseconds.
   private static let snapshotTimeout: UInt64 = 300_000_000_000
 
   mutating func beginReplacement(of peer: ServerID, now: MonotonicInstant) {
@@ -14,14 +14,14 @@ extension RaftCore {
     appendOwn([LogEntry(index: 0, term: 0, kind: .noop)], now: now)
   }
 
-  /// - Returns: whether the follower gets no entries now.
+  /// - Returns: whether entries must be withheld from the follower for now.
   mutating func continueReplacement(_ position: Int, now: MonotonicInstant) -> Bool {
     guard let replacement = leadership?.progress[position].replacement else { return false }
     if log.snapshotIndex > replacement.lastSent {
       sendSnapshot(position, now: now)
       return true
     }
-    // Nothing is committed if the quorum depends on this follower.
+    // If the quorum depends on this follower, nothing commits, so give up after an election timeout.
     let isCommitted = commitIndex > replacement.lastSent
     if now.since(replacement.begunAt) > (isCommitted ? Self.snapshotTimeout : timing.election) {
       leadership?.progress[position].replacement = nil

@@ -61,7 +61,8 @@ extension RaftCore {
       progress.noteContact(sentAt: sentAt)
       progress.matchIndex = max(progress.matchIndex, sent.last)
       progress.failures = 0
-      // A late reply counts too: the log may be compacted up to what it has committed, and a damaged leader sends no snapshot.
+      // A late reply counts too: the log may be compacted up to the entries that the reply confirms, and a leader with
+      // a damaged state sends no snapshot.
       progress.nextIndex = max(progress.nextIndex, sent.last + 1)
       if isCurrent {
         if progress.mode == .probe { progress.mode = .pipeline }
@@ -127,7 +128,7 @@ extension RaftCore {
     if case .success(.appendEntries(let response)) = result, response.success {
       progress.noteContact(sentAt: sentAt)
       progress.ackedRound = max(progress.ackedRound, round)
-      // The peer is back, and need not wait for the end of a back-off of up to ten seconds.
+      // The peer is reachable again, so cut short its back-off, which can last ten seconds.
       if progress.heartbeatFailures > 0, progress.retryAt != nil { progress.retryAt = now }
       progress.heartbeatFailures = 0
     } else {

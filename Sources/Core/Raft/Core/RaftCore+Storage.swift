@@ -7,7 +7,7 @@ extension RaftCore {
     switch event {
     case .tick: !isLeader
     case .bootstrap, .snapshotInstalled, .finishRestore(success: true): true
-    // A commit may complete the log, which is stored in place of the vote.
+    // A commit may mark the log as complete, and that flag is stored in place of the vote.
     case .request(.appendEntries(let request), _, _): request.term > term || hardState.isIncomplete
     case .request(.installSnapshot(let request), _, _): request.term > term
     case .request(.requestVote, _, _), .request(.timeoutNow, _, _): true

@@ -10,7 +10,7 @@ struct RaftCore: Sendable {
     var hardState = HardState()
     var log = LogView()
     var membership = Membership()
-    /// How far the log is known to be committed, if that is beyond the snapshot.
+    /// The index up to which the log is known to be committed, if that is beyond the snapshot.
     var commitIndex: LogIndex = 0
   }
 
@@ -30,7 +30,8 @@ struct RaftCore: Sendable {
   /// When the last message of a leader arrived. Unlike `lastContact`, it has no part in elections and is never cleared.
   var leaderHeardAt: MonotonicInstant?
   var lag = FollowerLag()
-  /// When this server last had all that a leader had committed, or was one. It does not advance while appends wait for the disk.
+  /// When this server last had every entry that a leader had committed, or was itself the leader. It does not advance
+  /// while appends wait for the disk.
   var keptUpAt: MonotonicInstant?
   /// Follower: when to start an election unless the leader makes contact. Candidate: when to retry.
   var electionDeadline: MonotonicInstant?

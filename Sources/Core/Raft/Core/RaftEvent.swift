@@ -74,7 +74,7 @@ enum RaftEffect: Sendable {
   /// The event was rejected.
   case refused(RaftError)
 
-  /// Whether it is written to disk before the other effects of its step.
+  /// Whether the effect is written to disk before the other effects of its step are carried out.
   var needsStorage: Bool {
     switch self {
     case .persist, .adoptSnapshot: true

@@ -259,7 +259,8 @@ package final class RaftNode: Sendable {
     return published.withLock { $0.contact.knowsLeader(at: now) ? $0.status.leader : nil }
   }
 
-  /// Whether the state machine has applied all that a leader had committed at some time since this server started.
+  /// Whether, at some time since this server started, the state machine has applied every entry that a leader had
+  /// committed.
   package var hasCaughtUpAsFollower: Bool {
     published.withLock { $0.contact.firstCaughtUpIndex }.map { appliedIndex >= $0 } ?? false
   }

@@ -5,7 +5,7 @@ package struct RaftStorage: Sendable {
   package var log: any LogStorage
   package var term: any TermStorage
   package var snapshots: any SnapshotStorage
-  /// Nil for storage in memory.
+  /// The file with the last known commit position; nil for in-memory storage.
   private(set) var commit: CommitFile?
   /// Locks the files against other processes.
   private var lock: (any DiskLock)?

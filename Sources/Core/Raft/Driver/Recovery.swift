@@ -49,7 +49,8 @@ struct Recovery {
     restored.hardState = hardState
     restored.log = LogView(log, snapshotIndex: snapshotIndex, snapshotTerm: snapshotTerm)
     restored.membership = try Self.membership(snapshot, log)
-    // The log may have been replaced since. If it has this entry, it has the same entries before it (the paper, section 5.3).
+    // The log may have been replaced since the commit was stored. If it contains this entry, all earlier entries match
+    // too (the paper, section 5.3).
     if let commit = storage.commit?.load(), commit.index > snapshotIndex,
       restored.log.term(at: commit.index) == commit.term
     {

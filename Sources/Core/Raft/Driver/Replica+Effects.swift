@@ -52,8 +52,8 @@ extension Replica {
     }
   }
 
-  /// The message that deposes a leader can also replace its entries and raise its commit index beyond them, so that
-  /// `lostLeadership` takes them for committed.
+  /// Drops cached entries and fails their proposals. One message can depose a leader, replace its entries and raise its
+  /// commit index beyond them. `lostLeadership` would then mistake those proposals for committed ones.
   private func discardCache(from index: LogIndex) {
     let completions = cache.truncate(from: index)
     if !completions.isEmpty { emit(.fail(completions, .leadershipLost)) }

@@ -61,7 +61,7 @@ extension Replica {
     let log = core.log
     let count = log.lastIndex - log.baseIndex
     let average = max(1, UInt64(storage.log.retainedBytes) / max(count, 1))
-    // The log is all that a server with a damaged state can give to a follower.
+    // A server with a damaged state keeps as much log as it can, because it cannot send a snapshot to a follower.
     let wanted = machine.isDamaged ? .max : options.snapshots.trailingEntries
     let trailing = min(wanted, UInt64(options.snapshots.logBytesMax / 2) / average)
     return log.lastIndex > trailing ? log.lastIndex - trailing : 0

@@ -1,10 +1,10 @@
-// Remembers how far the log is committed. Raft does not need that; but without it, a server that starts while there is no leader
-// would have only the state of its last snapshot, and honour tokens that were deleted since.
+// Persists the commit index. Raft does not require this, but without it a server that starts while there is no leader
+// would have only the state of its last snapshot, and would honour tokens that were deleted since.
 
 import Synchronization
 
 struct StoredCommit: Sendable {
-  /// Nanoseconds between two writes.
+  /// The minimum time between two writes, in nanoseconds.
   static let interval: UInt64 = 1_000_000_000
 
   var index: LogIndex
@@ -13,7 +13,8 @@ struct StoredCommit: Sendable {
 }
 
 extension Replica {
-  /// It needs no timer: servers exchange messages many times a second, and one without peers commits its own log when it starts.
+  /// Stores the commit index if it has advanced. No timer is needed: servers exchange messages many times a second, and
+  /// a server without peers commits its own log when it starts.
   func storeCommitIfDue() {
     let index = min(core.commitIndex, core.log.durableIndex)
     guard index > storedCommit.index, storedCommit.nextWriteAt <= now, !storedCommit.isBeingWritten,
@@ -21,7 +22,7 @@ extension Replica {
     else { return }
     storedCommit = StoredCommit(index: index, nextWriteAt: now + StoredCommit.interval, isBeingWritten: true)
     emit(job: { [post] in
-      // An older position is still true, and the log reports a disk that fails.
+      // A failure is ignored: the older position is still valid, and the log reports a failing disk.
       try? file.store(index: index, term: term)
       post(.commitStored)
     })

@@ -12,7 +12,7 @@ final class Replica {
   /// The core is pure and calls nothing back, so accesses to it cannot overlap.
   @exclusivity(unchecked) private(set) var core: RaftCore
   let storage: RaftStorage
-  /// Only for what any thread may ask of it. Everything else goes through `ApplyWork`.
+  /// Used only for the members that are safe on any thread. Everything else goes through `ApplyWork`.
   let machine: any StateMachine
   private(set) var options: RaftOptions
   let progress: ApplyProgress
@@ -192,7 +192,7 @@ final class Replica {
 
   // MARK: Helpers for the other files
 
-  /// Asks the core without copying it. The compiler copies a mutable property of a class for each call of one of its methods.
+  /// Queries the core without copying it. The compiler would copy a mutable class property for each method call on it.
   @inline(__always)
   func inspect<Value>(_ query: (RaftCore) -> Value) -> Value { Self.lend(&core, to: query) }
 

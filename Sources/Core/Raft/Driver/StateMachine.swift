@@ -13,8 +13,8 @@ package protocol StateMachine: AnyObject, Sendable {
   /// - Parameter prepared: the state already built from the same content, if any; `reader` need not be read then.
   func restore(from reader: any SnapshotReader, prepared: (any PreparedState)?) throws
 
-  /// Whether the state is known to differ from that of the other servers. Unlike the calls above, this and the next one come
-  /// from any thread at any time.
+  /// Whether the state is known to differ from that of the other servers. Unlike the members above, this property and
+  /// `keepDamagedState` may be used on any thread at any time.
   var isDamaged: Bool { get }
 
   /// Stores a copy of a damaged state. If this throws, the leader's snapshot is not installed.

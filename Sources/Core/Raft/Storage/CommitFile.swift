@@ -1,5 +1,5 @@
-/// The position of a committed entry. It is overwritten in place, so it needs no room on a full disk; a file that is torn or
-/// damaged counts as absent.
+/// The position of a committed entry. The file is overwritten in place, so it needs no free space on a full disk. A
+/// torn or damaged file counts as absent.
 ///
 ///   0  u64  index
 ///   8  u64  term

@@ -77,8 +77,8 @@ extension DiskFile {
     try result.get()
   }
 
-  /// Writes a piece of a large file, and synchronizes after every 2 MiB. A sync of the log waits for whatever the disk is
-  /// flushing, so one sync of the whole file would hold up every write to the cluster.
+  /// Writes a piece of a large file, and syncs after every 2 MiB. A sync of the log waits for everything that the disk
+  /// is flushing, so one sync of the whole file would stall every write to the cluster.
   package func writePaced(_ bytes: [UInt8], at offset: UInt64) throws(DiskError) {
     let step: UInt64 = 2 << 20
     try write(bytes, at: offset)

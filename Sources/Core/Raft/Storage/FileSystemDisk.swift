@@ -58,7 +58,7 @@ package final class FileSystemDisk: Disk {
   }
 }
 
-/// For a lock file, closing it releases the lock.
+/// An open file or lock file. Closing a lock file releases its lock.
 private final class SystemFile: DiskFile, DiskLock {
   private let file: OpenFile
 

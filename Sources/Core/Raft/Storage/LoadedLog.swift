@@ -166,7 +166,7 @@ struct LoadedLog {
         try last.file.synchronize()
       }
       if !isClosed {
-        // One file always stays: a term without a segment means that the log was lost.
+        // Always keep one file: a stored term without a segment would mean that the log was lost.
         let keptCount = table.segments.isEmpty ? 1 : 0
         // Newest first: a crash must not leave a gap in the sequence.
         while spares.count > keptCount { try disk.remove(spares.removeLast().path) }

@@ -2,7 +2,7 @@ import Model
 
 /// The namespace and the partition that a request names, in lower case.
 package struct AskedScope: Sendable {
-  /// May be `*`.
+  /// The requested namespace, which may be `*`.
   package var namespace: String?
   package var partition: String?
 
@@ -26,7 +26,7 @@ package struct AskedScope: Sendable {
     }
   }
 
-  /// Takes what this one leaves open from another.
+  /// Fills in the names that this scope lacks from `other`.
   package func completed(by other: AskedScope) -> AskedScope {
     var both = self
     both.namespace = namespace ?? other.namespace

@@ -43,7 +43,7 @@ extension Request {
     }
     switch result {
     case .success(.object(let members)) where acceptsNamespaces:
-      // They have chosen `scope`, and not every record has fields for them.
+      // These fields have already determined `scope`, and not every record has them.
       return .object(
         DynamicObject(members.filter { !$0.key.isSameName(as: "Namespace") && !$0.key.isSameName(as: "Partition") }))
     case .success(let value): return value

@@ -1,7 +1,8 @@
 import Model
 import ProconsulHTTPServer
 
-/// Reads the namespace and the partition that a request names. Without tenancy, both are refused rather than misinterpreted.
+/// Reads the namespace and the partition that a request names. Without tenancy, such a request is rejected rather than
+/// misinterpreted.
 package enum Namespaces {
   private static let namespaceHeader: StaticString = "x-consul-namespace"
   private static let partitionHeader: StaticString = "x-consul-partition"
@@ -33,7 +34,7 @@ package enum Namespaces {
     return nil
   }
 
-  /// What the parameters or headers name, on an agent with tenancy.
+  /// The namespace and partition in the query parameters or headers, on an agent with tenancy.
   package static func asked(_ query: QueryParameters, _ head: RequestHead, _ memory: UnsafeRawBufferPointer)
     throws(HTTPError) -> AskedScope
   {
@@ -45,21 +46,21 @@ package enum Namespaces {
     return try AskedScope(namespace: names[0], partition: names[1])
   }
 
-  /// - Throws: 400 for a name that no namespace or partition can have, also for `*`.
+  /// - Throws: 400 for an invalid namespace or partition name, including `*`.
   package static func valid(_ scope: Scope) throws(HTTPError) -> Scope {
     if let problem = scope.nameProblem { throw .badRequest(problem) }
     return scope
   }
 
-  /// What the records in a body name as their own.
+  /// The namespace and partition that the records in a body specify for themselves.
   ///
-  /// - Parameter skipsExpressions: whether a name with `${…}` is left to the template that the body is.
-  /// - Throws: 400 if they disagree.
+  /// - Parameter skipsExpressions: whether to ignore names that contain `${…}`, for a body that is a template.
+  /// - Throws: 400 if the records disagree.
   package static func asked(inBody body: Dynamic, skipsExpressions: Bool = false) throws(HTTPError) -> AskedScope {
     var found = AskedScope()
     for element in body.array ?? [] {
       var inner = try asked(inBody: element)
-      // The checks of a node are in the default namespace, whichever the service beside them is in.
+      // Node checks are in the default namespace, regardless of the namespace of the service in the same body.
       if element["ServiceID"]?.string == "" { inner.namespace = nil }
       try found.add(inner)
     }
@@ -74,17 +75,18 @@ package enum Namespaces {
     return found
   }
 
-  /// The members of bodies that hold records of the same namespace.
+  /// The body members that hold nested records in the same namespace.
   private static let ownParts = [
     "Service", "Check", "Checks", "ServiceChecks", "Connect", "SidecarService", "sidecar_service",
   ]
 
-  /// The members of bodies that hold records. Others, such as `Meta`, may have any keys.
+  /// The body members that hold nested records. Other members, such as `Meta`, may have arbitrary keys.
   private static let parts = [
     "KV", "Node", "Service", "Check", "Checks", "ServiceChecks", "Connect", "SidecarService", "Failover", "Targets",
   ]
 
-  /// Refuses a body that names another namespace or partition than the default, which its record might not notice.
+  /// Rejects a body that names a namespace or partition other than the default. Decoding the record might ignore these
+  /// fields.
   package static func check(body: Dynamic) throws(HTTPError) {
     for element in body.array ?? [] { try check(body: element) }
     for (name, value) in body.object ?? DynamicObject() {

@@ -72,7 +72,7 @@ extension QueryOptions {
 extension Request {
   /// The query options, including the token.
   ///
-  /// - Parameter acceptingLastGood: for a route other than discovery whose reads in the default mode go on in an outage.
+  /// - Parameter acceptingLastGood: true for a non-discovery route whose default-mode reads continue during an outage.
   package func readOptions(_ exchange: Exchange, acceptingLastGood: Bool = false) -> QueryOptions {
     var options = options
     if acceptingLastGood { options.acceptsLastGood = !query.has("leader") }
@@ -83,7 +83,7 @@ extension Request {
   /// The datacenter that a request is about; "" means the agent's own.
   package var datacenter: String { options.datacenter }
 
-  /// The peer whose exports a request is about; "" for the local catalog.
+  /// The peer whose exported services the request reads; "" for the local catalog.
   package var peer: String { query["peer"] ?? "" }
 
   /// Whether to merge config entries into proxies and gateways.

@@ -3,22 +3,23 @@ import ProconsulHTTPServer
 import ProconsulTelemetry
 import Synchronization
 
-/// The parameters that choose which data a request is about, on routes that do not read them. Consul ignores those, and programs
-/// send them. So they are refused only where the answer would pass for the data of a peer, or for the past of a key, and
-/// where a deletion would remove more than a filter selects.
+/// Handles query parameters that select data, on routes that do not support them.
+///
+/// Consul ignores such parameters, and clients send them. They are therefore rejected only where the response could be
+/// mistaken for a peer's data or for a key's history, or where a deletion would remove more than a filter selects.
 package final class SelectingParameters: Sendable {
   private static let ofPeers: Set = ["peer", "sameness-group"]
   private static let ofHistory: Set = ["at", "history"]
   private static let names = ofPeers.union(ofHistory).union(["filter", "node-meta", "passing", "segment", "tag"])
 
-  /// By path and parameter.
+  /// The pairs of path and parameter that have already caused a warning.
   private let warned = Mutex<Set<[String]>>([])
 
   package init() {}
 
   /// Logs a warning the first time that a route ignores a parameter.
   ///
-  /// - Parameter path: that of the route, without what callers append.
+  /// - Parameter path: the route's fixed path, without the caller's suffix.
   package func refusal(_ query: QueryParameters, on route: Route, at path: String) -> HTTPError? {
     for (name, value) in query.pairs where Self.names.contains(name) && Self.selects(name, value) {
       if route.documentation.parameters.contains(name) { continue }

@@ -6,7 +6,7 @@ package struct CallCounters: Sendable {
   /// How the metrics of an endpoint are named.
   package struct Names: Sendable, ExpressibleByStringLiteral {
     let name: String
-    /// Failures are counted under each of them.
+    /// Failures are counted under each of these prefixes.
     package var errorPrefixes = ["client.rpc.error"]
 
     package init(stringLiteral name: String) { self.name = name }

@@ -77,7 +77,7 @@ extension Exchange {
 
   /// Sends a write to the servers and passes on its result.
   ///
-  /// - Parameter other: a namespace instead of that of the exchange.
+  /// - Parameter other: the namespace to write to; nil for the request's namespace.
   package func write<Request: WriteRequest>(
     _ request: Request, in other: Scope? = nil, datacenter: String,
     _ answer: @escaping @Sendable (Request.Reply) -> Void

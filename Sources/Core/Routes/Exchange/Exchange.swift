@@ -15,8 +15,8 @@ enum CacheNote: Equatable {
 
 /// A request in progress. Its handler responds exactly once, immediately or later, and always on `loop`.
 ///
-/// Unchecked: every request uses it, and a check at each access would cost time. The completions that capture it run on
-/// `loop`.
+/// Unchecked: every request uses it, so a run-time check on each access would be too costly. The completions that
+/// capture it run on `loop`.
 package final class Exchange: PendingResponse, @unchecked Sendable {
   package let api: API
   package let resources: LoopResources
@@ -61,7 +61,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   package private(set) var resolvedToken: ResolvedToken?
   /// Whether the handler returned without responding. A later response is authorized again.
   private var hasReturned = false
-  /// Whether its token is checked periodically.
+  /// Whether the request's token is revalidated periodically.
   private var isRechecked = false
   /// Whether the request was ended because its token no longer allows it.
   private var isRevoked = false

@@ -13,7 +13,7 @@ package struct QueryMeta: Equatable {
   package var consistency: Consistency?
   /// Whether the result came from the streaming backend.
   package var isStreamed = false
-  /// See `Answer`.
+  /// See `Answer.lastGoodAge`.
   package var lastGoodAge: UInt64?
 
   package init() {}

@@ -8,7 +8,7 @@ package struct TokenPermissions {
   package let isUnlimited: Bool
   /// Whether the request uses the anonymous token, which is never told that results were filtered.
   package let isAnonymous: Bool
-  /// The namespace that they are for.
+  /// The namespace that the permissions apply to.
   package private(set) var scope = Scope.default
 
   package static let unlimited = TokenPermissions(AllowAll.shared, isAnonymous: false)

@@ -10,7 +10,8 @@ import ProconsulTelemetry
 package final class RequestObserver: ResponseObserver {
   /// Longer responses to writes are not audited: they identify nothing that the request does not.
   private static let responseBytesMax = 16 << 10
-  /// Within a string of JSON, such as a quoted key, the first quote would be escaped.
+  /// The JSON that marks a denied operation. User data, such as a key, cannot match it, because quotes inside a JSON
+  /// string are escaped.
   private static let deniedOperations = [":", ": "].map { "\"What\"\($0)\"\(MatchedPhrase.permissionDenied)" }
 
   package let span: OpenSpan?

@@ -13,9 +13,10 @@ package struct Request {
   /// What follows the route's prefix, decoded: a key, a name, an id. Empty for routes without one.
   package let suffix: String
   package var body = ByteBuffer()
-  /// Whether the route takes namespaces, and the agent has them. The namespace of the body is then `scope`.
+  /// Whether the route supports namespaces and the agent has them enabled. If so, `scope` includes the namespace that
+  /// the body names.
   package var acceptsNamespaces = false
-  /// Whether the request itself names the namespace of `scope`. If not, that is the namespace of its token.
+  /// Whether the request explicitly names the namespace of `scope`. If not, the namespace is the token's.
   package var namesScope = false
   /// The body, if it was spooled to disk; `body` is then empty.
   package var spooled: SpoolFile?

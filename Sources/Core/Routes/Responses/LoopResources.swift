@@ -5,8 +5,8 @@ import ProconsulKernel
 
 /// What all requests of one event loop share: buffers to encode responses in, and the bodies that are encoded already.
 ///
-/// Unchecked: every request uses it, and a check at each access would cost time. It is created before its loop uses it,
-/// and nothing else uses it afterwards.
+/// Unchecked: every request uses it, so a run-time check on each access would be too costly. After its creation, only
+/// its event loop uses it.
 package final class LoopResources: @unchecked Sendable {
   /// Bytes above which a buffer is freed after a response.
   private static let keptCapacity = 256 * 1024

@@ -41,8 +41,8 @@ package final class Route: Sendable {
     package let suffix: String
     /// The permissions that the route needs, such as `key:read`; empty for none.
     package let needs: String
-    /// The query parameters that the route reads, apart from those that all routes share. The gate refuses or logs the `SelectingParameters` that
-    /// are not among them.
+    /// The query parameters that the route reads, apart from those that all routes share. The gate rejects or logs any
+    /// `SelectingParameters` that are not listed.
     package let parameters: [String]
     /// Whether Consul's community edition lacks the route.
     package let isAddition: Bool
@@ -118,19 +118,21 @@ package final class Endpoint: Sendable {
     package static let metaOnFailure = Traits(rawValue: 1 << 0)
     /// Responses report the consistency mode.
     package static let consistency = Traits(rawValue: 1 << 1)
-    /// Its parameters are for another server, which judges them.
+    /// The route forwards its query parameters to another server, which validates them.
     package static let passesQueryOn = Traits(rawValue: 1 << 2)
     /// Not part of the API, so its conventions and `http_config.block_endpoints` do not apply.
     package static let outsideAPI = Traits(rawValue: 1 << 3)
     /// Deletes what the path names, although the method is not DELETE.
     package static let removes = Traits(rawValue: 1 << 4)
-    /// Operators need its reads to diagnose an overload. They are never shed, and are served beyond the limit of connections.
+    /// Operators need the endpoint's reads to diagnose an overload. They are never shed, and are exempt from the
+    /// connection limit.
     package static let essentialReads = Traits(rawValue: 1 << 5)
-    /// Its updates keep locks or instances alive, or stop a client. They are served beyond the limit of connections.
+    /// The endpoint's updates keep locks or instances alive, or stop a client. They are exempt from the connection
+    /// limit.
     package static let essentialUpdates = Traits(rawValue: 1 << 6)
-    /// The same for its method DELETE.
+    /// Like `essentialUpdates`, for the method DELETE.
     package static let essentialDeletes = Traits(rawValue: 1 << 7)
-    /// It does not exist on an agent without namespaces.
+    /// The endpoint does not exist on an agent without namespaces.
     package static let needsTenancy = Traits(rawValue: 1 << 8)
     /// On an agent without namespaces, a request may still name the default namespace and partition, as with Consul.
     package static let acceptsDefaultScope = Traits(rawValue: 1 << 9)
@@ -142,7 +144,7 @@ package final class Endpoint: Sendable {
   package let routes: [Route]
   /// The value of the `Allow` header.
   package let allow: String
-  /// Nil if its requests are not counted in the metrics `client.api.*`.
+  /// The names of the endpoint's `client.api.*` metrics; nil if its requests are not counted.
   let counter: CallCounters.Names?
 
   package init(_ path: String, _ traits: Traits = [], countedAs counter: CallCounters.Names? = nil, _ routes: Route...)
@@ -154,7 +156,7 @@ package final class Endpoint: Sendable {
     allow = (["OPTIONS"] + routes.filter(\.isOffered).map(\.method.name)).joined(separator: ",")
   }
 
-  /// Whether a request is served on a connection beyond the limit of its address.
+  /// Whether a request is served even if its client address exceeds the connection limit.
   package func outranksConnectionLimit(_ method: HTTPMethod) -> Bool {
     if method.isSafe { return traits.contains(.essentialReads) }
     return traits.contains(method == .delete ? .essentialDeletes : .essentialUpdates)

@@ -21,7 +21,7 @@ import ProconsulKernel
   /// Whether service health uses the streaming backend (`use_streaming_backend`). On a server, it only changes a
   /// header.
   package var usesStreaming = true
-  /// Of DNS names, without a dot at the end.
+  /// The DNS domain, without a trailing dot.
   package var domain = "consul"
   /// The wait time of a blocking query without `?wait` (`default_query_time`); at least 1 second.
   package var defaultQueryTime = GoDuration.minutes(5)

@@ -1,6 +1,7 @@
 import Synchronization
 
-/// The settings between two reloads. Requests pass this reference on, since passing the structure would copy all of its fields.
+/// The settings in force between two reloads. Requests share this reference, since passing the struct would copy all of
+/// its fields.
 @dynamicMemberLookup
 @usableFromInline package final class SharedHTTPSettings: Sendable {
   @usableFromInline package let values: HTTPSettings

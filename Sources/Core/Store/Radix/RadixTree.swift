@@ -34,7 +34,7 @@ import ProconsulCodec
   /// The value of exactly this key.
   @usableFromInline package func value(_ key: UnsafeRawBufferPointer) -> Value? {
     guard let root else { return nil }
-    // A closure that returned the value would look up the type `Value?` at run time.
+    // This avoids a closure, which would look up the type `Value?` at run time to return the value.
     defer { withExtendedLifetime(root) {} }
     guard let node = Self.find(RadixNode(root), key), let value = node.value else { return nil }
     return Unmanaged<Value>.fromOpaque(value).takeUnretainedValue()
@@ -44,7 +44,7 @@ import ProconsulCodec
   @usableFromInline package func value(exact text: String) -> Value? {
     guard let root else { return nil }
     defer { withExtendedLifetime(root) {} }
-    // A closure that captured the tree would copy it.
+    // The closure captures only the root node, because capturing the tree would copy it.
     let top = RadixNode(root)
     guard let value = text.withWireBytes({ Self.find(top, $0)?.value }) else { return nil }
     return Unmanaged<Value>.fromOpaque(value).takeUnretainedValue()

@@ -1,6 +1,6 @@
 import Model
 
-/// The tables of all namespaces but the default one of the default partition.
+/// The tables of all namespaces except the default namespace of the default partition.
 struct NamespaceTableSets: Sendable {
   final class TableSet: Sendable {
     /// All rows of the namespace share this value.
@@ -38,17 +38,17 @@ struct NamespaceTableSets: Sendable {
   }
 }
 
-/// Puts what is not replicated into the tables of a namespace that was created at a log index.
+/// Initialises the unreplicated values in the tables of a namespace that was created at a log index.
 package typealias NamespacePreparation = @Sendable (inout Tables, _ index: UInt64) -> Void
 
 extension Tables {
   /// Whether there is any namespace or partition besides the default.
   package var hasNamespaces: Bool { !namespaces.sets.isEmpty }
 
-  /// The namespaces of all partitions. Those of a partition follow its default one.
+  /// The namespaces of all partitions, grouped by partition. Each group starts with the partition's default namespace.
   package var allScopes: [Scope] { [.default] + namespaces.sets.values.map(\.scope) }
 
-  /// The namespaces of the current partition by name, after the default.
+  /// The namespaces of the current partition: the default first, then the others by name.
   package var scopes: [Scope] {
     let first = scope.defaultNamespace
     return [first] + namespaces.sets.values(prefix: .exact(first.key)).map(\.scope).filter { !$0.isDefaultNamespace }
@@ -63,12 +63,13 @@ extension Tables {
     return tables
   }
 
-  /// The log index at which `scope` came into being, or at which it may have ceased to exist.
+  /// The log index at which `scope` was created. If it does not exist, the latest index at which it may have been
+  /// removed.
   package var scopeIndex: UInt64 {
     scope.isDefault ? 0 : namespaces[scope]?.createIndex ?? removalIndex
   }
 
-  /// The log index at which a namespace of the current partition may last have ceased to exist.
+  /// The latest log index at which a namespace of the current partition may have been removed.
   package var removalIndex: UInt64 {
     if scope.isDefaultPartition { return sharedIndex(of: IndexName.namespaceRemoval) }
     guard let partition = namespaces[scope.defaultNamespace] else {
@@ -77,7 +78,7 @@ extension Tables {
     return max(partition.createIndex, partitionIndex(of: IndexName.namespaceRemoval))
   }
 
-  /// The same for all partitions.
+  /// The latest log index at which a namespace of any partition may have been removed.
   package var anyRemovalIndex: UInt64 {
     max(sharedIndex(of: IndexName.namespaceRemoval), sharedIndex(of: IndexName.removalInPartitions))
   }
@@ -93,18 +94,20 @@ extension Tables {
     move(to: original, owner: owner)
   }
 
-  /// - Parameter subject: a later call for the same type replaces this one.
+  /// Registers a function that initialises the tables of each new namespace.
+  ///
+  /// - Parameter subject: the owner of the function. A later call for the same type replaces the function.
   package mutating func prepareNewNamespaces(for subject: Any.Type, _ preparation: @escaping NamespacePreparation) {
     namespaces.preparations[ObjectIdentifier(subject)] = preparation
   }
 
-  /// Keeps the changes of the current namespace, and selects another.
+  /// Saves the changes to the current namespace, and selects another.
   mutating func move(to target: Scope, owner: UInt64) {
     keepChanges(owner: owner)
     select(target)
   }
 
-  /// Changes of a namespace that does not exist are dropped.
+  /// Saves the changes to the current namespace. They are dropped if the namespace does not exist.
   mutating func keepChanges(owner: UInt64) {
     if let partitionSlots, let old = namespaces[scope.defaultNamespace] {
       namespaces.put(

@@ -5,11 +5,11 @@ import Synchronization
 ///
 /// The store knows only the index table. Subjects declare theirs as `TableKey`s, and single values as `StateKey`s.
 ///
-/// Each namespace has a set of all tables to itself, and a key leads into the set of `scope`. So code that knows nothing of
-/// namespaces cannot mix them up. What belongs to a whole partition is in the set of its default namespace,
-/// and what belongs to the datacenter is in that of the default partition.
+/// Each namespace has its own set of all tables, and a key addresses the set of `scope`, so code that is unaware of
+/// namespaces cannot mix them up. Partition-wide data is in the set of the partition's default namespace.
+/// Datacenter-wide data is in the default namespace of the default partition.
 @usableFromInline package struct Tables: Sendable {
-  /// By `StateKey.position`; nil for what was never written.
+  /// The values by `StateKey.position`; nil for a key that was never written.
   @usableFromInline var slots: [AnySlot?] = []
   /// The index table (wire/raft.md part D).
   package var index = Table(Self.indexSchema)
@@ -20,10 +20,11 @@ import Synchronization
 
   /// The namespace that `slots` and `index` belong to.
   package internal(set) var scope = Scope.default
-  /// Those of the default namespace, while `scope` is another.
+  /// The slots of the default namespace, while `scope` is a different namespace.
   @usableFromInline var defaultSlots: [AnySlot?]?
   var defaultIndex: Table<IndexRow>?
-  /// Those of the partition's default namespace, while `scope` is another namespace of another partition than the default.
+  /// The slots of the partition's default namespace, while neither the namespace nor the partition of `scope` is the
+  /// default.
   var partitionSlots: [AnySlot?]?
   var namespaces = NamespaceTableSets()
 
@@ -49,7 +50,7 @@ import Synchronization
     }
   }
 
-  /// The value that the whole datacenter shares, whichever `scope` is.
+  /// The value that the whole datacenter shares, regardless of `scope`.
   @inlinable package subscript<Value>(shared key: StateKey<Value>) -> Value {
     _read {
       let slot = defaultSlots?.slot(key) ?? slots.slot(key)
@@ -67,12 +68,12 @@ import Synchronization
   /// The value of a row in the index table; 0 if it does not exist.
   package func index(of name: String) -> UInt64 { index[exact: name]?.value ?? 0 }
 
-  /// The same in the default namespace of the current partition.
+  /// The value of an index row in the default namespace of the current partition.
   package func partitionIndex(of name: String) -> UInt64 {
     scope.isDefaultPartition ? sharedIndex(of: name) : self.in(scope.defaultNamespace).index(of: name)
   }
 
-  /// The same in that of the default partition.
+  /// The value of an index row in the default namespace of the default partition.
   package func sharedIndex(of name: String) -> UInt64 {
     guard let defaultIndex else { return index(of: name) }
     return defaultIndex[exact: name]?.value ?? 0
@@ -131,7 +132,8 @@ extension StateKey {
 @usableFromInline package class AnySlot: @unchecked Sendable {
   @usableFromInline init() {}
 
-  /// Negative until it is needed. Each write adds up all tables, and has changed few of them.
+  /// The cached row count; negative until it is computed. Each write sums the counts of all tables, but changes only a
+  /// few of them.
   private let knownRowCount = Atomic(-1)
 
   @usableFromInline var currentRowCount: Int { 0 }

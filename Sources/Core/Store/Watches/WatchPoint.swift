@@ -10,10 +10,10 @@ package enum WatchPoint: Hashable, Sendable {
   case path(WatchTopic, String)
   /// All rows of such a table whose keys have this prefix.
   case pathPrefix(WatchTopic, String)
-  /// A point in this namespace. All others are in the namespace of the state that was read.
+  /// A point in the given namespace. Unscoped points are in the namespace of the state that was read.
   indirect case scoped(Scope, WatchPoint)
 
-  /// This point in a namespace, unless it names its own.
+  /// This point placed in a namespace, unless it already has one.
   package func `in`(_ scope: Scope) -> WatchPoint {
     if case .scoped = self { return self }
     return .scoped(scope, self)
@@ -65,6 +65,6 @@ package enum Change: Sendable {
   case subtree(prefix: String, removed: Listing<String>)
   /// The whole state was replaced.
   case everything
-  /// A change in another namespace than the default.
+  /// A change in a namespace other than the default.
   indirect case scoped(Scope, Change)
 }

@@ -10,7 +10,7 @@ package struct AWSCredentialSources: Sendable {
     package var container: String
     /// The metadata service of EC2 instances.
     package var instance: String
-    /// The STS endpoint; "" for that of `endpoints`.
+    /// The STS endpoint; "" to take it from `endpoints`.
     package var sts: String
 
     package init(container: String, instance: String, sts: String) {

@@ -1,9 +1,10 @@
 import ProconsulOutbound
 
-/// Where the services of AWS are and who vouches for them, by the variables and the profile of the AWS tools (AWS SDKs and Tools
-/// Reference Guide: "Service-specific endpoints", "Dual-stack and FIPS endpoints", "General configuration settings").
+/// The URLs of AWS services and the CAs to trust, according to the environment variables and the profile of the AWS
+/// tools (AWS SDKs and Tools Reference Guide: "Service-specific endpoints", "Dual-stack and FIPS endpoints", "General
+/// configuration settings").
 package struct AWSEndpoints: Sendable {
-  /// The public endpoints, whatever this machine is set to.
+  /// The public endpoints, regardless of this machine's configuration.
   package static let standard = AWSEndpoints(variables: [:], profile: [:], services: [:])
 
   private let variables: [String: String]
@@ -22,12 +23,12 @@ package struct AWSEndpoints: Sendable {
 
   var trust: OutboundRoute.Trust { setting("ca_bundle").map { .files(file: $0) } ?? .system }
 
-  /// `https://ec2.eu-west-1.amazonaws.com/`
+  /// The URL of a service, such as `https://ec2.eu-west-1.amazonaws.com/`.
   func url(of service: String, in region: String) -> String {
     if let given = configured(service) { return given.droppingLastSlash + "/" }
     let partition = AWSPartition(region: region)
     let isDualStack = isOn("use_dualstack_endpoint")
-    // In GovCloud, the usual endpoints of these services are those for FIPS.
+    // In GovCloud, the standard endpoints of these services are already the FIPS endpoints.
     let isValidated = region.hasPrefix("us-gov-") && !isDualStack && ["acm-pca", "ec2", "sts"].contains(service)
     let name = isOn("use_fips_endpoint") && !isValidated ? service + "-fips" : service
     guard isDualStack else { return "https://\(name).\(region).\(partition.domain)/" }

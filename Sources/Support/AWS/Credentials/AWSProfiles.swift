@@ -25,9 +25,9 @@ struct AWSProfiles: Sendable {
     return words.count == 2 && words[0] == kind ? String(words[1].filter { $0 != "\"" }).trimmed : nil
   }
 
-  /// The indented lines below `s3 =` become settings such as `s3.endpoint_url`.
+  /// Parses the sections of a file. Indented lines below `s3 =` become settings such as `s3.endpoint_url`.
   ///
-  /// - Parameter name: nil for the sections that are skipped.
+  /// - Parameter name: returns the name to store a section under, or nil to skip the section.
   private static func read(_ text: String, into sections: inout Sections, _ name: (String) -> String?) {
     var current: String?
     var parent: String?

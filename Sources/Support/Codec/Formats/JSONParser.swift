@@ -1,15 +1,15 @@
 import Basics
 
-/// Makes the values of a JSON text as it is read.
+/// Builds the values of a JSON text while it is parsed.
 package protocol JSONBuilder {
   associatedtype Value
-  /// Those of an object that is being read.
+  /// The members of the object that is being parsed.
   associatedtype Members
   associatedtype Place
 
   /// Called where a value or a key begins, with offsets that never decrease.
   mutating func place(at offset: Int) -> Place
-  /// - Parameter bytes: of a string or a key, without escapes. They need not be UTF-8.
+  /// - Parameter bytes: the unescaped bytes of a string or a key. They need not be valid UTF-8.
   mutating func text(_ bytes: UnsafeRawBufferPointer, at place: Place) -> String
   /// - Parameter value: neither an array nor an object.
   func scalar(_ value: Dynamic, at place: Place) -> Value
@@ -19,7 +19,7 @@ package protocol JSONBuilder {
   func object(_ members: Members, at place: Place) -> Value
 }
 
-/// Repairs invalid UTF-8. Of members with the same name, the last one wins.
+/// Builds `Dynamic` values, and repairs invalid UTF-8. If members have the same name, the last one wins.
 struct DynamicBuilder: JSONBuilder {
   func place(at offset: Int) {}
   func text(_ bytes: UnsafeRawBufferPointer, at place: Void) -> String { String(repairing: bytes) }
@@ -94,7 +94,7 @@ package struct JSONParser<Builder: JSONBuilder> {
     index < text.count ? .invalidCharacter(text[index], context: context, offset: index) : .unexpectedEnd
   }
 
-  /// Passes an opening bracket.
+  /// Consumes an opening bracket or brace.
   private mutating func descend() throws(JSONError) {
     depth += 1
     guard depth <= limits.depth else { throw .tooDeep(limit: limits.depth) }

@@ -42,7 +42,7 @@ public struct MessagePackReader {
   public private(set) var unknownField: UnknownField?
   /// The first field with `FieldOptions.optIn` that had a value.
   public private(set) var optInField: UnknownField?
-  /// If not, such a field is also an `unknownField`.
+  /// If false, a field with `FieldOptions.optIn` is also reported as `unknownField`.
   public var acceptsOptInFields = false
 
   public init(_ bytes: UnsafeRawBufferPointer, depthLimit: Int = Nesting.readable) {
@@ -153,7 +153,7 @@ public struct MessagePackReader {
     try raw(allowsBinary: true)
   }
 
-  /// All names of fields and most strings have their length in their first byte.
+  /// The fast path covers all field names and most strings, whose length is in their first byte.
   @inline(__always)
   private mutating func raw(allowsBinary: Bool) throws(MessagePackError) -> UnsafeRawBufferPointer {
     let byte = try peek()

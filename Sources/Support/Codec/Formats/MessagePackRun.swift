@@ -36,7 +36,7 @@ struct MessagePackRun {
     count &+= bytes.count
   }
 
-  /// Call it before anything is written to the writer directly.
+  /// Passes the collected bytes to the writer. Call this before writing to the writer directly.
   @inline(__always)
   mutating func flush(to writer: inout MessagePackWriter) {
     if count > 0 { writer.raw(UnsafeRawBufferPointer(start: start, count: count)) }

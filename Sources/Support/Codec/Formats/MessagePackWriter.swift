@@ -4,7 +4,7 @@ public struct MessagePackWriter: Sendable {
   public private(set) var bytes: [UInt8] = []
   /// Whether a field with `FieldOptions.optIn` was written.
   public package(set) var hasOptInField = false
-  /// Whether records leave out the strings, numbers and booleans that are zero and have no other default. The reader has to
+  /// Whether records omit the strings, numbers and booleans that are zero and whose default is zero. The reader must
   /// decode into a new record of the same type.
   package var omitsUnsetFields = false
 

@@ -162,8 +162,8 @@ public struct ProtobufLayout<Root>: Sendable {
   /// Adds a message that is written empty and not read.
   public mutating func emptyMessage(_ number: UInt32) { add(number, 0, EmptyMessageOperations()) }
 
-  /// Notes the number that a field had in earlier releases. It is read too, provided that no field of the same wire type has
-  /// it now.
+  /// Registers the number that a field had in earlier releases. The decoder also accepts that number, unless a field of
+  /// the same wire type uses it now.
   package mutating func formerNumber(_ former: UInt32, of number: UInt32) {
     for place in fields.indices where fields[place].number == number { fields[place].formerNumber = former }
   }

@@ -49,7 +49,7 @@ extension String: ProtobufElement {
   public init(element reader: inout ProtobufReader) throws(ProtobufError) { self = try reader.string() }
 }
 
-/// One field for each element, which every decoder accepts beside the packed form.
+/// Writes one field for each element. Every decoder accepts this as well as the packed form.
 extension Int: ProtobufElement {
   public func writeElement(_ number: UInt32, _ writer: inout ProtobufWriter) {
     writer.varint(number, UInt64(bitPattern: Int64(Int32(truncatingIfNeeded: self))))

@@ -16,7 +16,7 @@ public enum DecodingError: Error, Equatable, CustomStringConvertible {
     }
   }
 
-  /// Types have Go's names, which the HTTP API reports as Consul does.
+  /// Plain descriptions of types, by their Go names. The HTTP API reports the Go names, as Consul does.
   private static let words = [
     "string": "text", "number": "a number", "float64": "a number", "bool": "true or false", "array": "a list",
     "object": "an object", "map": "an object", "map[string]interface {}": "an object",
@@ -42,7 +42,7 @@ public struct DecodingContext: Sendable {
   public var style: KeyStyle
   /// Whether unknown fields are an error; otherwise they are ignored.
   public var refusesUnknown: Bool
-  /// If not, `refusesUnknown` also refuses the fields with `FieldOptions.optIn`.
+  /// If false, `refusesUnknown` also rejects the fields with `FieldOptions.optIn`.
   public var acceptsOptInFields = false
   /// See `FieldOptions.skipsUnknown`.
   fileprivate var skipsUnknownHere = false

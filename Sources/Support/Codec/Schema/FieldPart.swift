@@ -3,7 +3,7 @@ package protocol FieldPart: FieldValue {
   associatedtype Whole
 
   init(of whole: Whole)
-  /// Leaves the other parts as they are.
+  /// Stores this part in the whole, and leaves the other parts unchanged.
   func store(in whole: inout Whole)
 }
 

@@ -45,8 +45,8 @@ public struct FieldOptions: OptionSet, Sendable {
   /// An empty list or map is encoded as such in MessagePack, not as nil: Consul's agents pass the difference on to
   /// JSON.
   public static let neverNil = FieldOptions(rawValue: 1 << 9)
-  /// A field that other programs would skip, and then misread the record. It is left out while it holds its zero value. Writers note
-  /// a value, and to a reader that has not opted in it is an unknown field.
+  /// A field that other software would skip, and then misread the record. The field is omitted while it has its zero
+  /// value. Writers report when they encode a value, and readers that have not opted in treat it as an unknown field.
   public static let optIn: FieldOptions = [.omitEmpty, .omitEmptyOnWire, FieldOptions(rawValue: 1 << 11)]
   /// Like `optIn`, but JSON shows the zero value too if its writer `showsZeroOptInFields`.
   public static let optInShown: FieldOptions = [.optIn, FieldOptions(rawValue: 1 << 12)]

@@ -9,7 +9,7 @@ public struct Bytes: Sendable, Hashable, FieldValue {
   public var count: Int { bytes.count }
   public var isEmptyValue: Bool { bytes.isEmpty }
 
-  /// An array would compare one byte at a time.
+  /// Compares with `memcmp`, since `Array` would compare one byte at a time.
   public static func == (a: Bytes, b: Bytes) -> Bool {
     a.count == b.count && Platform.areEqual(a.bytes, b.bytes, count: a.count)
   }
@@ -48,7 +48,7 @@ public enum Base64 {
 
   private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
-  /// The two letters for each value of 12 bits.
+  /// The two base64 characters for each 12-bit value.
   private static let pairs = alphabet.flatMap { first in alphabet.map { (UInt16(first) << 8 | UInt16($0)).bigEndian } }
   private static let values: [UInt8] = {
     var table = [UInt8](repeating: 0xFF, count: 256)

@@ -33,7 +33,8 @@ enum WireText {
     utf8 += [lead, 0x8F, 0xBE | byte >> 6 & 1, 0x80 | byte & 0x3F]
   }
 
-  /// Nil unless all bytes are ASCII. Most strings are, and this is much faster than the generic validation.
+  /// Decodes the bytes if they are all ASCII, as most strings are; nil otherwise. This is much faster than general
+  /// UTF-8 validation.
   static func ascii(_ bytes: UnsafeRawBufferPointer) -> String? {
     guard bytes.reduce(0, |) < 0x80 else { return nil }
     return String(unsafeUninitializedCapacity: bytes.count) { text in

@@ -10,8 +10,8 @@ enum Deadline {
 
 /// The connections of one event loop, and what they share.
 ///
-/// Unchecked: every request uses it, and a check at each access would cost time. It is created before its loop uses it,
-/// and nothing else uses it afterwards.
+/// Unchecked: every request uses it, so a run-time check on each access would be too costly. After its creation, only
+/// its event loop uses it.
 final class LoopConnections: @unchecked Sendable {
   let loop: any EventLoop
   let handler: any RequestHandler

@@ -1,15 +1,15 @@
 import NIOCore
 
-/// Joins the small writes of `NIOHTTP2Handler`. TLS would make a record of each, and a response has three. The responses of one
-/// turn of the event loop leave together, such as those that one read from a server has brought.
+/// Coalesces the small writes of `NIOHTTP2Handler`. Each response has three, and TLS would put each into its own
+/// record. All responses of one event loop turn are sent together, such as those caused by one read from a server.
 final class HTTP2Output: ChannelOutboundHandler {
   typealias OutboundIn = IOData
   typealias OutboundOut = ByteBuffer
 
-  /// The most that a TLS record holds (RFC 8446 section 5.1).
+  /// The maximum payload of a TLS record (RFC 8446 section 5.1).
   private static let recordSize = 16 << 10
 
-  /// The next write is a HEADERS frame, to which these belong.
+  /// If set, the next write is a HEADERS frame, and these fields are appended to it.
   var nextFields: ResponseFields?
 
   private var isFlushScheduled = false

@@ -30,7 +30,7 @@ final class HTTP2Stream {
   /// Whether the response is sent in parts.
   private(set) var isStreamed = false
   private var unsentBytes = 0
-  /// From the beginning of the response until the codec writes its HEADERS frame.
+  /// The response's fields, from the start of the response until the codec writes its HEADERS frame.
   var unsentFields: ResponseFields?
 
   // What the stream costs of its client's `StreamQuota`:

@@ -2,7 +2,8 @@ import NIOCore
 import NIOHPACK
 
 extension IncomingRequest {
-  /// The request goes through the same parser as any other, so both versions accept and mean the same.
+  /// Converts an HTTP/2 request head. It goes through the HTTP/1 parser, so both versions accept the same requests and
+  /// interpret them alike.
   ///
   /// - Parameters:
   ///   - fields: validated by `NIOHTTP2Handler`, so they contain no line breaks.

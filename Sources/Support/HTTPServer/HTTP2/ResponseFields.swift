@@ -2,9 +2,10 @@ import NIOCore
 
 /// The fields of a response after its status, as a part of an HPACK block.
 ///
-/// `NIOHTTP2Handler` would validate and compress each field as a `String`, which takes a quarter of the time of a request, and it
-/// cannot send more than one frame of them. So it only gets the status, and these are appended to the frame that it makes. They are
-/// literals that are not indexed (RFC 7541 section 6.2.2), so the client's table stays the same as that of the handler.
+/// `NIOHTTP2Handler` would validate and compress each field as a `String`, which takes a quarter of the time of a
+/// request, and it cannot send more than one frame of fields. So the handler gets only the status, and these fields are
+/// appended to its frame. They are literals that are not indexed (RFC 7541 section 6.2.2), so the client's table stays
+/// the same as that of the handler.
 struct ResponseFields {
   private static let endHeadersFlag: UInt8 = 4
   private static let continuationType: UInt8 = 9
@@ -13,7 +14,7 @@ struct ResponseFields {
 
   /// - Parameters:
   ///   - lines: the header lines that a handler has written.
-  ///   - length: of the body; nil if it is unknown.
+  ///   - length: the length of the body; nil if it is unknown.
   init(lines: UnsafeRawBufferPointer, length: Int?, date: [UInt8]) {
     block = ByteBufferAllocator().buffer(capacity: lines.count + 96)
     var start = 0
@@ -49,9 +50,10 @@ struct ResponseFields {
       name: UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount), value: value)
   }
 
-  /// Writes a HEADERS frame with these fields after its own, and as many CONTINUATION frames as they need (RFC 9113 section 6.10).
+  /// Writes a HEADERS frame with these fields after its own, and as many CONTINUATION frames as they need (RFC 9113
+  /// section 6.10).
   ///
-  /// - Parameter frame: without padding and priority.
+  /// - Parameter frame: a HEADERS frame without padding or priority.
   func write(extending frame: ByteBuffer, to output: inout ByteBuffer) {
     var own = frame
     guard

@@ -60,7 +60,7 @@ struct ChunkedDecoder: Equatable {
       size = 0
     case .trailerStart where byte == 0x0D: place = .lastLineFeed
     case .trailerName where byte == UInt8(ascii: ":"): place = .trailer
-    // Otherwise the next request could pass for trailers.
+    // Validate the names of trailers. Otherwise the next request could be mistaken for trailers.
     case .trailerStart, .trailerName:
       guard byte.isTokenByte else { throw .malformed("") }
       place = .trailerName
@@ -95,7 +95,8 @@ struct ChunkedDecoder: Equatable {
     }
   }
 
-  /// A bare line feed would end the line for some proxies, and not for us.
+  /// Whether the byte starts a line ending. A bare line feed is rejected, because some proxies would treat it as the
+  /// end of the line.
   private func endsLine(_ byte: UInt8) throws(RequestError) -> Bool {
     guard (byte >= 0x20 && byte != 0x7F) || byte == 0x09 || byte == 0x0D else { throw .malformed("") }
     return byte == 0x0D

@@ -135,7 +135,7 @@ package struct HeadWriter: ~Copyable {
   }
 }
 
-/// What the `HTTP1Connection` header says.
+/// What the `Connection` header says.
 enum Persistence {
   /// The default of the client's HTTP version.
   case implied

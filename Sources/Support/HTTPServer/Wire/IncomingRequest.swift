@@ -59,7 +59,7 @@ package struct IncomingRequest: Sendable {
 enum AcceptEncoding {
   /// Whether the list names `gzip` with a weight above 0.
   static func allowsGzip(_ list: UnsafeRawBufferPointer) -> Bool {
-    // What Go's and Python's standard libraries send.
+    // A fast path for the values that Go's and Python's standard libraries send.
     if list.matches("gzip") { return true }
     if list.matches("identity") { return false }
     for item in list.split(separator: UInt8(ascii: ",")) {

@@ -52,7 +52,7 @@ package struct RequestHead: Equatable, Sendable {
     let length = name.utf8CodeUnitCount
     guard nameLengths & Self.lengthBit(length) != 0, let base = head.baseAddress else { return nil }
     var line = headersStart
-    // The parser accepts only lines that have a colon, and a CR nowhere but before their LF.
+    // The parser accepts only lines that have a colon, and a CR only directly before the LF.
     while line + length < head.count, let found = Platform.find(0x0A, in: base + line, count: head.count - line) {
       let feed = found - base
       let end = head[feed - 1] == 0x0D ? feed - 1 : feed

@@ -27,7 +27,7 @@ package struct AuditEvent: Sendable {
   /// Without secrets.
   package var query = ""
   package var userAgent = ""
-  /// "" for the default.
+  /// The namespace of the request; "" for the default namespace.
   package var namespace = ""
   /// Empty without ACLs, and for tokens that do not exist.
   package var accessor = ""

@@ -55,7 +55,8 @@ final class MetricsConnection {
       return true
     } catch {
       problem = error.message
-      // With UDP, nobody is listening there yet. A Unix socket has been replaced, and needs a new connection.
+      // A refused UDP packet only means that nobody is listening yet. A refusal on a Unix socket means that the socket
+      // was replaced, and needs a new connection.
       return isUDP && error.code == .connectionRefused
     }
   }

@@ -123,8 +123,8 @@ package final class MetricsRegistry: Sendable {
     }
   }
 
-  /// A counter that is dropped when idle, which can only happen when `intervalsEnded` rises. Its label values come from requests,
-  /// so there is a limit, beyond which the result is nil.
+  /// A counter that is dropped when idle, which happens only when `intervalsEnded` rises. Its label values come from
+  /// requests, so the number of such counters is limited. Returns nil beyond the limit.
   func transientCounter(_ name: String, _ label: MetricLabel) -> MetricCounter? {
     let key = MetricKey(kind: .counter, name: name, labels: [label])
     let found: Metric? = state.withLock { state in
@@ -301,7 +301,8 @@ package final class LabelledCounter: Sendable {
     self.label = label
   }
 
-  /// Beyond the limit of such counters, new values count in the metric without labels.
+  /// Increments the counter for a label value. Beyond the limit on such counters, new values are counted in the metric
+  /// without labels.
   package func increment(_ value: String) {
     let interval = registry.intervalsEnded.load(ordering: .relaxed)
     let counter = recent.withOwn { recent in
