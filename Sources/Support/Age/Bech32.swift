@@ -25,6 +25,7 @@ enum Bech32 {
 
   /// Converts 5-bit digits to bytes; nil unless the remaining bits are valid padding.
   private static func bytes(of digits: ArraySlice<UInt8>) -> [UInt8]? {
+    assert(digits.allSatisfy { $0 < 32 }, "a digit has five bits")
     var bytes: [UInt8] = []
     var pending = 0
     var bits = 0

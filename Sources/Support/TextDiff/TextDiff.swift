@@ -70,6 +70,7 @@ package enum TextDiff {
       } else if inserted.contains(newRest.startIndex) {
         lines.append(Line(mark: "+", bytes: newRest.removeFirst()))
       } else {
+        assert(oldRest.first == newRest.first, "a line that is neither removed nor inserted is in both texts")
         oldRest.removeFirst()
         lines.append(Line(mark: " ", bytes: newRest.removeFirst()))
       }

@@ -160,6 +160,7 @@ struct CacheEntryState: Sendable {
     news: ReadState.Event, pause: TimeAmount?
   ) {
     assert(isUpdating)
+    assert(updater != .none, "only an updater has attempts in progress")
     switch event {
     case .answer(let answer, let isReplacement):
       // After a restore the index may be lower.

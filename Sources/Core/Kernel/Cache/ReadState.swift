@@ -135,6 +135,7 @@ struct RaisedIndex: Sendable {
     if hash != shown?.contentHash || origin.position.index > value {
       value = min(max(value, highest, origin.position.index), .max - 1) + 1
     }
+    assert(value >= origin.position.index, "a raised index is never below the servers' index")
     shown = (origin, hash)
     return value
   }

@@ -40,6 +40,7 @@ package struct WriteFences: Sendable {
       issued = term &<< 32
       expireAll()
     }
+    assert(expired <= issued, "only issued epochs expire")
     if used.count > Self.nodesMax { expireAll() }
     guard fence.epoch > expired, fence.epoch <= issued, fence.epoch >= used[fence.node] ?? 0 else {
       issued &+= 1

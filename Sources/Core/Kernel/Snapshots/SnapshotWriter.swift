@@ -78,6 +78,7 @@ package struct SnapshotWriter {
   }
 
   private mutating func addNamespaces(_ tables: Tables, _ sections: [SnapshotSection]) throws {
+    assert(sections.allSatisfy { $0.isNamespaced }, "the decoder accepts only namespaced records in a wrapper")
     type = SnapshotRecord.namespaceContents
     if hasOptInField || writer.hasOptInField { try add(NamespaceContents()) }
     for scope in tables.allScopes.dropFirst() {

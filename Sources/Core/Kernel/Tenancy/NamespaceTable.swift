@@ -155,6 +155,7 @@ extension StateTransaction {
   mutating func importing(into scope: Scope, _ body: (inout StateTransaction) throws -> CommandResult) throws
     -> CommandResult
   {
+    assert(!scope.isDefaultNamespace, "a default namespace exists with its partition, and needs no import record")
     let stored = tables.record(of: scope)
     try tables.requireWritable(stored?.holdsOnlyImports == false ? scope : scope.defaultNamespace)
     if stored != nil { return try within(scope, body) }

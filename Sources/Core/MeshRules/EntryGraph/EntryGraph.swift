@@ -55,6 +55,7 @@ package enum EntryGraph {
         }
       }
     }
+    assert(reported.count == violations.count, "each violation is reported once")
     return violations
   }
 

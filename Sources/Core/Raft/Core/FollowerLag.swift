@@ -24,6 +24,7 @@ struct FollowerLag: Sendable {
     } else {
       awaited = awaited ?? (leaderCommit, now)
     }
+    assert(awaited.map { $0.index > ownCommit } ?? true, "an awaited index has not been reached")
     if caughtUpAt != nil { firstCaughtUpIndex = firstCaughtUpIndex ?? ownCommit }
   }
 }

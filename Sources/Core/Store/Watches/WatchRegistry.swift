@@ -46,6 +46,7 @@ struct WatchRegistry: Sendable {
     }
     let woken = found.filter { $0.claim() }
     for watch in woken { forget(watch) }
+    assert(woken.count <= count, "each woken watch was counted when it was inserted")
     count -= woken.count
     return woken
   }
