@@ -47,11 +47,12 @@ package struct LeafSigningRequest: Sendable {
   /// The identity of a namespace that does not exist would pass for a service of a later one, or of a peer's.
   package func requireNamespace(in state: StateSnapshot) throws(ServerError) {
     guard state.tables.isWritable(scope.defaultNamespace) else {
-      throw .invalid("the CSR is for a different partition, \(identity.partition): use default, or another that exists")
+      throw .invalid(
+        "the CSR is for a different partition, \(identity.partition): use default, or an existing partition")
     }
     guard case .service(let namespace, _, _) = identity.kind else { return }
     guard identity.service != nil, state.tables.isWritable(scope) else {
-      throw .invalid("the CSR is for a different namespace, \(namespace): use default, or another that exists")
+      throw .invalid("the CSR is for a different namespace, \(namespace): use default, or an existing namespace")
     }
   }
 

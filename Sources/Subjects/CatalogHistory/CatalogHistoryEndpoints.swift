@@ -10,7 +10,7 @@ extension Endpoints {
       Route(
         .get, .servers, in: .namespace, CatalogHistoryRoutes.contents,
         doc: .init(
-          "Lists all nodes, instances and checks at one index, for the feed to go on from.",
+          "Lists all nodes, instances and checks at one index, as a starting point for the change feed.",
           needs: "node:read, service:read", isAddition: true))),
     Endpoint(
       "/v1/catalog/changes", [],
@@ -32,7 +32,8 @@ extension Endpoints {
 private enum CatalogHistoryRoutes {
   static func contents(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     if request.query.has("index") {
-      throw .badRequest("The contents do not block; follow /v1/catalog/changes from their index")
+      throw .badRequest(
+        "This endpoint does not support blocking queries; follow /v1/catalog/changes from the index that it returns")
     }
     send(CatalogListContents(), request, exchange)
   }
@@ -43,7 +44,7 @@ private enum CatalogHistoryRoutes {
 
   static func timeline(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     for name in ["service", "node"] where request.query[name] == "" {
-      throw .badRequest("?\(name) is empty; name one, or omit it for all")
+      throw .badRequest("?\(name) is empty; give it a value, or omit it to list everything")
     }
     var query = CatalogTimeline()
     query.service = request.query["service"] ?? ""

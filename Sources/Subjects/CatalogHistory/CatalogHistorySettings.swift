@@ -16,16 +16,16 @@ extension CatalogHistorySettings: SubjectSettings {
   static let options = [
     SubjectOption(
       "catalog_history.feed.retention", .duration, default: "15m",
-      "How long a server keeps every change of the catalog, for those who follow its feed; 0s keeps none."),
+      "How long a server keeps catalog changes for the change feed; 0s keeps none."),
     SubjectOption(
       "catalog_history.feed.max_bytes", .int, default: .int(Int64(defaultSizeMax)),
-      "Memory for those changes, in bytes; beyond it the oldest are dropped early."),
+      "The memory limit of the change feed, in bytes. Above it, the oldest changes are dropped early."),
     SubjectOption(
       "catalog_history.timeline.retention", .duration, default: "24h",
-      "How long a server keeps registrations, deregistrations and changes of status."),
+      "How long a server keeps registrations, deregistrations and status changes for the timeline."),
     SubjectOption(
       "catalog_history.timeline.max_bytes", .int, default: .int(Int64(defaultSizeMax)),
-      "Memory for the timeline, in bytes; beyond it the oldest changes are dropped early."),
+      "The memory limit of the timeline, in bytes. Above it, the oldest changes are dropped early."),
   ]
 
   init(_ reader: inout some OptionReader) {

@@ -22,7 +22,7 @@ package enum ComparisonSubject: Subject {
       Route(
         .put, .servers { _, _ in .operatorWrite }, in: .datacenter, compare(repairing: true),
         doc: .init(
-          "Compares them, and begins to send a snapshot to the followers that differ from the majority.",
+          "Compares the servers' states, and starts sending a snapshot to each follower that differs from the majority.",
           needs: "operator:write", isAddition: true))),
   ]
 

@@ -156,7 +156,7 @@ extension ConfigPlan {
     guard let owner = old?.owningSet, owner != set else { return }
     if set != nil { return object("the entry belongs to the set \(owner.goQuoted)", to: id, at: position) }
     report.warnings.append(
-      "\(id): the entry belongs to the set \(owner.goQuoted), whose next apply may undo this change")
+      "\(id): the entry belongs to the set \(owner.goQuoted), and the next apply of that set may undo this change")
   }
 
   fileprivate mutating func prune(keeping kept: Set<ConfigEntryID>) {

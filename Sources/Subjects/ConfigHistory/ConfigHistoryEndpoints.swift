@@ -14,7 +14,8 @@ extension Endpoints {
       Route(
         .put, .servers, in: .namespace, ConfigHistoryRoutes.apply,
         doc: .init(
-          "Writes and deletes several config entries at once, or previews the effects.", needs: "depends on the kind",
+          "Writes and deletes several config entries atomically, or previews the effects.",
+          needs: "depends on the kind",
           parameters: ["dry-run", "cas", "set", "prune", "force"], isAddition: true))),
     Endpoint(
       "/v1/config-history", [],
@@ -28,7 +29,7 @@ extension Endpoints {
       Route(
         .put, .servers, in: .namespaceOrAll, ConfigHistoryRoutes.rollBack,
         doc: .init(
-          "Gives config entries the content of an earlier index, or undoes one change.", needs: "depends on the kind",
+          "Rolls config entries back to an earlier index, or undoes one change.", needs: "depends on the kind",
           parameters: ["to", "undo", "kind", "name", "set", "dry-run", "cas", "force", "skip-private-keys"],
           isAddition: true))),
     Endpoint(
@@ -44,7 +45,7 @@ extension Endpoints {
         .put, .requires { _, request in request.query.has("dry-run") ? .aclRead : .aclWrite }, in: .namespace,
         ConfigHistoryRoutes.rollBackPolicy,
         doc: .init(
-          "Gives a policy the content of an earlier index, even if it was deleted.", needs: "acl:write",
+          "Rolls a policy back to an earlier index, even if the policy was deleted.", needs: "acl:write",
           parameters: ["to", "id", "name", "dry-run", "cas", ACL.keepManagement], isAddition: true))),
   ]
 }
@@ -67,11 +68,12 @@ private enum ConfigHistoryRoutes {
     case (let index?, nil): rollback.index = index
     case (nil, let index?):
       guard rollback.selection.kind.isEmpty, rollback.options.set.isEmpty else {
-        throw .badRequest("An undo takes back a whole change, so it cannot select entries by kind, name or set")
+        throw .badRequest("An undo reverts a whole change, so it cannot select entries by kind, name or set")
       }
       rollback.index = index
       rollback.undoesOne = true
-    default: throw .badRequest("Name either the index to go back to with ?to, or the change to take back with ?undo")
+    default:
+      throw .badRequest("Set either ?to to the index to roll back to, or ?undo to the index of the change to revert")
     }
     write(rollback, request, exchange)
   }
@@ -93,7 +95,8 @@ private enum ConfigHistoryRoutes {
         var report = report
         switch $0 {
         case .success(let local) where local.problems.isEmpty: report.addEffects(of: local)
-        default: report.warnings.append("The effects are those in \(report.datacenter); \(datacenter) gave no preview.")
+        default:
+          report.warnings.append("The effects shown apply to \(report.datacenter); \(datacenter) returned no preview.")
         }
         send(report, isDryRun: true, exchange)
       }
@@ -141,7 +144,7 @@ private enum ConfigHistoryRoutes {
     rollback.id = try request.text("id")
     rollback.name = try request.text("name")
     guard let index = try request.index("to"), rollback.id.isEmpty != rollback.name.isEmpty else {
-      throw .badRequest("Name the index to go back to with ?to, and the policy with either ?id or ?name")
+      throw .badRequest("Set ?to to the index to roll back to, and select the policy with either ?id or ?name")
     }
     rollback.index = index
     rollback.isDryRun = try request.isDryRun()
@@ -192,7 +195,7 @@ extension Request {
     selection.isAcrossNamespaces = scope.isAllNamespaces
     if selection.kind.isEmpty, selection.name.isEmpty { return selection }
     guard let kind = ConfigEntryKind(rawValue: selection.kind) else {
-      if selection.kind.isEmpty { throw .badRequest("A name selects an entry only together with its kind") }
+      if selection.kind.isEmpty { throw .badRequest("To select a config entry by name, also specify its kind") }
       throw .badRequest(
         "\(MatchedPhrase.unknownEntryKind): \(selection.kind)" + ConfigEntryKind.suggestion(for: selection.kind))
     }

@@ -40,7 +40,7 @@ extension ConfigHistorySettings: SubjectSettings {
       "How long a server keeps the changes of config entries and ACL policies; 0s keeps none."),
     SubjectOption(
       "config_history.max_bytes", .int, default: .int(Int64(defaultSizeMax)),
-      "Memory for those changes, in bytes; beyond it the oldest are dropped early."),
+      "The memory limit of this history, in bytes. Above it, the oldest changes are dropped early."),
   ]
 
   init(_ reader: inout some OptionReader) { rule = RetentionRule(block: "config_history", &reader) }

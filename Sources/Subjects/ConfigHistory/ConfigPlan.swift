@@ -111,7 +111,9 @@ struct ConfigPlan {
     if old == nil, new == nil { return }
     steps.append(Step(id: id, old: old, new: new, position: position))
     if old?.isFromKubernetes == true {
-      object("the Kubernetes controller maintains this entry, so change its resource there", to: id, at: position)
+      object(
+        "the Kubernetes controller maintains this entry, so change its Kubernetes resource instead", to: id,
+        at: position)
     }
   }
 
@@ -169,8 +171,8 @@ struct ConfigPlan {
       report.problems.append(.init(text + ", so nothing was written."))
     } else if steps.count > 1, let outdated = releases?.remoteServers(lacking: feature), !outdated.isEmpty {
       report.warnings.append(
-        "The datacenters of \(AgentReleases.abridged(outdated).joined(separator: ", ")) copy entries one at a time. "
-          + "They cannot copy entries that are only valid together until their servers run \(release).")
+        "The datacenters of \(AgentReleases.abridged(outdated).joined(separator: ", ")) replicate entries one at a time. "
+          + "Until their servers run \(release), they cannot replicate entries that are only valid together.")
     }
   }
 
@@ -189,7 +191,8 @@ struct ConfigPlan {
     switch result {
     case .number(let index): report.index = index
     case .failed(let reason): report.problems.append(.init(reason))
-    case .bool: report = ConfigReport(HistoryRefusal(.conflict, "an entry has just changed, so nothing was written"))
+    case .bool:
+      report = ConfigReport(HistoryRefusal(.conflict, "an entry changed concurrently, so nothing was written"))
     default:
       for violation in result.as([RuleViolation].self) ?? [] {
         let step = steps[violation.position]

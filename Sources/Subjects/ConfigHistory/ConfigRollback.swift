@@ -76,13 +76,13 @@ package struct ConfigRollback: PlannedWrite {
     }
     // Leaving out what the token cannot read would undo half of a change.
     if let reader = plan.reader, !changes.allSatisfy({ $0.isVisible(to: reader) }) {
-      throw .permissionDenied("the rollback includes config entries that the token may not read")
+      throw .permissionDenied("the rollback includes config entries that the token is not allowed to read")
     }
     if selection.kind.isEmpty, plan.set == nil,
       let partial = Dictionary(grouping: changes, by: \.index).values.first(where: { $0.count < $0[0].batchSize })
     {
       plan.object(
-        "this would take back only a part of the change at index \(partial[0].index), which also has entries in other namespaces",
+        "this would revert only a part of the change at index \(partial[0].index), which also has entries in other namespaces",
         to: nil
       )
     }
@@ -141,7 +141,7 @@ package struct ConfigRollback: PlannedWrite {
     if change.beforeLacksKey {
       former = former?.withPrivateKey(of: current)
       if former == nil {
-        let text = "the history keeps no private keys, so write the former version from its file"
+        let text = "the history keeps no private keys, so write the earlier version again from your own copy"
         if skipsKeys { return plan.report.warnings.append("\(id) stays as it is: \(text)") }
         return plan.report.problems.append(
           .init(text + ", or pass -skip-private-keys to leave the entry as it is", of: id))
@@ -151,7 +151,8 @@ package struct ConfigRollback: PlannedWrite {
     plan.want(id, toBe: former)
     guard plan.steps.count > count else { return }
     if current == nil, former?.isFromKubernetes == true {
-      plan.object("the Kubernetes controller deletes this entry again unless its resource exists", to: id)
+      plan.object(
+        "the Kubernetes controller will delete this entry again unless its Kubernetes resource exists", to: id)
     }
     if let set = plan.set, let current, current.owningSet != set {
       plan.object("the entry no longer belongs to the set \(set.goQuoted)", to: id)

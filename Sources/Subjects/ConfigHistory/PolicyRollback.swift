@@ -44,11 +44,14 @@ package struct PolicyRollback: DescribedWrite, NamespacedWrite, LockoutCheckedWr
       .map { "\($0) \($1)\($0 == 1 ? "" : "s")" }.joined(separator: " and ")
       report.warnings.append(
         current == nil
-          ? "The policy returns to \(holders)." : "The rollback deletes the policy, and takes it from \(holders).")
+          ? "The policy returns, and applies again to \(holders)."
+          : "The rollback deletes the policy, and removes it from \(holders).")
     }
     if former == nil, current?.isBuiltin == true {
       return .immediate(
-        ConfigReport(HistoryRefusal(.conflict, "the policy did not exist then, but it is built in and stays")))
+        ConfigReport(
+          HistoryRefusal(.conflict, "the policy did not exist at that index, but it is built in and cannot be deleted"))
+      )
     }
     if let former, let other = state.aclPolicy(name: former.name).value?.value, other.id != former.id {
       let text = "another policy is now named \(former.name.goQuoted): rename or delete policy \(other.id) first"

@@ -38,7 +38,7 @@ package struct FeedCursor: Sendable, Equatable {
     let after = after ?? log.oldestIndex
     if after < log.oldestIndex { return .immediate(.ready(Page(.tooOld(after, log)))) }
     if isFromAnotherCluster, after > newest {
-      let text = "index \(after) is not from this cluster, whose newest is \(newest)"
+      let text = "index \(after) is not from this cluster, whose newest index is \(newest)"
       return .immediate(.ready(Page(HistoryRefusal(.gone, text, oldestIndex: log.oldestIndex))))
     }
 

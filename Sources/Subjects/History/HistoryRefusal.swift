@@ -36,7 +36,7 @@ package struct HistoryRefusal: Record, Error {
 
   static func otherHistory(_ id: String, oldestIndex: UInt64) -> Self {
     Self(
-      .gone, "the history \(id.goQuoted) has ended: this cluster was restored or built anew", oldestIndex: oldestIndex)
+      .gone, "the history \(id.goQuoted) has ended: this cluster was restored or rebuilt", oldestIndex: oldestIndex)
   }
 
   package static let schema = Schema<HistoryRefusal>("HistoryRefusal") {

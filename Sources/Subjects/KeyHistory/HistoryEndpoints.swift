@@ -20,7 +20,7 @@ extension Endpoints {
       Route(
         .get, .servers(KeyHistoryRoutes.readPermission), in: .namespace, KeyHistoryRoutes.versions,
         doc: .init(
-          "Lists the versions of a key, newest first, or reads the one `at` an index.", suffix: ":key",
+          "Lists the versions of a key, newest first. With `at`, reads the version at that index.", suffix: ":key",
           needs: "key:read",
           parameters: ["at", "raw", "recurse", "before", "after", "limit", "history", "skip-purged"], isAddition: true)),
       Route(
@@ -33,7 +33,7 @@ extension Endpoints {
       Route(
         .put, .servers { _, request in .keyWrite(request.suffix) }, in: .namespace, KeyHistoryRoutes.rollBack,
         doc: .init(
-          "Gives a key, or all under a prefix, the values of an earlier index.", suffix: ":key", needs: "key:write",
+          "Rolls a key, or all keys under a prefix, back to an earlier index.", suffix: ":key", needs: "key:write",
           parameters: ["to", "recurse", "cas", "dry-run", "skip-purged"], isAddition: true))),
     Endpoint(
       "/v1/kv-list/", [],

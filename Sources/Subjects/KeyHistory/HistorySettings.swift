@@ -22,15 +22,18 @@ extension HistorySettings: SubjectSettings {
       "How long a server keeps the changes of all keys; 0s keeps none."),
     SubjectOption(
       "kv_history.max_bytes", .int, default: .int(defaultSizeMax),
-      "Memory for those changes, in bytes; beyond it the oldest are dropped early."),
+      "The memory limit of the history of all keys, in bytes. Above it, the oldest changes are dropped early."),
     SubjectOption(
-      "kv_history.prefixes", .blocks(prefixOptions), "Prefixes whose changes are kept longer, up to \(prefixesMax)."),
+      "kv_history.prefixes", .blocks(prefixOptions),
+      "Up to \(prefixesMax) key prefixes, each with its own retention and memory limit."),
   ]
 
   private static let prefixOptions = [
-    SubjectOption("prefix", .string, "The start of the keys, such as `config/`."),
-    SubjectOption("retention", .duration, "How long their changes are kept; by default \(prefixRetention)."),
-    SubjectOption("max_bytes", .int, "Memory for their changes, in bytes; by default \(defaultSizeMax)."),
+    SubjectOption("prefix", .string, "The key prefix, such as `config/`."),
+    SubjectOption(
+      "retention", .duration, "How long the changes under the prefix are kept; by default \(prefixRetention)."),
+    SubjectOption(
+      "max_bytes", .int, "The memory limit for the changes under the prefix, in bytes; by default \(defaultSizeMax)."),
   ]
 
   init(_ reader: inout some OptionReader) {

@@ -146,13 +146,14 @@ private struct RollbackPlan {
     if old == nil, let session = current?.session, !session.isEmpty {
       throw HistoryRefusal(
         .conflict,
-        "\(key.goQuoted) did not exist then, and deleting it would take its lock from session \(session): release the lock first"
+        "\(key.goQuoted) did not exist at that index, and deleting it would take its lock from session \(session): release the lock first"
       )
     }
     if current == nil, old?.isTransient == true {
       throw HistoryRefusal(
         .conflict,
-        "\(key.goQuoted) had a session or a TTL then, and would come back without one: write it again instead")
+        "\(key.goQuoted) had a session or a TTL at that index, and would be restored without one: write it again instead"
+      )
     }
   }
 

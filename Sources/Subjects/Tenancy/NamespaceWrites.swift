@@ -19,7 +19,9 @@ struct NamespaceWrite: DescribedWrite {
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Namespace> {
     let scope = namespace.scope
     if try context.reader()?.in(scope).ownsNamespace == false { try context.require(.operatorWrite) }
-    guard context.hasTenancy else { throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers") }
+    guard context.hasTenancy else {
+      throw .invalid("namespaces are not enabled on the leader: set tenancy.enabled on all servers")
+    }
     if let problem = namespace.problem { throw .invalid(problem) }
     let old = context.state.tables.record(of: scope)
     if old == nil, context.state.tables.namespaceRecords.count >= Self.countMax {

@@ -91,7 +91,8 @@ struct PartitionKeyRotate: DescribedWrite {
     try context.require(.operatorWrite)
     guard let stored = context.state.tables.partition(of: Scope(partition: name)), stored.hasGossip else {
       throw .invalid(
-        "there is no partition \(name.goQuoted) with a gossip key of its own; for the default, use consul keyring")
+        "there is no partition \(name.goQuoted) with a gossip key of its own; for the default partition, use consul keyring"
+      )
     }
     try context.requireAllAgents(toSupport: [.partitionKeyRotation])
     var command = PartitionCommand(.set, Partition(name: stored.name))
@@ -111,7 +112,7 @@ struct PartitionKeyRotate: DescribedWrite {
     Route(
       .put, .servers { _, _ in .operatorWrite }, in: .datacenter, handle,
       doc: .init(
-        "Takes the step `install`, `use` or `retire` of rotating a partition's gossip key.", suffix: ":name",
+        "Performs one step of rotating a partition's gossip key: `install`, `use` or `retire`.", suffix: ":name",
         needs: "operator:write", parameters: ["step"], isAddition: true)))
 
   private static func handle(_ api: API, _ request: inout ProconsulRoutes.Request, _ exchange: Exchange)

@@ -76,7 +76,7 @@ private final class DormantPolicies: LeaderTask {
     NIOThreadPool.singleton.submit { [self] _ in
       for policy in current().aclPolicies().value where policy.value.hasDormantBlocks {
         logger.warning(
-          "the namespace blocks of a policy grant nothing, because it is older than namespaces; review it and write it again",
+          "the namespace blocks of a policy grant nothing, because the policy was stored without namespaces enabled; review it and write it again",
           metadata: ["policy": "\(policy.value.name)"])
       }
     }

@@ -65,7 +65,7 @@ enum TenantEndpoints<Value: RoutedTenant> {
         Route(
           .delete, byOperator, in: level, delete,
           doc: .init(
-            "Deletes a \(kind) with all that it holds.", suffix: ":name", needs: "operator:write", isAddition: true))),
+            "Deletes a \(kind) and everything in it.", suffix: ":name", needs: "operator:write", isAddition: true))),
     ]
   }
 

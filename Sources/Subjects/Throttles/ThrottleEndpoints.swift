@@ -10,16 +10,17 @@ enum ThrottleEndpoints {
       "/v1/operator/throttles", [.metaOnFailure, .essentialReads],
       Route(
         .get, .servers, in: .datacenter, list,
-        doc: .init("Lists the tokens and addresses that are slowed.", needs: "operator:read", isAddition: true)),
+        doc: .init("Lists the tokens and addresses that are throttled.", needs: "operator:read", isAddition: true)),
       Route(
         .put, .servers, in: .datacenter, set,
         doc: .init(
-          "Slows the token with an `AccessorID`, or an `Address`, to a `Rate` of requests per second at each server.",
+          "Limits a token (`AccessorID`) or an IP `Address` to `Rate` requests per second at each server.",
           needs: "operator:write", isAddition: true)),
       Route(
         .delete, .servers, in: .datacenter, delete,
         doc: .init(
-          "Lifts the throttle of a token or an address.", needs: "operator:write", parameters: ["accessor", "address"],
+          "Removes the throttle of a token or an address.", needs: "operator:write",
+          parameters: ["accessor", "address"],
           isAddition: true)))
   ]
 

@@ -14,16 +14,16 @@ enum AuditEndpoints {
       Route(
         .get, .servers, in: .namespaceOrAll, list,
         doc: .init(
-          "Lists the calls that the denials in audit mode would cut, in all datacenters.", needs: "intention:read",
+          "Lists the calls that the denials in audit mode would block, in all datacenters.", needs: "intention:read",
           isAddition: true)),
       Route(
         .put, .servers, in: .namespaceOrAll, allow,
-        doc: .init("Writes the intention that one of those calls needs.", needs: "intention:write", isAddition: true))),
+        doc: .init("Writes the intention that allows an audited call.", needs: "intention:write", isAddition: true))),
     Endpoint(
       "/v1/agent/connect/audit", [],
       Route(
         .post, .handler, in: .datacenter, report,
-        doc: .init("Takes the audited calls that a proxy has seen.", needs: "service:write", isAddition: true))),
+        doc: .init("Receives a proxy's report of audited calls.", needs: "service:write", isAddition: true))),
   ]
 
   private static func list(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -39,10 +39,10 @@ enum AuditEndpoints {
     let call = try request.decode(AuditedCall.self)
     guard call.isValid, call.destination.scope.nameProblem == nil, api.hasTenancy || call.destination.scope.isDefault
     else {
-      throw .badRequest("The body is not a call that GET on this route has listed")
+      throw .badRequest("The body must be one of the calls that GET on this route lists")
     }
     guard !request.namesScope || request.scope.isAllNamespaces || request.scope == call.destination.scope else {
-      throw .badRequest("The destination of the call is in another namespace than the request names")
+      throw .badRequest("The destination of the call is not in the namespace of the request")
     }
     exchange.write(AuditedCallAllow(call: call), in: call.destination.scope, datacenter: request.datacenter) {
       isWritten in

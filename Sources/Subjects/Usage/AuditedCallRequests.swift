@@ -42,7 +42,7 @@ struct AuditedCallReport: DescribedWrite, NamespacedWrite {
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
     guard calls.count <= Self.callsMax, calls.allSatisfy({ $0.isValid && $0.destination.scope == context.state.scope })
     else {
-      throw .invalid("the report is too large, or about another namespace")
+      throw .invalid("the report is too large, or is about another namespace")
     }
     for call in calls { try context.require(.serviceWrite(call.destination.name)) }
     context.components[ReportHorizon.self]?.noteReport()
@@ -99,11 +99,11 @@ package struct AuditReport: RPCReply, GuardedReply {
 
   package mutating func limit(to reader: Reader) -> Bool {
     if !reader.allows(.nodeReadAll), !gaps.silentAgents.isEmpty {
-      gaps.silentAgents = ["some that the token may not read"]
+      gaps.silentAgents = ["some that the token is not allowed to read"]
     }
     blindSpots.removeAll { !reader.allows(.intentionRead($0.destination.name)) }
     guard calls.limit(to: reader) else { return false }
-    gaps.caveats.append("The token may not read the intentions of some services, so their calls are left out")
+    gaps.caveats.append("The token is not allowed to read the intentions of some services, so their calls are left out")
     return true
   }
 

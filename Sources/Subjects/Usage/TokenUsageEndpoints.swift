@@ -27,7 +27,7 @@ enum TokenUsageEndpoints {
       Route(
         .get, read, in: .namespace, leastPolicy,
         doc: .init(
-          "Shows the smallest policy for what a recorded token has used, and how it differs from the token's rules.",
+          "Shows the least-privilege policy for a recorded token, and how it differs from the token's current rules.",
           suffix: ":accessor", needs: "acl:read", parameters: ["key-depth", "all-nodes"], isAddition: true))),
   ]
 
@@ -56,7 +56,7 @@ enum TokenUsageEndpoints {
     let accessor = request.suffix
     if let problem = ACLIdentifiers.problem(accessor, table: "token") { throw .badRequest(problem) }
     let keyDepth = request.query["key-depth"].map { Int($0) ?? -1 }
-    guard keyDepth ?? 0 >= 0 else { throw .badRequest("key-depth is a number of folders, from 0") }
+    guard keyDepth ?? 0 >= 0 else { throw .badRequest("key-depth must be a number of path segments, 0 or more") }
     let toAllNodes = request.query.has("all-nodes")
     var options = request.readOptions(exchange)
     options.minIndex = 0
@@ -68,7 +68,8 @@ enum TokenUsageEndpoints {
       let show: @Sendable ([RecordingRead.Found], [String]) -> Void = { parts, missing in
         let recordings = parts.compactMap(\.recorded)
         guard let since = found.token.recording?.since ?? recordings.map(\.since).max() else {
-          return exchange.fail(.notFound("Nothing was recorded of this token; begin with consul acl token record"))
+          return exchange.fail(
+            .notFound("Nothing was recorded for this token; start a recording with consul acl token record"))
         }
         let latest = recordings.filter { $0.since == since }
         let fallback: CompiledRules.Fallback = api.settings.defaultPolicy == "allow" ? .allow : .deny
@@ -89,11 +90,11 @@ enum TokenUsageEndpoints {
           if WallClock.now().since(since) < reportingTime {
             report.gaps.caveats.append("The recording has only just begun, and the agents have yet to report")
           } else if uses.isEmpty {
-            report.gaps.caveats.append("Nothing was recorded, so this policy would take every permission away")
+            report.gaps.caveats.append("Nothing was recorded, so this policy would remove every permission")
           }
           if parts.count > 1, !found.token.local, found.policies.contains(where: { !$0.datacenters.isEmpty }) {
             report.gaps.caveats.append(
-              "The token's rules differ between datacenters, and this policy is for \(datacenter). Ask each with -datacenter, and "
+              "The token's rules differ between datacenters, and this policy is for \(datacenter). Query each datacenter with -datacenter, and "
                 + "create the policies with -valid-datacenter")
           }
           return report

@@ -90,7 +90,7 @@ package actor UsageReporter {
         if ErrorChain(error.description).has(MatchedPhrase.unknownMethod) {
           checkRecordingsAt = .now + Self.refusedCheckPause
         }
-        return logger.debug("cannot ask which tokens are recorded", metadata: ["error": "\(error)"])
+        return logger.debug("cannot query which tokens are being recorded", metadata: ["error": "\(error)"])
       }
     }
   }

@@ -71,7 +71,8 @@ package final class ComparedState: Sendable {
   func keep(_ differing: StateSnapshot, replacedBy snapshot: SnapshotPosition) throws {
     do {
       if let path = try replaced.withLock({ try $0?.keep(differing, replacedBy: snapshot) }) {
-        logger.warning("saved the state that the leader's snapshot replaces", metadata: ["path": "\(path)"])
+        logger.warning(
+          "saved this server's state before replacing it with the leader's snapshot", metadata: ["path": "\(path)"])
       }
     } catch {
       throw StateMachineError("cannot save the state that the snapshot would replace: \(error)")
@@ -120,18 +121,18 @@ package final class ComparedState: Sendable {
     guard tables != differingTables else { return }
     state.withLock { $0.differingTables = tables }
     suspended.store(!tables.isEmpty, ordering: .relaxed)
-    if isSuspended { logSuspension() } else { logger.info("this server has the state of the others again") }
+    if isSuspended { logSuspension() } else { logger.info("this server's state matches the other servers again") }
     do throws(DiskError) {
       try file?.store(tables)
     } catch {
-      logger.error("cannot store whether this server's state differs", metadata: ["error": "\(error)"])
+      logger.error("cannot record on disk whether this server is suspended", metadata: ["error": "\(error)"])
     }
   }
 
   private func logSuspension() {
     let override = file.map { " If no other server is left, delete \($0.path) and restart it." } ?? ""
     logger.error(
-      "this server's state differs from that of the majority, so it answers no requests from it. Run `consul operator state repair`.\(override)",
+      "this server's state differs from that of the majority, so it answers no requests from its own state. Run `consul operator state repair`.\(override)",
       metadata: ["tables": "\(differingTables.joined(separator: ","))"])
   }
 }

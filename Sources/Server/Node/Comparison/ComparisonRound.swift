@@ -125,7 +125,7 @@ struct ComparisonRound: Sendable {
       }
       return .skipped(reason: "it is behind the leader")
     } catch {
-      return .skipped(reason: "it does not answer, or runs an earlier release: \(error)")
+      return .skipped(reason: "it does not respond, or runs an earlier release: \(error)")
     }
   }
 }

@@ -110,7 +110,7 @@ package final class StateComparer: StateComparing {
       ]
       logger.error("a server's state differs from that of the majority", metadata: fields)
       guard repairing.contains(server.id), !own.isSuspended else { continue }
-      logger.info("replacing a server's state by a snapshot", metadata: fields)
+      logger.info("replacing a server's state with a snapshot", metadata: fields)
       raft.replaceState(of: server.id)
     }
     let disputed = Set(comparison.servers(.disputed).flatMap(\.tables)).sorted()

@@ -60,7 +60,7 @@ final class ReplyEncoder: Sendable {
     let encoded = ByteBuffer.encoding(response)
     if encoded.hasOptInField, !options.knowsNamespaces {
       throw .invalid(
-        "the result of \(Query.method) involves namespaces, which the asking agent would misread: upgrade it, and set tenancy.enabled on it"
+        "the result of \(Query.method) involves namespaces, which the requesting agent would misread: upgrade that agent, and set tenancy.enabled on it"
       )
     }
     return encoded.bytes

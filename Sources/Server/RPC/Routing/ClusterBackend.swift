@@ -202,7 +202,7 @@ extension ClusterBackend: Backend {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    guard let query = query as? any GRPCQuery else { preconditionFailure("\(Query.method) is no gRPC method") }
+    guard let query = query as? any GRPCQuery else { preconditionFailure("\(Query.method) is not a gRPC method") }
     return routed(overGRPC: query, options, on: loop) { completion($0.flatMap(Self.typed)) }
   }
 

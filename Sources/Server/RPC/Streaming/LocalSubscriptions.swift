@@ -14,7 +14,8 @@ struct LocalSubscriptions: Sendable {
   private static let notCurrent = GRPCStatus(.unavailable, ServerError.noLeader.description)
 
   /// The subscriber uses blocking queries instead. Whether the namespace exists is not told.
-  private static let notStreamed = GRPCStatus(.failedPrecondition, "this token gets no stream of this namespace")
+  private static let notStreamed = GRPCStatus(
+    .failedPrecondition, "this token is not allowed to stream from this namespace")
 
   private let server: any LocalReplica
   private let publisher: EventPublisher

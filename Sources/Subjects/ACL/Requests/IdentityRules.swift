@@ -18,7 +18,7 @@ struct IdentityRules {
       let policy = (link.id.isEmpty ? state.aclPolicy(name: link.name) : state.aclPolicy(id: link.id)).value?.value
       guard let policy else { throw .invalid(Self.missing("policy", link)) }
       if policy.isTemplate {
-        throw .invalid("\(policy.name.goQuoted) is a template: give it to the \(holder) as a templated policy")
+        throw .invalid("\(policy.name.goQuoted) is a template: attach it to the \(holder) as a templated policy")
       }
       if !found.contains(where: { $0.id == policy.id }) { found.append(ACLLink(id: policy.id, name: policy.name)) }
     }

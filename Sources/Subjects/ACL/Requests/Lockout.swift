@@ -14,6 +14,7 @@ package protocol LockoutCheckedWrite: WriteRequest {
 let keepsManagementField = "KeepsManagement"
 
 extension ServerError {
+  /// Agents recognize this error by its text, also across releases, so the text must not change.
   package static let lockout = ServerError.invalid(
     "no lasting management token would be left, and only a reset of the ACL bootstrap could make one: create another one first"
   )
@@ -42,7 +43,7 @@ extension LockoutCheckedWrite {
     return .command(command) { (result) throws(ServerError) in
       let answer = try reply(result)
       LogOutput.logger("agent.server.acl").warning(
-        "no lasting management token is left; a reset of the ACL bootstrap makes a new one",
+        "no lasting management token (one that never expires) is left; reset the ACL bootstrap to create a new one",
         metadata: ["method": "\(Self.method)", "accessor": "\(author)"])
       return answer
     }

@@ -269,7 +269,7 @@ package struct TokenRecord: DescribedWrite, NamespacedWrite {
     return .command(Command(AccessControlCommand.setTokens(request))) { [token] (result) throws(ServerError) in
       _ = try result.success(prefix: "the token was not saved: ")
       guard context.current().aclToken(accessor: accessor).value?.recording == token.recording else {
-        throw .rejected("the token was changed at the same time: try again")
+        throw .rejected("another request changed the token at the same time: try again")
       }
       return true
     }

@@ -77,12 +77,13 @@ extension Endpoints {
       Route(
         .put, write, in: .namespace, ACLTokens.record,
         doc: .init(
-          "Begins a new recording of the permissions that a token uses.", suffix: ":accessor", needs: "acl:write",
+          "Starts a new recording of the permissions that a token uses.", suffix: ":accessor", needs: "acl:write",
           isAddition: true)),
       Route(
         .delete, write, in: .namespace, ACLTokens.record,
         doc: .init(
-          "Ends the recording of a token, and keeps its result.", suffix: ":accessor", needs: "acl:write",
+          "Stops recording the permissions that a token uses, and keeps the result.", suffix: ":accessor",
+          needs: "acl:write",
           isAddition: true))),
   ]
 

@@ -41,7 +41,7 @@ extension ServerError {
   /// For an agent that joined after the feature came into use, and does not send `EnforcesExtensions`.
   static func outdatedReader(of feature: LogFeature) -> ServerError {
     .invalid(
-      "the result has \(feature.name), which the asking agent would not enforce: upgrade it to \(Release.product) \(feature.own)"
+      "the result contains \(feature.name), which the requesting agent would not enforce: upgrade it to \(Release.product) \(feature.own)"
     )
   }
 }

@@ -39,7 +39,7 @@ struct SettingsReader {
   mutating func map(_ name: String) -> StringMap {
     guard let value = take(name) else { return StringMap() }
     guard let members = value.object else {
-      mismatch(name, "an object with texts")
+      mismatch(name, "an object with string values")
       return StringMap()
     }
     var map = StringMap()

@@ -52,7 +52,7 @@ package enum KV {
     try request.checkKeyName(api.settings)
     let options = request.readOptions(exchange, acceptingLastGood: true)
     if request.scope.isAllNamespaces, request.query.has("keys") || !request.query.has("recurse") {
-      throw .badRequest("Only ?recurse reads the keys of all namespaces; add it, or name one namespace")
+      throw .badRequest("Reading the keys of all namespaces requires ?recurse; add it, or name one namespace")
     }
     if request.query.has("keys") { return keys(request, options, exchange) }
     if request.query.has("recurse") { return list(request, options, exchange) }

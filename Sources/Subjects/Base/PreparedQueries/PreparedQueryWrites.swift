@@ -31,14 +31,14 @@ package struct PreparedQueryApply: WriteRequest {
     if query.hasName { try context.require(.queryWrite(query.name)) }
     query.service.omitOwnScopeInTargets()
     if !query.service.scope.isDefault || !query.features.isEmpty, !context.hasTenancy {
-      throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers")
+      throw .invalid("namespaces are not enabled on the leader: set tenancy.enabled on all servers")
     }
     let group = query.service.samenessGroup
     if op != .delete, !group.isEmpty, !group.contains("${"), query.service.scope.nameProblem == nil,
       context.state.in(query.service.scope, for: try context.reader()?.in(query.service.scope)).members(ofGroup: group)
         .isEmpty
     {
-      throw .invalid("there is no sameness-group named \(group): write that entry first")
+      throw .invalid("there is no sameness-group named \(group): write that config entry first")
     }
     if op != .create { try Self.checkExists(query.id, in: context.state) }
     if op != .delete {

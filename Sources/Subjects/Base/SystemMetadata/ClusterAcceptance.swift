@@ -30,7 +30,7 @@ struct ClusterAcceptance: DescribedWrite {
     Route(
       .put, .servers, in: .datacenter, accept,
       doc: .init(
-        "Lets client agents use this cluster, although it has started empty in the place of another.",
+        "Tells client agents to use this cluster, which started empty and replaces an earlier cluster.",
         needs: "operator:write", isAddition: true)))
 
   private static func accept(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

@@ -83,7 +83,8 @@ package struct InitialConfiguration: WriteRequest {
     }
     guard request.scope == Scope(partition: wanted.partition) else {
       throw .invalid(
-        "the CSR names partition \(request.identity.partition), but the request is for another: use the same in both")
+        "the CSR names partition \(request.identity.partition), but the request is for another partition: use the same partition in both"
+      )
     }
     guard node == wanted.node else {
       throw .invalid(

@@ -152,7 +152,7 @@ package final class LeafCertificates: Sendable {
 
   fileprivate func warn(ofPremature certificate: IssuedCertificate) {
     logger.warning(
-      "a new certificate is not valid yet; compare this clock with that of the leader",
+      "a new certificate is not valid yet; compare this machine's clock with the leader's",
       metadata: ["service": "\(certificate.service)", "valid_after": "\(certificate.validAfter)"])
   }
 

@@ -36,7 +36,8 @@ enum Admission: Equatable {
   init(_ applicant: Applicant, _ state: StateSnapshot, now: Timestamp, isAlive: (Machine) -> Bool) {
     let machine = applicant.machine
     if state.isExpelled(machine) {
-      self = .refused(.init(.expelled, "this machine was expelled from the datacenter, or another has replaced it"))
+      self = .refused(
+        .init(.expelled, "this machine was expelled from the datacenter, or another machine has replaced it"))
       return
     }
     let holder = state.machine(machine.node, in: machine.scope)
@@ -82,7 +83,7 @@ enum Admission: Equatable {
     }
     if machine.isServer, !token.isServer {
       throw .init(
-        .denied, "the join token \(token.id) is for client agents, and cannot make a server: \(advice)")
+        .denied, "the join token \(token.id) is for client agents, and cannot enroll a server: \(advice)")
     }
     if !machine.isServer, token.isServer {
       throw .init(.denied, "the join token \(token.id) is for servers: add -server, or \(advice)")
@@ -119,12 +120,13 @@ enum Admission: Equatable {
       let partition = holder.scope.isDefault ? "" : "-partition=\(holder.scope.partition) "
       throw .init(
         .denied,
-        "another machine is enrolled as \(holder.node): choose another node name, or free this one with "
+        "another machine is enrolled as \(holder.node): choose another node name, or release the name with "
           + "`consul operator enrollment expel \(partition)\(holder.node)`; add -keep-keys if that machine has lost its disk"
       )
     }
     if isAlive(holder) {
-      throw .init(.later, "the server \(holder.node) is still alive; this one takes its place once it has failed")
+      throw .init(
+        .later, "the server \(holder.node) is still alive; this machine can replace it only after it has failed")
     }
   }
 

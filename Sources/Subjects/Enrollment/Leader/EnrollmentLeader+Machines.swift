@@ -104,7 +104,7 @@ extension EnrollmentLeader {
         guard let machine = state.machine(node, in: scope) else {
           throw ServerError.invalid(
             "no machine is enrolled as \(node.goQuoted) in the partition \(scope.partition): "
-              + "`consul operator enrollment list` shows all")
+              + "`consul operator enrollment list` shows all machines")
         }
         return machine
       }
@@ -140,7 +140,7 @@ extension EnrollmentLeader {
     let alive = host.members.count { $0.isAlive && voters.contains($0.nodeID) }
     guard alive > voters.count / 2 else {
       throw .invalid(
-        "only \(alive) of the \(voters.count) remaining voters are alive, which is no quorum: expel the failed servers first"
+        "only \(alive) of the \(voters.count) remaining voters are alive, which is not a quorum: expel the failed servers first"
       )
     }
   }
@@ -148,5 +148,5 @@ extension EnrollmentLeader {
 
 extension ServerError {
   static let onlyServersAdmit = ServerError.permissionDenied(
-    "only a server with the present state can enroll a machine")
+    "only a server with up-to-date state can enroll a machine")
 }

@@ -82,7 +82,7 @@ package final class EnrollmentLeader: LeaderTask {
 
   func commit(_ edit: EnrollmentEdit) async throws(ServerError) {
     guard try await proposals.commit(Command(edit.change)) else {
-      throw .rejected("the enrollment was changed at the same time: try again")
+      throw .rejected("another request changed the enrollment at the same time: try again")
     }
   }
 
@@ -128,7 +128,7 @@ package final class EnrollmentLeader: LeaderTask {
         lastFailure = ""
       } catch {
         if Task.isCancelled || exchange(&lastFailure, with: error.description) == error.description { continue }
-        logger.warning("enrollment: the leader's work has failed, and is retried", metadata: ["error": "\(error)"])
+        logger.warning("enrollment: a task of the leader failed and will be retried", metadata: ["error": "\(error)"])
       }
     }
   }

@@ -13,12 +13,13 @@ enum EnrollmentEndpoints {
       Route(
         .get, .servers, in: .datacenter, status,
         doc: .init(
-          "Shows the stage of enrollment, the agent CAs, and how far a rotation is.", needs: "operator:read",
+          "Shows the stage of enrollment, the agent CAs, and the progress of a rotation.", needs: "operator:read",
           isAddition: true)),
       Route(
         .put, .servers, in: .datacenter, change,
         doc: .init(
-          "Begins the `change` `enable`, `enforce`, `rotate-ca` or `rotate-gossip-key`.", needs: changing,
+          "Starts the operation that `change` names: `enable`, `enforce`, `rotate-ca` or `rotate-gossip-key`.",
+          needs: changing,
           parameters: ["change"], isAddition: true))),
     Endpoint(
       "/v1/operator/enrollment/machines", [.metaOnFailure],

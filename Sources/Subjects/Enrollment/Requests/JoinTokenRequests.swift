@@ -26,10 +26,10 @@ package struct JoinTokenOrder: Record {
     if lifetime < .zero || lifetime > JoinTokenRecord.lifetimeMax {
       return "the TTL of a join token has to be positive, and at most \(JoinTokenRecord.lifetimeMax)"
     }
-    if usesMax < 0 { return "the number of uses cannot be negative: leave it out for any number" }
+    if usesMax < 0 { return "the number of uses cannot be negative: omit it to allow unlimited uses" }
     if description.utf8.count > 256 { return "the description has more than 256 bytes" }
     if isServer, !Scope(partition: partition).isDefault { return "servers are always in the default partition" }
-    if addresses.count > 16 { return "a join token has room for 16 addresses" }
+    if addresses.count > 16 { return "a join token can hold at most 16 addresses" }
     if let wrong = addresses.first(where: { Self.address($0, port: 1) == nil }) {
       return "the address \(wrong.goQuoted) is not a host name or an IP address, with or without a port"
     }

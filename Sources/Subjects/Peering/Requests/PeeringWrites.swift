@@ -41,7 +41,7 @@ package struct PeeringGenerateToken: GRPCWrite, PartitionedWrite, PeeringMethod,
     var peering = context.state.tables.peering(named: name) ?? Peering()
     if peering.state == .terminated {
       throw .invalid(
-        "the peer \(name.goQuoted) has deleted this peering, so no token for it can work; run "
+        "the peer \(name.goQuoted) has deleted this peering, so a new peering token would not work; run "
           + "`consul peering delete -name=\(name)` here, and then generate the token")
     }
     if peering.isDialer {

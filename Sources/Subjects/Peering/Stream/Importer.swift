@@ -98,7 +98,7 @@ struct Importer {
     case .service:
       let scope = state.scope.with(namespace: response.namespace)
       guard scope.nameProblem == nil, acceptsNamespaces || scope.isDefaultNamespace else {
-        throw .unusable("this cluster cannot have that namespace")
+        throw .unusable("that namespace cannot exist in this cluster")
       }
       return try plan(service: response.id, bytes, in: state.in(scope), into: &batch)
     case .serviceList: try plan(list: Self.decode(NameList.self, bytes), in: state, into: &batch)

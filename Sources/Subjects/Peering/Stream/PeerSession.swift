@@ -262,7 +262,7 @@ final class PeerSession {
 
   private func handle(_ bytes: [UInt8]) {
     guard let message = try? PeerMessage(protobuf: bytes) else {
-      return end(.failed(GRPCStatus(.internal, "a message of the stream does not decode")))
+      return end(.failed(GRPCStatus(.internal, "a message of the stream cannot be decoded")))
     }
     silentIntervals = 0
     if message.terminated != nil { return end(.deletedByPeer) }

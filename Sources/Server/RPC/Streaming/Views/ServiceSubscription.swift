@@ -108,7 +108,7 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
   func received(_ message: ByteBuffer) {
     guard let event = try? streams.events.decode(message) else {
       ifCurrent { $0.view.requireSnapshot() }
-      return ended(GRPCStatus(.internal, "an event does not decode"))
+      return ended(GRPCStatus(.internal, "an event cannot be decoded"))
     }
     let news: CacheUpdate? = ifCurrent { state in
       let before = event.endOfSnapshot ? state.view : nil

@@ -31,7 +31,8 @@ package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
       return .immediate(false)
     }
     if !isEnabled, let service, let cause = context.state.maintenance(behind: service, node: node) {
-      throw .invalid("this is the sidecar of \(cause.serviceID.goQuoted): end the maintenance of that instance first")
+      throw .invalid(
+        "this service is the sidecar of \(cause.serviceID.goQuoted): end the maintenance of that instance first")
     }
     var check = HealthCheck()
     check.node = node

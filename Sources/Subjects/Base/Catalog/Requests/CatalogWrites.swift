@@ -95,7 +95,8 @@ package struct CatalogDeregister: NamespacedWrite {
       context.state.check(request.checkID, node: request.node)?.value.isCentralMaintenance == true
     {
       // Agents remove the checks that they do not know. A denial is the one answer that does not fail their whole sync.
-      throw .permissionDenied("this check is central maintenance: end it with consul catalog maint -disable")
+      throw .permissionDenied(
+        "this check represents central maintenance: end the maintenance with consul catalog maint -disable")
     }
     if let unknown = unknown(in: context.state), try context.reader()?.allows(.nodeWrite(request.node)) == false {
       throw .invalid(unknown)

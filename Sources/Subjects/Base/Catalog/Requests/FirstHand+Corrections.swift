@@ -132,7 +132,7 @@ extension FirstHand {
     else { return row }
     return row.with(
       status: (isAlive ? CheckStatus.passing : .critical).rawValue,
-      output: "Gossip has the node as \(isAlive ? "alive" : "failed or gone"), and no server answers.")
+      output: "Gossip reports the node as \(isAlive ? "alive" : "failed or gone"), and no server responds.")
   }
 }
 

@@ -31,7 +31,7 @@ extension Endpoints {
       Route(
         .put, .servers, in: .namespace, Catalog.maintenance,
         doc: .init(
-          "Begins or ends the maintenance of a node or an instance, without its agent.", suffix: ":node",
+          "Starts or ends maintenance of a node or an instance, without involving its agent.", suffix: ":node",
           needs: "node:write or service:write", parameters: ["enable", "service-id", "reason"], isAddition: true))),
     Endpoint(
       "/v1/catalog/datacenters", [], countedAs: "catalog_datacenters",

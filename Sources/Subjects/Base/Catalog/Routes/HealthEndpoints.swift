@@ -47,7 +47,7 @@ extension Endpoints {
       Route(
         .get, .servers, in: .namespaceOrAll, Health.services,
         doc: .init(
-          "Lists the instances of all services, or of some, with their nodes and checks.",
+          "Lists the instances of all services, or of the named services, with their nodes and checks.",
           needs: "service:read and node:read", parameters: ["service", "passing", "peer", "filter"], isAddition: true))),
     Endpoint(
       "/v1/health/connect/", .consistency,
@@ -173,7 +173,9 @@ package enum Health {
     query.names = request.query.all("service")
     query.peer = request.peer
     query.filter = request.query["filter"] ?? ""
-    if query.names.contains("") { throw .badRequest("?service is empty; name a service, or omit it for all") }
+    if query.names.contains("") {
+      throw .badRequest("?service is empty; name a service, or omit it to list all services")
+    }
     if query.names.count > HealthOfServices.namesMax {
       throw .badRequest("?service is given more than \(HealthOfServices.namesMax) times; use ?filter instead")
     }

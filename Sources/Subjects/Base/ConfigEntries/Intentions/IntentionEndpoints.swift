@@ -90,7 +90,7 @@ enum Intentions {
     let services = try texts.map { (text) throws(HTTPError) in try end(text, of: "name", request) }
     guard let scope = services.first?.scope else { throw .server("?name is missing; add name=SERVICE") }
     guard !scope.isAllNamespaces, services.allSatisfy({ $0.scope == scope }) else {
-      throw .badRequest("The names are in several namespaces; ask for one namespace at a time")
+      throw .badRequest("The names are in several namespaces; query one namespace at a time")
     }
     options.scope = scope
     let names = request.acceptsNamespaces ? texts : services.map(\.name)

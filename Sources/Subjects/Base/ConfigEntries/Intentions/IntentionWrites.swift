@@ -74,7 +74,9 @@ package struct IntentionApply: NamespacedWrite {
       write.intention.destination.scope = context.state.scope
       return write
     }
-    guard context.hasTenancy else { throw .invalid("the leader has no namespaces: set tenancy.enabled on all servers") }
+    guard context.hasTenancy else {
+      throw .invalid("namespaces are not enabled on the leader: set tenancy.enabled on all servers")
+    }
     let destination = intention.destination.scope
     guard context.state.scope == (destination.isAllNamespaces ? destination.defaultNamespace : destination) else {
       throw .invalid("an intention is stored in the namespace of its destination")

@@ -101,7 +101,7 @@ package struct ConfigEntryDelete: NamespacedWrite {
       throw .invalid("this kind has no entry \(name.goQuoted): its only name is \(only.goQuoted)")
     }
     if kind.isShared(name), !context.state.scope.isDefaultNamespace {
-      throw .invalid("this entry holds for all namespaces: delete it in the default namespace")
+      throw .invalid("this entry applies to all namespaces: delete it in the default namespace")
     }
     if context.state.configEntry(kind, name).value == nil {
       try context.require(kind.writePermission(name))

@@ -18,7 +18,8 @@ extension Endpoints {
       Route(
         .get, .servers, in: .namespaceOrAll, ConfigEntries.read,
         doc: .init(
-          "Shows a config entry; without a name, lists those of a kind; without a kind, all.", suffix: ":kind/:name",
+          "Shows a config entry. Without a name, lists the entries of a kind; without a kind, lists all entries.",
+          suffix: ":kind/:name",
           needs: "depends on the kind", parameters: ["filter"])),
       Route(
         .delete, .servers, in: .namespaceOrAll, ConfigEntries.delete,
