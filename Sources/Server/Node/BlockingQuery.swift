@@ -7,26 +7,26 @@ import ProconsulStore
 import ProconsulTelemetry
 import Synchronization
 
-/// A blocking query: evaluated once, and again whenever one of its watch points changes, until its index exceeds `minIndex` or
-/// the wait times out.
+/// A blocking query: evaluated once, and again whenever one of its watch points changes, until its index exceeds
+/// `minIndex` or the wait times out.
 ///
 /// Everything runs on the event loop of the request, so a waiting connection costs only one timer and one watch.
 ///
-/// Unchecked: there is one for each waiting reader, so it has to stay one allocation. Other threads only wake or cancel
-/// it.
+/// `@unchecked Sendable` because each waiting reader has its own instance, which must remain a single allocation. Other
+/// threads only wake or cancel it.
 final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   private let query: Query
   private let scope: Scope
   private let store: StateStore
   private let minIndex: UInt64
-  /// See `QueryOptions`.
+  /// See `QueryOptions.heldAccessIndex`.
   private let heldAccessIndex: UInt64?
   /// The permissions of the request; nil without ACLs.
   private let access: RequestAuthorization?
   /// The identity of the permissions when the query started.
   private var initialIdentity: RulesIdentity?
   private let loop: any EventLoop
-  /// Nil evaluates it again as soon as it is woken.
+  /// Schedules the evaluations after a wake-up. If nil, the query is evaluated again as soon as it is woken.
   private let turns: LoopTurns?
   private var completion: (@Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void)?
   private var watch: StateWatch?
@@ -80,7 +80,7 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
     }
   }
 
-  /// Whether the token's permissions have changed since the caller's last answer, or since the query started.
+  /// Whether the token's permissions have changed since the caller's last response, or since the query started.
   private func hasChanged(_ reader: Reader?, in snapshot: StateSnapshot) -> Bool {
     guard let reader, let identity = reader.identity else { return false }
     guard let initialIdentity else {
@@ -111,7 +111,8 @@ final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
     }
   }
 
-  /// - Parameter snapshot: taken before the token was resolved, so that its access index is not ahead of the permissions.
+  /// - Parameter snapshot: the state from before the token was resolved, so that its access index is not ahead of the
+  ///   permissions.
   private func finish(_ found: LimitedResult<Query.Reply>, of snapshot: StateSnapshot) {
     query.count(found.result.value)
     var answer = Answer(found)

@@ -19,7 +19,7 @@ package final class CatchUp: Sendable {
     package var applied: @Sendable () -> UInt64
     /// Requests the last index of the leader's log; nil if the leader does not respond.
     package var leader: @Sendable (@escaping @Sendable (UInt64?) -> Void) -> Void
-    /// Whether this server knows a leader, but its own state is of no use yet.
+    /// Whether this server knows a leader, but its own state is not usable yet.
     package var isWaitingForState: @Sendable () -> Bool = { false }
 
     package init(
@@ -47,7 +47,7 @@ package final class CatchUp: Sendable {
 
   var isWaitingForState: Bool { state.withLock { $0.indexes }?.isWaitingForState() ?? false }
 
-  /// - Parameter done: runs on any thread, with the leader's last index if it has answered.
+  /// - Parameter done: runs on any thread, with the leader's last index if the leader responded.
   func run(_ done: @escaping @Sendable (UInt64?) -> Void) {
     let begins = state.withLock { state in
       state.waiting.append(done)
@@ -57,7 +57,7 @@ package final class CatchUp: Sendable {
     if begins { ask() }
   }
 
-  /// - Returns: whether the leader has answered, and this server has reached its index.
+  /// - Returns: whether the leader responded and this server has reached the leader's index.
   func wait() async -> Bool {
     let index = await withCheckedContinuation { continuation in run { continuation.resume(returning: $0) } }
     guard let index, let applied = state.withLock({ $0.indexes })?.applied() else { return false }

@@ -21,10 +21,10 @@ final class CommandApplier: StateMachine {
   private let chunks = Mutex(ChunkedCommands())
 
   /// - Parameters:
-  ///   - tasks: those of `store`; by default they keep everything in memory.
-  ///   - compared: knows whether the state is damaged.
+  ///   - tasks: the server tasks of `store`; by default they keep everything in memory.
+  ///   - compared: tracks whether this server's state differs from the majority's.
   ///   - logger: logs invalid entries.
-  ///   - stop: ends the process if the log contains commands of another release. Nothing is changed then.
+  ///   - stop: ends the process, without changing the state, if the log contains commands of another release.
   ///   - applied: called after each batch, on the thread that applies it.
   init(
     store: StateStore, tasks: ServerTasks? = nil, compared: ComparedState? = nil, logger: Logger,
@@ -144,7 +144,7 @@ private struct SnapshotStream: StateSnapshotWriter {
   func write(to sink: any SnapshotSink) throws {
     let start = MetricClock.now
     try snapshot.write(Subjects.snapshotFormat) { try sink.write($0) }
-    // After the state, so that an attachment gets only the space that is left.
+    // Runs after the state is written, so that an attachment uses only the disk space that is left.
     tasks.snapshotWritten()
     ServerMetrics.persist.record(since: start)
   }

@@ -22,7 +22,7 @@ final class Leadership: Sendable {
   /// Whether the last reported change was gaining leadership. The lease may have expired since.
   var wasAcquired: Bool { term.load(ordering: .acquiring) != 0 }
 
-  /// Nil unless `wasAcquired`.
+  /// The current term of leadership; nil unless `wasAcquired`.
   var currentTerm: Term? {
     let term = term.load(ordering: .acquiring)
     return term == 0 ? nil : term

@@ -13,11 +13,11 @@ package protocol LocalReplica: AnyObject, Sendable {
 }
 
 extension LocalReplica {
-  /// Waits for an index that a caller has seen at another server, so that this one does not take it back in time. Even a leader may
-  /// be behind, since followers can apply an entry first.
+  /// Waits for an index that a caller has seen at another server, so that the caller never receives older data from
+  /// this server. Even a leader may be behind, since followers can apply an entry first.
   ///
-  /// - Parameter done: runs on any thread; with false if this server is still behind. An index beyond the leader's log is from
-  ///   another cluster, and counts as reached.
+  /// - Parameter done: runs on any thread, with false if this server is still behind. An index beyond the leader's log
+  ///   is from another cluster, and counts as reached.
   package func whenCurrent(with index: UInt64, _ done: @escaping @Sendable (Bool) -> Void) {
     if index <= appliedIndex { return done(true) }
     catchUp.run { [self] leadersLastIndex in done(index <= appliedIndex || index > leadersLastIndex ?? .max) }

@@ -50,7 +50,8 @@ package final class ServerCredentials: Sendable {
     query?.cancel()
   }
 
-  /// A server that starts without a quorum answers no query, but has to accept its clients by the roots that it has stored.
+  /// A server that starts without a quorum answers no query, but must still verify its clients with the stored CA
+  /// roots.
   private func takeStoredRoots() {
     guard !server.answersStaleReads, !state.withLock({ $0.isStopped }) else { return }
     let roots = ConnectCARoots().evaluate(server.store.current).value

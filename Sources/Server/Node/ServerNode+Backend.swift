@@ -72,7 +72,7 @@ extension ServerNode: Backend {
     return throttles.admit(.token(accessor: accessor.folded), to: method)
   }
 
-  /// Nil without ACLs, and for a token that this server does not know.
+  /// The accessor ID of a token; nil without ACLs, or if this server does not know the token.
   package func accessor(of token: String) -> String? {
     guard let access, access.knows(token) else { return nil }
     return try? access.authorizer(for: token).accessorID
@@ -162,7 +162,7 @@ extension ServerNode: Backend {
       let snapshot = store.current
       var answer = try query.immediateAnswer(snapshot, in: options.scope, for: try access?.reader())
       Query.duration?.record(since: start)
-      // The snapshot is older than the reader, so its access index is not ahead of the permissions.
+      // The snapshot was taken before the token was resolved, so its access index is not ahead of the permissions.
       if options.heldAccessIndex != nil { answer.accessIndex = snapshot.accessIndex }
       completion(.success(withMetadata(answer)))
     } catch {
@@ -233,8 +233,8 @@ extension ServerNode: Backend {
     return GoDuration(age)
   }
 
-  /// Whether this server may answer stale reads. Until it has caught up with a leader after its start, its state may be empty or
-  /// of any age, even if it knows that leader.
+  /// Whether this server may answer stale reads. Between its start and first catching up with a leader, its state may
+  /// be empty or arbitrarily old, even if it knows the leader.
   package var answersStaleReads: Bool {
     if comparedState.isSuspended { return false }
     if hasCaughtUp.isSet { return true }
@@ -366,10 +366,10 @@ extension ServerNode: Backend {
     }
   }
 
-  /// The namespaces and partitions that were recently refused a write for their rate.
+  /// The namespaces and partitions that recently had a write rejected for exceeding their write rate.
   package var throttledTenants: [Tenant] { writeRates.withLock { $0.throttled(now: MonotonicClock.now()) } }
 
-  /// Spares the log the commands that their namespace would refuse anyway, and holds it to its rate.
+  /// Keeps commands out of the log that their namespace would reject anyway, and enforces the namespace's write rate.
   private func refusal(of command: Command) -> NamespaceRefusal? {
     if command.writtenScopes.isEmpty { return nil }
     let state = store.current

@@ -5,7 +5,7 @@ import ProconsulSubjects
 import Synchronization
 
 extension ServerNode {
-  /// - Parameter completion: must not propose before it returns.
+  /// - Parameter completion: must not propose another command before it returns.
   func propose(_ command: Command, behind fence: WriteFence?, _ completion: @escaping ProposalCompletion) {
     guard let fence else { return propose(command, completion) }
     fences.withLock { fences in

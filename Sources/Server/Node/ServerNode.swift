@@ -47,15 +47,15 @@ package final class ServerNode: Sendable {
     package var initialConfigEntries: [ConfigEntry] = []
     /// Nil if `auto_config` is disabled.
     package var autoConfiguration: AutoConfigService?
-    /// Nil where no machine can enroll, as in simulations.
+    /// What enrollment needs from the agent; nil where no machine can enroll, as in simulations.
     package var enrollment: (any EnrollmentHost)?
-    /// `tenancy.enabled`
+    /// The setting `tenancy.enabled`.
     package var hasTenancy = false
     /// Nil if cluster peering is disabled.
     package var peering: PeeringSettings? = PeeringSettings()
-    /// The `SubjectSettings`, by their types. A subject without an entry uses its defaults.
+    /// The `SubjectSettings`, keyed by type. A subject without an entry uses its defaults.
     package var subjects = Components()
-    /// The file beside the snapshots; nil without a data directory.
+    /// The attachment file that is stored next to the snapshots; nil without a data directory.
     package var attachment: AttachmentFile?
     /// See `ServerTaskContext`.
     package var localFile: @Sendable (SnapshotAttachment) -> AttachmentFile? = { _ in nil }
@@ -85,7 +85,7 @@ package final class ServerNode: Sendable {
   let fences = Mutex(WriteFences())
   let hasMesh: Bool
   let writeRates = Mutex(WriteRates())
-  /// Set once this server has caught up with a leader, or was one.
+  /// Set once this server has caught up with a leader, or has been the leader.
   let hasCaughtUp = Latch()
   package let comparedState: ComparedState
   package let comparer: StateComparer
@@ -96,7 +96,7 @@ package final class ServerNode: Sendable {
   package let blockedRegistrations = BlockedRegistrations()
   let watchTurns = LoopTurns.forWatches()
   let syncQueue = SyncQueue()
-  /// For `WriteRequest.waitsForItsTurn`.
+  /// Runs the writes that set `WriteRequest.waitsForItsTurn`, one at a time.
   let turns = SyncQueue(runningMax: 1)
   /// Resolves tokens from this server's state; nil without ACLs.
   package let tokens: TokenResolver?
@@ -190,7 +190,7 @@ package final class ServerNode: Sendable {
       transport: transport, lease: leadership.lease,
       observeLeadership: { [hasCaughtUp] change in
         switch change {
-        // `StateComparer` passes the leadership on.
+        // A suspended server must not lead; `StateComparer` transfers the leadership.
         case .gained where comparedState.isSuspended: break
         case .gained(let term):
           hasCaughtUp.set()
@@ -219,9 +219,9 @@ package final class ServerNode: Sendable {
   /// Nil without `Settings.enrollment`.
   package var enrollmentLeader: EnrollmentLeader? { leaderTasks.components[EnrollmentLeader.self] }
 
-  /// Waits for what the leader has logged so far.
+  /// Waits for the entries that the leader has logged so far.
   ///
-  /// - Returns: whether this server has all of it.
+  /// - Returns: whether this server has all of those entries.
   package func catchUpWithLeader() async -> Bool { isLeader ? true : await catchUp.wait() && answersStaleReads }
 
   /// For configuration reloads.

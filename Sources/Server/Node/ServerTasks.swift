@@ -10,7 +10,7 @@ import Synchronization
 final class ServerTasks: Sendable {
   private let store: StateStore
   private let tasks: [any ServerTask]
-  /// Held during a reload and a restore: new settings would be lost with the old state.
+  /// Held during a reload and during a restore, because new settings would be lost when the old state is replaced.
   private let reconfiguration = Mutex(())
 
   init(_ context: ServerTaskContext) {
@@ -40,7 +40,7 @@ final class ServerTasks: Sendable {
     for task in tasks { task.snapshotWritten() }
   }
 
-  /// Replaces the state by that of a snapshot, with what the tasks add to it.
+  /// Replaces the state with a snapshot's state, including the data that the tasks add to it.
   func replaceState(with state: RestoredState, snapshotIndex index: UInt64) {
     reconfiguration.withLock { _ in
       let complete = state.adding { tables in

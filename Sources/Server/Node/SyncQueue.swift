@@ -1,8 +1,8 @@
 import NIOCore
 import Synchronization
 
-/// Lets only a few of the writes with which agents sync their nodes into the Raft log at a time. When thousands of agents start
-/// at once, all other writes would wait behind theirs.
+/// Limits how many anti-entropy writes of agents enter the Raft log at a time. Otherwise, when thousands of agents
+/// start together, all other writes would wait behind theirs.
 final class SyncQueue: Sendable {
   private typealias Write = (loop: any EventLoop, begin: @Sendable () -> Void)
 
@@ -15,15 +15,16 @@ final class SyncQueue: Sendable {
   private let waitingMax: Int
   private let state = Mutex(State())
 
-  /// - Parameter runningMax: enough to fill the batches of the log, and few enough to be applied in some milliseconds.
+  /// - Parameter runningMax: enough writes to fill the log's batches, but few enough to be applied in a few
+  ///   milliseconds.
   init(runningMax: Int = 64, waitingMax: Int = 32_768) {
     self.runningMax = runningMax
     self.waitingMax = waitingMax
   }
 
-  /// Begins a write now, or later on `loop`, in the order of arrival. It must call `finished`.
+  /// Starts a write now, or later on `loop`, in order of arrival. The write must call `finished`.
   ///
-  /// - Returns: false, without keeping it, if too many are waiting.
+  /// - Returns: false, without queueing the write, if too many writes are waiting.
   func add(on loop: any EventLoop, _ begin: @escaping @Sendable () -> Void) -> Bool {
     enum Place { case running, waiting, none }
     let place = state.withLock { state in
@@ -45,7 +46,7 @@ final class SyncQueue: Sendable {
         state.running -= 1
         return nil
       }
-      // A buffer never gives up capacity by itself.
+      // A `CircularBuffer` never releases its capacity by itself.
       if state.waiting.isEmpty { state.waiting = CircularBuffer() }
       return next
     }

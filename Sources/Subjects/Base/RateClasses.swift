@@ -2,7 +2,8 @@ package import Model
 package import ProconsulKernel
 package import ProconsulStore
 
-// Which writes of keys, sessions, config entries and the catalog still pass while a namespace has used up its writes per second.
+// Decides which writes of keys, sessions, config entries and the catalog still pass after a namespace has used up its
+// write rate.
 
 extension KVSRequest {
   package func rateClass(in state: StateSnapshot) -> RateClass { state.rateClass(of: op, on: dirEnt) }
@@ -46,7 +47,7 @@ extension IntentionRequest {
 }
 
 extension TxnRequest {
-  /// A transaction may fail and leave everything as it was, so it is never free of the limit.
+  /// A transaction may fail and change nothing, so it is never exempt from the limit.
   package func rateClass(in state: StateSnapshot) -> RateClass {
     let isOrdinary = ops.lazy.filter(\.isWrite).contains { op in
       let state = state.in(op.scope)

@@ -44,7 +44,8 @@ package struct LeafSigningRequest: Sendable {
   /// The namespace in which the caller needs `permission`.
   package var scope: Scope { identity.service?.scope ?? Scope(partition: identity.partition) }
 
-  /// The identity of a namespace that does not exist would pass for a service of a later one, or of a peer's.
+  /// A certificate for a namespace that does not exist could impersonate a service of a namespace created later, or of
+  /// a peer's namespace.
   package func requireNamespace(in state: StateSnapshot) throws(ServerError) {
     guard state.tables.isWritable(scope.defaultNamespace) else {
       throw .invalid(

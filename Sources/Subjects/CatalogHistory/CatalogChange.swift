@@ -4,27 +4,28 @@ import ProconsulBaseSubjects
 package import ProconsulKernel
 package import ProconsulStore
 
-/// One change of a local node, instance or check, or of a config entry. Every server derives it while it applies a command.
+/// One change of a local node, instance or check, or of a config entry. Every server derives it while it applies a
+/// command.
 ///
-/// It has the one row that it is about: as it is afterwards, or as it was before its deregistration.
+/// It holds the affected row: the new version, or for a deregistration the last version.
 package struct CatalogChange: Record {
   package enum Operation: String, Sendable { case register, update, deregister }
 
   package var index: UInt64 = 0
   package var time = Timestamp()
-  /// An `Operation`.
+  /// The raw value of an `Operation`.
   package var operation = ""
-  /// "" for a config entry.
+  /// The affected node; "" for a config entry.
   package var nodeName = ""
   package var node: Row<Node>?
   package var service: Row<NodeService>?
   package var check: Row<HealthCheck>?
-  /// Of a check whose status has changed.
+  /// The check's previous status, if its status has changed.
   package var previousStatus: String?
   package var entryKind = ""
   package var entryName = ""
   package var accessorID = ""
-  /// A `ChangeCause`; "" for a direct write.
+  /// The raw value of a `ChangeCause`; "" for a direct write.
   package var cause = ""
 
   package init() {}
@@ -64,14 +65,14 @@ extension CatalogChange: Guarded {
 }
 
 extension CatalogChange: LoggedChange {
-  /// The key of the changes that the timeline keeps: all but a check's new output with the same status.
+  /// The key of the changes that the timeline keeps: all changes except a check's new output with an unchanged status.
   static let timelineKey = "timeline"
 
   package var key: String {
     check != nil && operation == Operation.update.rawValue && previousStatus == nil ? "output" : Self.timelineKey
   }
 
-  /// An estimate: the rows, and those of their parts whose length users choose.
+  /// The estimated memory use in bytes: the rows, plus the fields whose length users control.
   package var size: Int {
     var size = MemoryLayout<Self>.size + Self.overhead
     if let node = node?.value { size += MemoryLayout<Node>.size + node.meta.size + node.taggedAddresses.size }
@@ -87,9 +88,9 @@ extension CatalogChange: LoggedChange {
 
   package var shownSize: Int { size }
 
-  /// Bytes for the headers of the allocations, and for names.
+  /// The bytes added for allocation headers and names.
   private static let overhead = 256
-  /// How much larger than its encoding a proxy's configuration is in memory.
+  /// The ratio of a proxy configuration's size in memory to its encoded size.
   private static let decodedFactor = 2
 
   package static var hasKeysOfUsers: Bool { false }

@@ -1,7 +1,7 @@
 import Model
 import ProconsulSubjectAPI
 
-/// The block `catalog_history`.
+/// The configuration block `catalog_history`.
 struct CatalogHistorySettings: Sendable {
   /// In bytes.
   private static let defaultSizeMax = 32 << 20

@@ -2,7 +2,7 @@ package import Model
 import ProconsulBaseSubjects
 package import ProconsulKernel
 
-/// Changes of the catalog, or its contents as the changes that would make them.
+/// A page of catalog changes, or of the catalog's contents expressed as the changes that would create them.
 package struct CatalogPage: HistoryPage {
   package var changes: [CatalogChange] = []
   package var index: UInt64 = 0

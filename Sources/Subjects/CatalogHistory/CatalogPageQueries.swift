@@ -36,7 +36,7 @@ package struct CatalogListChanges: CatalogPageQuery {
   }
 }
 
-/// All nodes, instances and checks at one index, as registrations. The feed goes on from there.
+/// All nodes, instances and checks at one index, as registrations. The change feed continues from that index.
 package struct CatalogListContents: CatalogPageQuery {
   package typealias Reply = PendingPage<CatalogPageContent.Value>
   package typealias Response = IndexedReply<CatalogPageContent>
@@ -87,10 +87,10 @@ package struct CatalogTimeline: CatalogPageQuery {
   package typealias Response = IndexedReply<CatalogPageContent>
   package static let method = "Catalog.Timeline"
 
-  /// With the nodes that have or had an instance of it. "" for any, like the next.
+  /// The service to report on, together with the nodes that have or had an instance of it. Like `node`, "" matches any.
   package var service = ""
   package var node = ""
-  /// Whether the changes of all config entries are among them.
+  /// Whether the timeline includes the changes of all config entries.
   package var includesConfigEntries = false
   /// Only those with a lower index.
   package var before = UInt64.max
@@ -139,7 +139,8 @@ package struct CatalogTimeline: CatalogPageQuery {
     return name.isEmpty ? nodes.contains(change.nodeName.folded) : name.isSameName(as: service)
   }
 
-  /// Their folded names. Only instances that the reader may see count, or the nodes would tell where the others run.
+  /// The case-folded names of the service's nodes. Only instances that the reader may see count, because the nodes
+  /// would reveal where the other instances run.
   private func nodesOfService(_ log: ChangeLog<CatalogChange>, in state: StateSnapshot, for reader: Reader?) -> Set<
     String
   > {

@@ -2,7 +2,7 @@ package import Model
 import ProconsulAuthorization
 package import ProconsulKernel
 
-/// Has the leader compare the states of the servers now.
+/// Asks the leader to compare the states of the servers now.
 package struct CompareStates: DescribedWrite {
   package static let method = "Operator.CompareStates"
 
@@ -30,7 +30,7 @@ package protocol StateComparing: Sendable {
 package struct StateComparison: Record {
   package enum Status: String, Sendable {
     case equal
-    /// From a majority of the voters.
+    /// The server's state differs from the state of a majority of the voters.
     case differs
     /// The servers differ, and no majority agrees.
     case disputed
@@ -41,9 +41,9 @@ package struct StateComparison: Record {
     package var id = ""
     package var node = ""
     package var status = ""
-    /// Those that differ, by the names that `consul snapshot inspect` uses.
+    /// The tables that differ, by the names that `consul snapshot inspect` uses.
     package var tables: [String] = []
-    /// Why it was skipped.
+    /// Why the server was skipped.
     package var reason = ""
 
     package init() {}
@@ -57,7 +57,7 @@ package struct StateComparison: Record {
     }
   }
 
-  /// The log index as of which they were compared; 0 if all were skipped.
+  /// The log index at which the states were compared; 0 if all servers were skipped.
   package var index: UInt64 = 0
   package var servers: [Server] = []
 

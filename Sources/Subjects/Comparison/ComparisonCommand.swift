@@ -3,15 +3,15 @@ import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulStore
 
-/// With a key, it has every server hash its state as of this entry. With verdicts, it tells servers whether they differ. It
-/// changes no table (wire/raft.md, "Comparing states").
+/// With a key, this command makes every server hash its state as of this entry. With verdicts, it tells servers whether
+/// their state differs. It changes no table (wire/raft.md, "Comparing states").
 package struct ComparisonCommand: Record, RecordCommand {
   package static let commandType = CommandType(61, feature: nil, isIgnorable: true)
 
   package struct Verdict: Record {
-    /// It names a process, not a server, so that it has no effect when the log is replayed.
+    /// A verdict names a process, not a server, so that it has no effect when the log is replayed after a restart.
     package var process: UInt64 = 0
-    /// None if its state is that of the majority.
+    /// The tables that differ; empty if the server's state matches the majority's.
     package var tables: [String] = []
 
     package init() {}
@@ -22,7 +22,8 @@ package struct ComparisonCommand: Record, RecordCommand {
     }
   }
 
-  /// Random. Only servers see the log, so nobody else can test guesses about the state against its hashes.
+  /// A random key for the hashes. Only servers see the log, so nobody else can test guesses about the state against the
+  /// hashes.
   package var key = Bytes()
   package var verdicts: [Verdict] = []
 

@@ -5,8 +5,8 @@ package import ProconsulKernel
 package import ProconsulRoutes
 import ProconsulSubjectAPI
 
-/// The comparison of the servers' states. It has no table: this folder has its command, its request and its routes, and
-/// `Node/Comparison` does the work.
+/// The comparison of the servers' states. This subject has no table. This directory contains its command, request and
+/// routes, and `Node/Comparison` does the work.
 package enum ComparisonSubject: Subject {
   package static let commands: [any LogCommand.Type] = [ComparisonCommand.self]
   package static let writes: [any WriteRequest.Type] = [CompareStates.self]

@@ -4,20 +4,20 @@ package import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// Writes and deletes several config entries at once, or previews that.
+/// Atomically writes and deletes several config entries, or previews the effects.
 package struct ConfigApply: PlannedWrite {
   package static let method = "ConfigEntry.ApplyAll"
   package static let entriesMax = 10_000
   package static let duplicate = "the entry is defined twice"
-  /// Of the JSON values in the body.
+  /// The maximum number of JSON values in the body.
   private static let valuesMax = 1_000_000
 
   /// The HTTP body, with the lists `Entries` and `Deletions`. The leader decodes it, off its event loops.
   var body = Bytes()
-  /// Whether the entries of the set that the body does not list are deleted.
+  /// Whether to delete the set's entries that the body does not list.
   var prunes = false
   var options = PlanOptions()
-  /// Instead of a body: the changes that the primary has previewed, for a preview in a secondary datacenter.
+  /// Used instead of `body` for a preview in a secondary datacenter: the changes that the primary has previewed.
   var previewed: [ConfigChange] = []
 
   package init() {}
@@ -56,7 +56,7 @@ package struct ConfigApply: PlannedWrite {
     guard plan.set != nil, items.contains(where: { $0.entry != nil }) else {
       return plan.report.problems.append(.init("pruning needs the name of a set, and at least one entry"))
     }
-    // An entry that could not be decoded would look as if it had been removed.
+    // Prune only if there are no problems: an entry that could not be decoded would look as if it had been removed.
     if plan.report.problems.isEmpty { plan.prune(keeping: named) }
   }
 
@@ -103,13 +103,13 @@ package struct ConfigApply: PlannedWrite {
       throw ConfigEntryError(problem)
     }
     entry.record.common.scope = entry.kind.traits.isNamespaced ? named : named.defaultNamespace
-    // Without tenancy, the validation refuses any other namespace than the default.
+    // Without tenancy, validation rejects any namespace other than the default.
     return hasTenancy ? entry.placed(in: entry.scope) : entry
   }
 
-  /// The problems of some entries, if they were all that a datacenter has.
+  /// Validates the entries in `body` as if the datacenter had no other entries, and returns the problems.
   ///
-  /// - Parameter body: as for the HTTP API.
+  /// - Parameter body: the same JSON as for the HTTP API.
   package static func problems(of body: [UInt8], in scope: Scope, datacenter: String) throws(ServerError)
     -> [ConfigReport.Problem]
   {
@@ -138,12 +138,12 @@ package struct ConfigApply: PlannedWrite {
 }
 
 extension ConfigPlan {
-  /// - Parameter entry: nil deletes it.
+  /// - Parameter entry: the new content; nil deletes the entry.
   fileprivate mutating func write(_ entry: ConfigEntry?, as id: ConfigEntryID, at position: Int?) throws(ServerError) {
     if id.kind.traits.isServerManaged { throw .invalid("the leader maintains the entries of this kind") }
     let old = stored(id)
     var entry = entry
-    // Only an apply with the name of a set changes whom an entry belongs to.
+    // Only an apply that names a set changes which set an entry belongs to.
     let marker = set.flatMap { entry?.marker(ofSet: $0) } ?? old?.record.meta[ConfigEntry.setKey]
     entry?.record.common.meta[ConfigEntry.setKey] = marker
     if marker != nil, (entry?.record.meta.count ?? 0) == MetadataRules.pairLimit + 1 {

@@ -10,14 +10,14 @@ package import ProconsulStore
 package struct ConfigChange: Record {
   package static let policyKind = "acl-policy"
 
-  /// Of the command; 0 in a preview.
+  /// The log index of the command; 0 in a preview.
   package var index: UInt64 = 0
   package var time = Timestamp()
   /// The kind of the config entry, or `policyKind`.
   package var kind = ""
   package var name = ""
   package var scope = Scope.default
-  /// Nil where the entry does not exist. Neither version has a private key.
+  /// The version before the change; nil if the entry did not exist. Private keys are removed from both versions.
   package var before: ConfigEntry?
   package var after: ConfigEntry?
   /// Whether a private key was removed from `before`.
@@ -27,16 +27,16 @@ package struct ConfigChange: Record {
   /// How many entries the command has changed, including this one.
   package var batchSize = 1
   package var accessorID = ""
-  /// A `ChangeCause`; "" for an ordinary write.
+  /// The raw value of a `ChangeCause`; "" for an ordinary write.
   package var cause = ""
-  /// An estimate of its memory, in bytes.
+  /// The estimated memory use of this change, in bytes.
   package var size = 0
 
   package init() {}
 
-  /// Bytes for this record and the headers of its allocations.
+  /// The bytes added for this record and its allocation headers.
   private static let overhead = 1024
-  /// How much larger than its encoding a config entry is in memory.
+  /// The ratio of a config entry's size in memory to its encoded size.
   private static let decodedFactor = 2
 
   init(_ id: ConfigEntryID, from old: ConfigEntry?, to new: ConfigEntry?) {
@@ -60,7 +60,7 @@ package struct ConfigChange: Record {
     size = [old, new].compactMap(\.self).reduce(Self.overhead) { $0 + $1.rules.utf8.count + $1.description.utf8.count }
   }
 
-  /// Nil for a policy.
+  /// The changed config entry; nil for a policy.
   package var entryID: ConfigEntryID? { ConfigEntryKind(rawValue: kind).map { ConfigEntryID($0, name, in: scope) } }
   package var policyID: String? { (policyAfter ?? policyBefore)?.value.id }
 
@@ -85,7 +85,7 @@ package struct ConfigChange: Record {
 }
 
 extension ConfigChange: Guarded {
-  /// - Parameter reader: with its permissions in any namespace.
+  /// - Parameter reader: the caller, with its permissions in all namespaces.
   package func isVisible(to reader: Reader) -> Bool {
     entryID.map(reader.mayRead) ?? reader.in(scope).allows(.aclRead)
   }
@@ -94,7 +94,7 @@ extension ConfigChange: Guarded {
 extension Reader {
   func mayRead(_ id: ConfigEntryID) -> Bool {
     let reader = self.in(id.home)
-    // Everybody may read some kinds, but only in a partition that they have access to.
+    // Some kinds need no read permission, but still require access to the partition.
     guard let permission = id.kind.readPermission(id.service.name) else { return !reader.isOutsideOfPartition }
     return reader.allows(permission)
   }
@@ -115,7 +115,7 @@ extension ConfigChange: LoggedChange {
 
   package static func observeChanges(in tables: inout Tables) {
     tables.entryObserver = EntryObserver { transaction, old, new, count in
-      // The leader derives some entries, and the status of others.
+      // Skip what the leader derives: some entries entirely, and the status of others.
       guard let entry = new ?? old, !entry.kind.traits.isServerManaged, old?.authored != new?.authored else { return }
       var change = ConfigChange(ConfigEntryID(entry), from: old, to: new)
       change.batchSize = count
@@ -138,7 +138,8 @@ extension StateTransaction {
   }
 }
 
-// The keys of the history. They have no slash of their own, so a full log drops the versions of one busy entry, not of its whole kind.
+// The keys of the history. They contain no slash, so a full log drops the versions of one busy entry, not those of its
+// whole kind.
 extension KeySelection {
   static let entries = KeySelection("entry ", isPrefix: true)
   static let policies = KeySelection("policy ", isPrefix: true)
@@ -151,12 +152,12 @@ extension KeySelection {
 }
 
 extension StateSnapshot {
-  /// The index at which the config entries and policies are as in this version.
+  /// The log index that this version's config entries and policies correspond to.
   var configIndex: UInt64 { max(tables[ConfigChange.history].newestIndex(in: self), restoredAt) }
 
   /// The changes after an index, oldest first.
   ///
-  /// - Throws: if the history does not have all of them.
+  /// - Throws: if the history does not have all of those changes.
   func configChanges(of keys: KeySelection, after index: UInt64) throws(HistoryRefusal) -> [ConfigChange] {
     let log = tables[ConfigChange.history].log(for: keys)
     guard index <= configIndex else { throw .tooNew(index, than: configIndex) }
@@ -171,7 +172,8 @@ extension StateSnapshot {
 
   /// Whether an entry or a policy may have changed after an index.
   ///
-  /// - Parameter lastWrite: the latest index at which it can have been written, for when the history does not reach back.
+  /// - Parameter lastWrite: the latest index at which the object can have been written. It is used if the history does
+  ///   not reach back to `index`.
   func mayHaveChanged(_ key: KeySelection, after index: UInt64, lastWrite: UInt64) -> Bool {
     if index < restoredAt || index > configIndex { return true }
     return (try? configChanges(of: key, after: index)).map { !$0.isEmpty } ?? (lastWrite > index)

@@ -78,7 +78,8 @@ private enum ConfigHistoryRoutes {
     write(rollback, request, exchange)
   }
 
-  /// The primary datacenter executes the write. A preview also has the effects in the datacenter that the request is about.
+  /// The primary datacenter executes the write. A preview also includes the effects in the datacenter that the request
+  /// names.
   private static func write(_ write: some PlannedWrite, _ request: borrowing Request, _ exchange: Exchange) {
     let scope = request.scope.isAllNamespaces ? request.scope.defaultNamespace : request.scope
     let datacenter = request.datacenter.isEmpty ? exchange.api.backend.datacenter : request.datacenter

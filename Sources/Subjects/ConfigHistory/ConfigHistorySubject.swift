@@ -4,7 +4,7 @@ import ProconsulRoutes
 import ProconsulSubjectAPI
 import ProconsulTelemetry
 
-/// Changes of config entries that can be previewed, made together and undone, and the history of ACL policies.
+/// Previews, atomic changes and rollbacks of config entries, and the history of ACL policies.
 enum ConfigHistorySubject: Subject {
   static let queries: [any ReadQuery.Type] = [ConfigListChanges.self]
   static let writes: [any WriteRequest.Type] = [ConfigApply.self, ConfigRollback.self, PolicyRollback.self]
@@ -23,7 +23,7 @@ enum ConfigHistorySubject: Subject {
   }
 }
 
-/// The block `config_history`.
+/// The configuration block `config_history`.
 struct ConfigHistorySettings: Sendable {
   /// In bytes.
   private static let defaultSizeMax = 32 << 20

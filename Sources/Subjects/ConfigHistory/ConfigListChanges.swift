@@ -13,7 +13,7 @@ package struct ConfigListChanges: PageQuery {
   package typealias Response = IndexedReply<ConfigPageContent>
   package static let method = "ConfigEntry.ListChanges"
 
-  /// With the kind `ConfigChange.policyKind`, the name is one that the policy has or had.
+  /// The entries to list. For the kind `ConfigChange.policyKind`, the name is a current or former name of the policy.
   var selection = EntrySelection()
   var policyID = ""
   var set = ""
@@ -27,7 +27,7 @@ package struct ConfigListChanges: PageQuery {
 
   package var needsRefining: Bool { true }
 
-  /// Rollbacks take the indexes of the primary datacenter, and only its servers know the authors.
+  /// Always sent to the primary datacenter: rollbacks use its indexes, and only its servers know the authors.
   package func forPrimary(_ here: ForwardingContext) -> Self? { self }
 
   package func permission(_ reader: Reader) -> Permission? {

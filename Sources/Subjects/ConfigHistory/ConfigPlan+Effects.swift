@@ -6,7 +6,8 @@ import ProconsulMeshRules
 import ProconsulStore
 
 extension ConfigPlan {
-  /// Reports what proxies would do differently, as far as the token may read the services, their nodes and their intentions.
+  /// Reports what proxies would do differently, limited to the services, nodes and intentions that the token is allowed
+  /// to read.
   mutating func addEffects(of result: StateSnapshot) {
     let before = context.state.in(.default)
     let after = binding(result)
@@ -23,7 +24,7 @@ extension ConfigPlan {
     ) { [reader] target, state in
       let scope = target.serviceName.scope
       let instances = state.in(scope).healthServiceNodes(target.service, connect: true).value
-      // Otherwise the filters of subsets could probe the instances that the token may not read.
+      // Otherwise the caller could use subset filters to probe instances that the token is not allowed to read.
       if let reader = reader?.in(scope),
         !reader.allows(.serviceRead(target.service)) || !instances.allSatisfy({ $0.isVisible(to: reader) })
       {
@@ -65,7 +66,7 @@ extension ConfigPlan {
     return transaction.snapshot()
   }
 
-  /// By upstream, the services whose sidecars list that upstream.
+  /// For each upstream, the services whose sidecars list it.
   private var registeredCallers: [ServiceName: Set<ServiceName>] {
     var callers: [ServiceName: Set<ServiceName>] = [:]
     for scope in context.state.allScopes {

@@ -6,10 +6,10 @@ import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// What applies and rollbacks have in common.
+/// The options that applies and rollbacks have in common.
 package struct PlanOptions: Record {
   var isDryRun = false
-  /// Refuses the write if an entry that it would change has changed after this index.
+  /// Rejects the write if any entry that it would change was modified after this index.
   var unchangedSince: UInt64?
   /// Turns the objections of `ConfigPlan.object` into warnings.
   var isForced = false
@@ -26,7 +26,7 @@ package struct PlanOptions: Record {
   }
 }
 
-/// A write that says which config entries it wants, and leaves the rest to a `ConfigPlan`.
+/// A write that states the desired config entries, and leaves the rest to a `ConfigPlan`.
 protocol PlannedWrite: DescribedWrite, NamespacedWrite where Reply == ConfigReport {
   var options: PlanOptions { get }
   var cause: ChangeCause { get }
@@ -49,21 +49,22 @@ extension PlannedWrite {
   }
 }
 
-/// Compares the wanted entries with the stored ones, tries the difference on a copy of the state, and makes the command.
+/// Compares the desired entries with the stored entries, tries the difference on a copy of the state, and builds the
+/// command.
 struct ConfigPlan {
   struct Step {
     let id: ConfigEntryID
     let old: ConfigEntry?
     let new: ConfigEntry?
-    /// In the request's list.
+    /// The entry's position in the request's list.
     let position: Int?
   }
 
   let options: PlanOptions
   let context: WriteContext
-  /// Nil if the token may do everything.
+  /// The caller's permissions; nil if the token is allowed to do everything.
   let reader: Reader?
-  /// As `ConfigEntry.owningSet` has it.
+  /// The name of the set, in the format of `ConfigEntry.owningSet`.
   let set: String?
   var report = ConfigReport()
   private(set) var steps: [Step] = []
@@ -90,21 +91,21 @@ struct ConfigPlan {
       .filter { $0.owningSet == set }.map(ConfigEntryID.init)
   }
 
-  /// Call it before anything about the entry enters the report.
+  /// Call this before adding anything about the entry to the report.
   func requireRead(_ id: ConfigEntryID) throws(ServerError) {
     guard let reader = reader?.in(id.home) else { return }
     if context.state.tables.hasNamespaces || !id.home.isDefault { try reader.requireMembership() }
     if let permission = id.kind.readPermission(id.service.name) { try reader.require(permission) }
   }
 
-  /// Notes a reason not to make a change, which the caller can overrule.
+  /// Records an objection to a change. The caller can override objections by forcing the change.
   mutating func object(_ text: String, to id: ConfigEntryID?, at position: Int? = nil) {
     let problem = ConfigReport.Problem(text, of: id, at: position)
     if options.isForced { return report.warnings.append(problem.sentence) }
     report.problems.append(.init(text + ". To make the change anyway, pass -force.", of: id, at: position))
   }
 
-  /// - Parameter new: nil deletes the entry.
+  /// - Parameter new: the desired content; nil deletes the entry.
   mutating func want(_ id: ConfigEntryID, toBe new: ConfigEntry?, at position: Int? = nil) {
     let old = stored(id)
     if let old, let new, old.hasSameContent(as: new) { return }
@@ -122,7 +123,8 @@ struct ConfigPlan {
     steps.sort { $0.id < $1.id }
     report.changes = steps.map { ConfigChange($0.id, from: $0.old, to: $0.new) }
     if steps.isEmpty { return .immediate(report) }
-    // A write needs these permissions, too, and the violations of a dry run would tell of those services.
+    // A real write needs these permissions too, and a dry run's violations would reveal information about those
+    // services.
     for service in steps.flatMap({ $0.new?.referencedServices ?? [] }) {
       try reader?.in(service.scope).require(.serviceRead(service.name))
     }
@@ -135,7 +137,7 @@ struct ConfigPlan {
       steps.map { .init($0.id, from: $0.old, to: $0.new) }, datacenter: context.datacenter,
       author: try context.author(cause))
     if let limit = batch.exceededLimit { report.problems.append(.init(limit)) }
-    // The rules between entries would complain about each entry that is left out as invalid.
+    // Skip the trial if there are problems: the rules between entries would report each invalid entry as missing.
     guard report.problems.isEmpty, let result = trial(of: batch) else { return .immediate(report) }
     if options.isDryRun {
       addEffects(of: result)
@@ -202,7 +204,8 @@ struct ConfigPlan {
     }
   }
 
-  /// A violation names other entries. A token that could write the entry would get the same message from that write.
+  /// Whether the caller may see an entry's violations, which name other entries. A token that is allowed to write the
+  /// entry would get the same message from that write.
   private func maySeeViolations(of id: ConfigEntryID) -> Bool {
     guard let reader = reader?.in(id.home) else { return true }
     return reader.allows(id.kind.writePermission(id.service.name)) || reader.allows(.serviceReadAll)

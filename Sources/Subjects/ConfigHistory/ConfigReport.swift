@@ -5,7 +5,7 @@ package import ProconsulMeshRules
 package struct ConfigReport: Record {
   /// A reason why nothing can be written.
   package struct Problem: Record {
-    /// Of the entry in the request's list; nil if the request does not list the entry.
+    /// The entry's position in the request's list; nil if the request does not list the entry.
     package var position: Int?
     /// `KIND/NAME`; "" if the problem is not with one entry.
     package var entry = ""
@@ -32,12 +32,12 @@ package struct ConfigReport: Record {
 
   /// The index of the write. Without a write, the index of the state that was read.
   package var index: UInt64 = 0
-  /// Where the entries are written.
+  /// The datacenter in which the entries are written.
   package var datacenter = ""
   package var changes: [ConfigChange] = []
-  /// Only a dry run has the effects.
+  /// The calls that the change affects. Only a dry run reports effects.
   package var calls: [CallChange] = []
-  /// How many more calls change than are listed.
+  /// The number of affected calls that are not listed.
   package var omittedCalls = 0
   package var traffic: [StrandedTraffic] = []
   package var warnings: [String] = []

@@ -4,22 +4,22 @@ package import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulStore
 
-/// Which config entries a read of the history or a rollback is about.
+/// Selects the config entries for a history query or a rollback.
 package struct EntrySelection: Record {
-  /// "" for any, like the name.
+  /// The kind to select. Like the name, "" matches any.
   var kind = ""
   var name = ""
   var isAcrossNamespaces = false
 
   package init() {}
 
-  /// The one entry that it names, if any.
+  /// The single entry that the selection names, if any.
   func id(in scope: Scope) -> ConfigEntryID? {
     guard let kind = ConfigEntryKind(rawValue: kind), !name.isEmpty else { return nil }
     return ConfigEntryID(kind, name, in: isAcrossNamespaces ? scope.allNamespaces : scope)
   }
 
-  /// The namespaces whose histories may have such changes, beginning with the one that the request is about.
+  /// The namespaces whose histories may contain selected changes, starting with the request's namespace.
   func scopes(in state: StateSnapshot, set: String?) -> [Scope] {
     if let id = id(in: state.scope) { return [id.home] }
     if ConfigEntryKind(rawValue: kind)?.traits.isNamespaced == false { return [state.scope.defaultNamespace] }
@@ -40,15 +40,15 @@ package struct EntrySelection: Record {
   }
 }
 
-/// Gives config entries the content that they had at an index, or undoes the change that was made at an index.
+/// Rolls config entries back to their content at an index, or undoes the change that was made at an index.
 package struct ConfigRollback: PlannedWrite {
   package static let method = "ConfigEntry.Rollback"
 
   var selection = EntrySelection()
   var index: UInt64 = 0
-  /// Whether only the change at `index` is taken back, instead of all changes after `index`.
+  /// Whether only the change at `index` is reverted, instead of all changes after `index`.
   var undoesOne = false
-  /// Whether entries whose private key is no longer known stay as they are, instead of refusing the rollback.
+  /// Whether to skip entries whose private key is no longer known, instead of rejecting the rollback.
   var skipsKeys = false
   var options = PlanOptions()
 
@@ -98,17 +98,17 @@ package struct ConfigRollback: PlannedWrite {
     return plan.set.flatMap { plan.members.isEmpty ? "set \($0.goQuoted)" : nil }
   }
 
-  /// Oldest first within each namespace.
+  /// The selected changes after `index`, oldest first within each namespace.
   private func laterChanges(in state: StateSnapshot, set: String?) throws(HistoryRefusal) -> [ConfigChange] {
     var changes: [ConfigChange] = []
     for (position, scope) in selection.scopes(in: state, set: set).enumerated() {
       let tables = state.in(scope)
       if position > 0, tables.configEntryIndex <= index { continue }
-      // A further namespace may be younger than the index.
+      // The other namespaces may have been created after the index.
       let start = position > 0 ? max(index, tables.tables.scopeIndex) : index
       changes += try tables.configChanges(of: selection.keys(in: state.scope), after: start)
     }
-    // An entry goes back to its version at the index, even if it has joined the set later.
+    // An entry returns to its version at the index, even if it joined the set later.
     let selected = Set(changes.filter { selection.includes($0, set: set) }.map(\.entryID))
     return changes.filter { selected.contains($0.entryID) }
   }
@@ -173,7 +173,8 @@ package struct ConfigRollback: PlannedWrite {
 }
 
 extension ConfigEntry {
-  /// A former certificate with the key of the current one; nil if that key does not fit, as after most renewals.
+  /// This earlier certificate, combined with the current entry's private key; nil if the key does not match, as after
+  /// most renewals.
   fileprivate func withPrivateKey(of current: ConfigEntry?) -> ConfigEntry? {
     guard var certificate = self.as(InlineCertificate.self), let current = current?.as(InlineCertificate.self) else {
       return nil

@@ -1,9 +1,10 @@
 package import Model
 import ProconsulMeshRules
 
-// Who maintains a config entry is part of its metadata, so it is replicated, saved and restored with the entry.
+// The owner of a config entry is part of its metadata, so the owner is replicated, saved and restored with the entry.
 extension ConfigEntry {
-  /// Its value is `SET#DIGEST`. The digest is of the entry's kind and name, so a copy under another name belongs to no set.
+  /// The metadata key that names the entry's set. Its value is `SET#DIGEST`. The digest covers the entry's kind and
+  /// name, so a copy under another name belongs to no set.
   package static let setKey = "proconsul-set"
 
   /// The named set that has written the entry, as `[[PARTITION/]NAMESPACE/]NAME`.
@@ -24,6 +25,7 @@ extension ConfigEntry {
 }
 
 extension Scope {
-  /// Each namespace has its own names for sets, although the entries of a set can be in any namespace.
+  /// Qualifies a set's name with this namespace. Set names are per namespace, although a set's entries can be in any
+  /// namespace.
   func set(named name: String) -> String? { name.isEmpty ? nil : ServiceName(name.folded, in: self).label }
 }

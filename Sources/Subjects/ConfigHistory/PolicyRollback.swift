@@ -5,14 +5,15 @@ import ProconsulBaseSubjects
 package import ProconsulKernel
 import ProconsulStore
 
-/// Gives a policy the content that it had at an index.
+/// Rolls a policy back to its content at an index.
 ///
-/// A deleted policy gets its id back. Tokens and roles keep their links to a deleted policy until they are written again, so the policy
-/// returns to them.
+/// A deleted policy is restored with its original ID. Tokens and roles keep their links to a deleted policy until they
+/// are written again, so the restored policy applies to them again.
 package struct PolicyRollback: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
   package static let method = "ACL.PolicyRollback"
 
-  /// If it is "", `name` selects the policy that had the name at the index, or else the one that has it now.
+  /// The policy's ID. If it is "", `name` selects the policy that had the name at the index, or else the policy that
+  /// has it now.
   var id = ""
   var name = ""
   var index: UInt64 = 0

@@ -1,9 +1,9 @@
 import Model
 
-/// A config entry without private keys, as the history and previews have it.
+/// A config entry with its private keys removed, for the history and for previews.
 ///
-/// Besides the key of an `inline-certificate`, users put keys into the field of its certificate and into custom configuration for
-/// Envoy. So every text of the entry is searched for PEM blocks.
+/// Besides the key field of an `inline-certificate`, users put keys into its certificate field and into custom Envoy
+/// configuration. Every string in the entry is therefore searched for PEM blocks.
 struct RedactedEntry {
   private static let label = Array("PRIVATE KEY-----".utf8)
   private static let dash = UInt8(ascii: "-")
@@ -30,7 +30,7 @@ struct RedactedEntry {
     entry = ConfigEntry((try? original.kind.type.init(messagePack: bytes)) ?? blank)
   }
 
-  /// Keeps the length of each text, so the bytes stay valid MessagePack.
+  /// Overwrites private keys in place. Each string keeps its length, so the bytes remain valid MessagePack.
   ///
   /// - Returns: whether there was a key.
   private static func overwriteKeys(in bytes: inout [UInt8]) -> Bool {
@@ -49,7 +49,7 @@ struct RedactedEntry {
         lastBoundary = position + 1
         dashes = 0
       } else if byte >= 0x80 {
-        // The header of the next value.
+        // This byte is the header of the next MessagePack value.
         isInKey = false
       } else if isInKey, byte > 0x20, byte != dash {
         bytes[position] = UInt8(ascii: "*")

@@ -4,7 +4,7 @@ package import ProconsulKernel
 
 /// What enrollment needs from the agent of a server.
 package protocol EnrollmentHost: Sendable {
-  /// The `EnrolledDatacenter.id` in this server's own data directory; nil if it is not enrolled.
+  /// The `EnrolledDatacenter.id` in this server's own data directory; nil if the server is not enrolled.
   var datacenterID: String? { get }
   var nodeID: String { get }
   /// The node IDs of the servers that vote.
@@ -37,22 +37,22 @@ package struct GossipMember: Sendable, Equatable {
   }
 }
 
-/// What a server's own configuration says.
+/// The parts of a server's own configuration that enrollment uses.
 package struct HostSetup: Sendable {
   /// The settings that all agents have to share, without gossip keys and addresses.
   package var settings = AutoConfigSettings()
-  /// The DNS domain, without a dot at its end.
+  /// The DNS domain, without a trailing dot.
   package var domain = "consul"
   package var gossip = GossipKeys()
   package var usesTLS = false
-  /// The CAs that it trusts for internal RPC, in PEM.
+  /// The CAs that the server trusts for internal RPC, in PEM.
   package var authorities: [String] = []
   package var certificateLifetime = Duration.seconds(7 * 86400)
 
   package init() {}
 }
 
-/// Where a server is reached, as `host:port`.
+/// The addresses of a server, as `host:port`.
 package struct ServerAddresses: Record, Hashable {
   package var rpc = ""
   package var gossip = ""

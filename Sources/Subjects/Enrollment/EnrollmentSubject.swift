@@ -20,8 +20,8 @@ package enum EnrollmentSubject: Subject {
   ]
   package static var endpoints: [Endpoint] { EnrollmentEndpoints.all }
 
-  /// Like the Raft configuration, enrollment describes the running machines. An archive must not cut them off, bring back a
-  /// retired key, or undo an expulsion.
+  /// Like the Raft configuration, enrollment describes the running machines. Restoring an archive must not cut them
+  /// off, restore a retired key, or undo an expulsion.
   package static func recordsOutlastingRestore(in state: StateSnapshot) -> [UInt8] {
     state.enrolledDatacenter == nil ? [] : state.recordsReplacingMetadata(prefix: EnrollmentKey.prefix)
   }

@@ -13,7 +13,7 @@ final class ChangeChunk<Change: LoggedChange>: Sendable {
   let lastIndex: UInt64
   /// Positions in `changes`, in the byte order of their keys.
   private let byKey: [UInt8]
-  /// For each change, its size and those of all earlier ones, in bytes.
+  /// For each change, the total size of that change and all earlier changes, in bytes.
   private let ends: [Int]
 
   init(_ changes: [Row<Change>]) {
@@ -45,7 +45,7 @@ final class ChangeChunk<Change: LoggedChange>: Sendable {
     }
   }
 
-  /// - Parameter offset: less than `size`.
+  /// - Parameter offset: must be less than `size`.
   func change(atByte offset: Int) -> Row<Change> { changes[ends.partitionPoint { $0 > offset }] }
 
   /// The changes of the selected keys, in the order of the log.

@@ -1,14 +1,15 @@
 package import Model
 import ProconsulBaseSubjects
 
-/// The recent changes below one prefix. A value: every version of the state has its own.
+/// The recent changes below one prefix. It is a value type: every version of the state has its own log.
 package struct ChangeLog<Change: LoggedChange>: Sendable {
-  /// Every read looks at all of them.
+  /// The maximum number of gaps. Every read scans all gaps.
   private static var gapsMax: Int { 256 }
 
   package private(set) var rule: RetentionRule
   let keys: KeySelection
-  /// Every change after this index is kept, except in `gaps`. Those up to it are never shown, although the first chunk may still hold some.
+  /// Every change after this index is kept, except in `gaps`. Changes up to this index are never shown, although the
+  /// first chunk may still hold some.
   package private(set) var oldestIndex: UInt64
   /// In bytes.
   private(set) var size = 0
@@ -24,7 +25,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     self.oldestIndex = oldestIndex
   }
 
-  /// The bytes of the latest changes that are kept, whichever keys they are of.
+  /// The number of bytes of the latest changes that are guaranteed to be kept, whichever keys they belong to.
   var assuredSize: Int { Change.hasKeysOfUsers ? rule.sizeLimit / (2 * HeaviestKeys.share) : rule.sizeLimit }
 
   // MARK: Adding and dropping
@@ -55,14 +56,15 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
 
   private mutating func enforceSizeLimit() { shrink(to: rule.sizeLimit) }
 
-  /// Whoever uses most gives way first. If nobody stands out, the oldest changes do.
+  /// Drops changes until the log fits `limit`. The heaviest key or prefix loses its changes first; if none stands out,
+  /// the oldest changes are dropped.
   mutating func shrink(to limit: Int) {
     while size > limit, let index = chunks.first?.lastIndex ?? tail.last?.value.index {
       if !dropOldestOfHeaviest() { drop(through: index) }
     }
   }
 
-  /// Frees about half of what makes a key heavy, so its latest changes stay.
+  /// Frees about half of the bytes that make a key heavy, so that its latest changes remain.
   ///
   /// - Returns: whether anything was dropped.
   private mutating func dropOldestOfHeaviest() -> Bool {
@@ -93,7 +95,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     return true
   }
 
-  /// Joins what is left of a chunk to the previous one, so that small chunks do not pile up.
+  /// Merges the remainder of a chunk into the previous chunk, so that small chunks do not pile up.
   private func append(_ rows: [Row<Change>], to chunks: inout [ChangeChunk<Change>]) {
     guard let last = chunks.last, last.changes.count + rows.count <= ChangeChunk<Change>.capacity,
       last.size < rule.sizeLimit / 32
@@ -101,7 +103,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     chunks[chunks.count - 1] = ChangeChunk(last.changes + rows)
   }
 
-  /// The keys of the changes at evenly spaced bytes of the chunks.
+  /// The keys of the changes at evenly spaced byte offsets in the chunks.
   private var samples: [String] {
     let step = max((size - tailSize) / HeaviestKeys.sampleCount, 1)
     var keys: [String] = []

@@ -3,9 +3,9 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 
-/// Where the reader of a feed stands. A feed has the changes after an index, oldest first and without gaps.
+/// A reader's position in a change feed. A feed lists the changes after an index, oldest first and without gaps.
 package struct FeedCursor: Sendable, Equatable {
-  /// A page ends after so many changes that the reader is not shown, which bounds the work.
+  /// A page ends after this many changes that are hidden from the reader, which bounds the work.
   private static let hiddenMax = 1000
 
   /// Nil for all that are kept.
@@ -33,7 +33,8 @@ package struct FeedCursor: Sendable, Equatable {
     let history = state.tables[Page.Kept.history]
     let newest = history.newestIndex(in: state)
     var log = history.log(for: keys)
-    // The feed has no deletions for what went with a namespace, so its readers have to list again.
+    // The feed has no deletions for the objects that were removed with a namespace, so its readers must list the
+    // contents again.
     if !state.tables.contains(state.scope) { log.drop(through: state.tables.removalIndex) }
     let after = after ?? log.oldestIndex
     if after < log.oldestIndex { return .immediate(.ready(Page(.tooOld(after, log)))) }
@@ -43,13 +44,13 @@ package struct FeedCursor: Sendable, Equatable {
     }
 
     var page = Page(of: log, in: state)
-    // A server that is behind the reader may not have seen its history begin.
+    // A server that is behind the reader may not have applied the start of the reader's history yet.
     if after <= newest, page.isOfAnotherHistory(than: historyID) {
       return .immediate(.ready(Page(.otherHistory(historyID, oldestIndex: log.oldestIndex))))
     }
     var room = PageRoom(count: count)
     var hidden = 0
-    // The reader has to move on before a heavy key that it does not see leaves a gap.
+    // The reader's position must advance before a heavy key that is hidden from it leaves a gap.
     var hiddenRoom = log.assuredSize / 2
     var last: UInt64 = 0
     var lastShown: UInt64 = 0

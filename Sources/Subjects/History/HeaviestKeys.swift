@@ -2,18 +2,18 @@ import Model
 import ProconsulBaseSubjects
 import ProconsulStore
 
-/// Finds the key or folder that has to give way in a full log.
+/// Finds the key or prefix whose changes a full log drops first.
 enum HeaviestKeys {
-  /// A key or folder is heavy if it has at least one in so many bytes of its log.
+  /// A key or prefix is heavy if it takes at least 1/`share` of its log's bytes.
   static let share = 8
   static let sampleCount = 128
 
-  /// Follows the heaviest branch of the folders for as long as that branch is heavy.
+  /// Descends the heaviest branch of the key hierarchy for as long as that branch is heavy.
   ///
   /// - Parameters:
-  ///   - samples: the keys of the changes at evenly spaced bytes of the log.
+  ///   - samples: the keys of the changes at evenly spaced byte offsets in the log.
   ///   - root: the prefix of all keys of the log.
-  /// - Returns: nil if the bytes are spread over many keys or folders.
+  /// - Returns: nil if the bytes are spread over many keys or prefixes.
   static func find(in samples: [String], below root: String) -> KeySelection? {
     let slash = UInt8(ascii: "/")
     var keys = samples.map(\.wireBytes)
@@ -36,7 +36,8 @@ enum HeaviestKeys {
   }
 }
 
-/// Says that a log has dropped the changes of a heavy key or folder up to an index, and kept older changes of other keys.
+/// Records that a log has dropped the changes of a heavy key or prefix up to an index, while keeping older changes of
+/// other keys.
 struct HistoryGap: Record {
   var name = ""
   var isPrefix = false

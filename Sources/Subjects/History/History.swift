@@ -4,19 +4,21 @@ package import ProconsulKernel
 import ProconsulPlantedBugs
 package import ProconsulStore
 
-/// A change that a `History` keeps. Its type says where that history is, and how it learns of changes.
+/// A change that a `History` keeps. The conforming type defines where its history is stored, and how the history learns
+/// of changes.
 package protocol LoggedChange: Record {
   /// Of the command. All changes of a transaction share it.
   var index: UInt64 { get }
-  /// Retention rules and readers select changes by it.
+  /// The key by which retention rules and readers select changes.
   var key: String { get }
   var time: Timestamp { get }
-  /// Bytes of memory.
+  /// The memory that the change uses, in bytes.
   var size: Int { get }
-  /// What it counts against the size of a page, in bytes.
+  /// How much the change counts against the size of a page, in bytes.
   var shownSize: Int { get }
 
-  /// Whether `key` tells apart what different programs write, so that a busy one can give way to the others.
+  /// Whether `key` separates the writes of different applications, so that a busy application's changes can be dropped
+  /// first.
   static var hasKeysOfUsers: Bool { get }
   static var history: StateKey<History<Self>> { get }
   /// `History.bookmarkWatch()`, created once.
@@ -25,15 +27,15 @@ package protocol LoggedChange: Record {
   static var frameSchema: Schema<HistoryFrame<Self>> { get }
   /// The first one is for all keys.
   static func rules(in settings: Components) -> [RetentionRule]
-  /// Has transactions on these tables call `record` for each change.
+  /// Makes transactions on these tables call `record` for each change.
   static func observeChanges(in tables: inout Tables)
 }
 
-/// What a server remembers of some changes: one log for all, and one for each prefix of their keys that has a rule of its own, so
-/// that frequent changes elsewhere cannot displace those.
+/// A server's record of one type of change. It has one log for all keys, and one log for each key prefix with its own
+/// retention rule, so that frequent changes elsewhere cannot displace that prefix's changes.
 ///
-/// It is part of each version of the state, so it always matches the tables, but it is not replicated: servers may keep
-/// different amounts, and no command's effect may depend on it.
+/// The history is part of each version of the state, so it always matches the tables. It is not replicated: servers may
+/// keep different amounts, and no command's effect may depend on it.
 package struct History<Change: LoggedChange>: Sendable {
   /// The first one is for all keys.
   package private(set) var logs: [ChangeLog<Change>]
@@ -43,7 +45,7 @@ package struct History<Change: LoggedChange>: Sendable {
   private var bytesSinceBookmark = 0
   /// The index of the snapshot that the state was restored from.
   private(set) var snapshotIndex: UInt64 = 0
-  /// The index at which values were last purged. That of the default namespace counts the purges in all.
+  /// The index at which values were last purged. In the default namespace, it covers the purges in all namespaces.
   var lastPurge: UInt64 = 0
 
   init() { logs = [ChangeLog(RetentionRule(), oldestIndex: 0)] }
@@ -60,7 +62,7 @@ package struct History<Change: LoggedChange>: Sendable {
   /// In bytes.
   package var size: Int { logs.reduce(0) { $0 + $1.size } }
 
-  /// The index at which the recorded things are as in that version of the state.
+  /// The log index that the recorded objects in `state` correspond to.
   func newestIndex(in state: StateSnapshot) -> UInt64 { max(state.appliedIndex, snapshotIndex, 1) }
 
   /// Fires when the bookmark moves.
@@ -71,7 +73,7 @@ package struct History<Change: LoggedChange>: Sendable {
   /// The changes of these keys, as far back as they are kept without a gap.
   func log(for keys: KeySelection) -> ChangeLog<Change> { longestLog(for: keys).complete(for: keys) }
 
-  /// The log that reaches back furthest for these keys. It may have gaps before that.
+  /// The log that reaches back furthest for these keys. Its older part may have gaps.
   func longestLog(for keys: KeySelection) -> ChangeLog<Change> {
     let covering = logs.filter { keys.bytes.starts(with: $0.keys.bytes) }
     return covering.min { $0.oldestIndex(of: keys) < $1.oldestIndex(of: keys) } ?? logs[0]
@@ -120,7 +122,7 @@ package struct History<Change: LoggedChange>: Sendable {
     return index > bookmark
   }
 
-  /// Drops the oldest changes until each log has at most its limit, in bytes.
+  /// Drops the oldest changes until each log fits its limit, in bytes.
   ///
   /// - Returns: whether the bookmark has moved.
   fileprivate mutating func shrink(to limits: [Int], newest index: UInt64) -> Bool {
@@ -163,7 +165,7 @@ package struct History<Change: LoggedChange>: Sendable {
 extension Tables {
   /// Records changes from now on.
   ///
-  /// - Parameter rules: the first one is for all keys.
+  /// - Parameter rules: the retention rules; the first rule applies to all keys.
   mutating func keepHistory<Change: LoggedChange>(of type: Change.Type, _ rules: [RetentionRule]) {
     changeEachNamespace { $0[Change.history].follow(rules) }
     prepareNewNamespaces(for: type) { tables, index in
@@ -181,7 +183,8 @@ extension StateTransaction {
     if tables[Change.history].record(key, at: index, change) { notifyWatchers(of: Change.bookmarkWatch) }
   }
 
-  /// Drops the changes that are older than their rule allows, and the oldest of each log beyond its entry in `sizeLimits`.
+  /// Drops the changes that are older than their rule allows, and the oldest changes of each log that exceeds its entry
+  /// in `sizeLimits`.
   mutating func expireHistory<Change: LoggedChange>(of type: Change.Type, now: Timestamp, sizeLimits: [Int] = []) {
     let state = snapshot()
     let newest = state.tables[Change.history].newestIndex(in: state)

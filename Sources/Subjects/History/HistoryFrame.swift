@@ -16,13 +16,14 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
   var log = 0
   var scope = Scope.default
   var prefix = ""
-  /// After all gaps, since release 0.4.0 knows none.
+  /// The index after which the log is complete. It lies after all gaps, since release 0.4.0 does not know about gaps.
   var oldestIndex: UInt64 = 0
-  /// Where the log begins for the keys outside `gaps`. Both are only in the first frame of a log that has gaps.
+  /// The index at which the log begins for the keys outside `gaps`. This field and `gaps` are set only in the first
+  /// frame of a log that has gaps.
   var beginning: UInt64 = 0
   var gaps: [HistoryGap] = []
   var changes: [Row<Change>] = []
-  /// Of its namespace.
+  /// Whether this is the last frame of its namespace.
   var isLast = false
 
   package init() {}
@@ -79,7 +80,7 @@ package struct HistoryFrame<Change: LoggedChange>: Record {
     return withUnsafeBytes(of: header.bigEndian, Array.init) + body
   }
 
-  /// The changes of each namespace up to an index; none if the file ends before it.
+  /// Reads the changes of each namespace up to an index. Returns no changes if the file ends before that index.
   static func read(_ file: any DiskFile, upTo index: UInt64) throws -> [Scope: [ChangeLog<Change>]] {
     let size = try file.size()
     var offset: UInt64 = 0

@@ -8,10 +8,10 @@ import ProconsulSystem
 import ProconsulTelemetry
 import Synchronization
 
-/// Looks after one of this server's histories: carries it across snapshots and restarts, and drops what is too old.
+/// Maintains one of this server's histories: preserves it across snapshots and restarts, and drops expired changes.
 ///
-/// The file (wire/snapshot.md, "The history of keys") is written with each snapshot. The log after that snapshot yields the later
-/// changes again.
+/// The file (wire/snapshot.md, "The history of keys") is written with each snapshot. Replaying the Raft log after that
+/// snapshot recreates the later changes.
 final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   private static var period: TimeAmount { .seconds(5) }
 
@@ -22,9 +22,9 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   private let sizeMetric: String
   /// The last applied entry of any kind. It is set after the state, so the state is never behind it.
   private let appliedIndex = Atomic<UInt64>(0)
-  /// The log index up to which values that were purged, or deleted with their namespace, have left the file.
+  /// The log index up to which purged values, and values deleted with their namespace, have been removed from the file.
   private let seenErasure = Atomic<UInt64>(0)
-  /// Nil until the file has been read or found useless.
+  /// What the file holds; nil until the file has been read or found unusable.
   private let stored = Mutex<StoredChanges?>(nil)
   private let timer = Mutex<RepeatedTask?>(nil)
 
@@ -91,10 +91,10 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
     }
   }
 
-  /// Adds as much of the snapshot's history as the file has.
+  /// Restores as much of the snapshot's history as the file contains.
   func restore(into tables: inout Tables, snapshotIndex index: UInt64) {
     let logs = file?.read { try HistoryFrame<Change>.read($0, upTo: index) } ?? [:]
-    // After an operator's restore, the file has the values of a past that is gone.
+    // After an operator's restore, the file holds values from a history that no longer applies.
     if logs.isEmpty { file?.remove() }
     tables.changeEachNamespace { $0[Change.history] = History(logs[$0.scope] ?? [], snapshotIndex: index) }
     tables.keepHistory(of: Change.self, store.current.tables[Change.history].rules)
@@ -108,13 +108,13 @@ final class HistoryKeeper<Change: LoggedChange>: ServerTask {
   }
 }
 
-/// What the file holds, so that values do not stay there beyond their retention when no snapshot is taken.
+/// Tracks what the file holds, so that values do not stay there beyond their retention when no snapshot is taken.
 private struct StoredChanges {
-  /// From before this process.
+  /// Stands for a file that an earlier process wrote.
   static let unknown = StoredChanges()
   private static let delayMax = GoDuration.minutes(5)
 
-  /// Of each log.
+  /// The oldest index of each log.
   private var oldestIndexes: [UInt64] = []
   private var isEmpty = false
   private var time: Timestamp?
@@ -127,7 +127,7 @@ private struct StoredChanges {
     self.time = time
   }
 
-  /// A busy cluster drops changes all the time, so rewrites are spaced.
+  /// A busy cluster drops changes all the time, so rewrites are spaced out.
   func isDueForRewrite(_ history: NamespaceHistories<some LoggedChange>, now: Timestamp) -> Bool {
     guard !isEmpty, oldestIndexes != history.oldestIndexes else { return false }
     let delay = history.rules.map(\.duration).filter { $0 > .zero }.reduce(Self.delayMax, min)

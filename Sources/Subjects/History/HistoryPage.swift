@@ -9,7 +9,7 @@ package protocol HistoryPage: Record {
   /// The index up to which the changes are complete, or at which the contents were read.
   var index: UInt64 { get set }
   var oldestIndex: UInt64 { get set }
-  /// "" if the server knows of none.
+  /// The identity of the history; "" if the server knows of none.
   var historyID: String { get set }
   var hasMore: Bool { get set }
   /// Whether ACLs removed something.

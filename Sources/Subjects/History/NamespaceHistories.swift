@@ -1,7 +1,7 @@
 import Model
 import ProconsulStore
 
-/// The histories of all namespaces in one version of the state, the default's first.
+/// The histories of all namespaces in one version of the state, starting with the default namespace.
 struct NamespaceHistories<Change: LoggedChange> {
   let all: [(scope: Scope, history: History<Change>)]
 
@@ -11,8 +11,8 @@ struct NamespaceHistories<Change: LoggedChange> {
   var oldestIndexes: [UInt64] { all.flatMap { $0.history.logs.flatMap { [$0.oldestIndex] + $0.gaps.map(\.through) } } }
   var rules: [RetentionRule] { all[0].history.rules }
 
-  /// For each rule, the bytes that one namespace other than the default may keep. Together they get as much as the default: small
-  /// ones keep everything, and the large ones share the rest equally.
+  /// For each rule, the number of bytes that one non-default namespace may keep. Together these namespaces get as much
+  /// as the default namespace: small ones keep everything, and large ones share the rest equally.
   var fairSizeLimits: [Int] { rules.indices.map(fairSizeLimit) }
 
   private func fairSizeLimit(ofLog position: Int) -> Int {

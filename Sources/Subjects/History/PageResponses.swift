@@ -6,9 +6,10 @@ import ProconsulRoutes
 extension Exchange {
   private static let oldestIndexHeader = "X-Consul-Oldest-Index"
 
-  /// Reads a page, and answers its refusal or passes it on with the headers of its position.
+  /// Reads a page. Responds with the refusal if there is one; otherwise passes the page on with the headers for its
+  /// position.
   ///
-  /// - Parameter historyID: the history that the page has to be from; "" for any.
+  /// - Parameter historyID: the history that the page must come from; "" for any.
   func readPage<Query: ReadQuery, Page>(
     _ query: Query, of historyID: String, _ options: QueryOptions,
     _ send: @escaping @Sendable (ResponseHead, Page) -> Void

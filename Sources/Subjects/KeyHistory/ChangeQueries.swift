@@ -24,7 +24,7 @@ package struct KVListChanges: KeyPageQuery {
 
   package var claimedIndex: UInt64? { cursor.after }
 
-  /// A reader that may see no key below the prefix is refused, since it would wait for ever.
+  /// A reader that is not allowed to see any key below the prefix is denied, since it would wait forever.
   package func permission(_ reader: Reader) -> Permission? {
     if let listing = keys.permission(listsByPolicy: reader.listsKeysByPolicy) { return listing }
     return reader.allowsReadingKeys(under: prefix) == false ? .keyRead(prefix) : nil
@@ -86,7 +86,7 @@ package struct KVListVersions: KeyPageQuery {
     var page = KeyPage(of: log, in: state)
     page.index = max(index, state.restoredAt)
     var room = PageRoom(count: count)
-    // A folder also lists what is kept of its quiet keys from before `oldestIndex`.
+    // For a prefix, also list the changes from before `oldestIndex` that are still kept for its rarely written keys.
     let listed = isPrefix ? state.tables.keyHistory.longestLog(for: keys) : log
     listed.forEachChange(of: keys, before: before) { row in
       let change = row.value.change

@@ -58,7 +58,7 @@ private enum KeyHistoryRoutes {
     var query = KVListChanges()
     query.prefix = request.suffix
     query.cursor = try request.feedCursor()
-    // The server compares the history, since it knows whether it is behind the reader.
+    // The server checks the history ID, since only it knows whether it is behind the reader.
     exchange.readPage(query, of: "", request.readOptions(exchange)) { head, page in
       exchange.list(head, page.changes) { $1.encodeAnswer(&$0) }
     }

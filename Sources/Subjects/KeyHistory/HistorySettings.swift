@@ -1,7 +1,7 @@
 import Model
 import ProconsulSubjectAPI
 
-/// The block `kv_history`.
+/// The configuration block `kv_history`.
 struct HistorySettings: Sendable {
   /// The first one is for all keys.
   var rules = [RetentionRule()]

@@ -23,9 +23,9 @@ package struct KVPurge: Record, RPCWriteRequest, NamespacedWrite {
 
   private var keys: KeySelection { KeySelection(key, isPrefix: isPrefix) }
 
-  /// Other servers may keep more than the leader, so it is logged even if nothing matches here.
+  /// Other servers may keep more history than the leader, so the purge is logged even if nothing matches here.
   ///
-  /// - Returns: whether there is such a key, or a change of one.
+  /// - Returns: whether a matching key, or a change of a matching key, exists.
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Bool> {
     let tables = context.state.tables
     let exists = isPrefix ? tables.kv.rows.newest(prefix: keys.bytes) > 0 : tables.kv[keys.bytes] != nil
@@ -42,7 +42,7 @@ package struct KVPurge: Record, RPCWriteRequest, NamespacedWrite {
   package func response(_ reply: Bool) -> Response { Response(isUnmatched: !reply) }
   package func reply(_ response: Response) -> Bool { !response.isUnmatched }
 
-  /// Release 0.3 sends it empty.
+  /// Release 0.3 sends an empty response.
   package struct Response: Record {
     fileprivate var isUnmatched = false
 

@@ -5,7 +5,8 @@ package import ProconsulBaseSubjects
 package import ProconsulKernel
 import ProconsulStore
 
-/// Gives a key, or all keys below a prefix, the values and flags that they had at an index. The leader logs a transaction.
+/// Rolls a key, or all keys below a prefix, back to the values and flags that they had at an index. The leader logs a
+/// transaction.
 package struct KVRollback: DescribedWrite, NamespacedWrite {
   package static let method = "KVS.Rollback"
   package static let keysMax = 100_000
@@ -18,7 +19,7 @@ package struct KVRollback: DescribedWrite, NamespacedWrite {
   /// Refuses the rollback if one of the keys has changed after this index; 0 if one exists.
   package var unchangedSince: UInt64?
   package var isDryRun = false
-  /// Whether the keys of a folder whose value at the index was purged stay as they are, instead of refusing the rollback.
+  /// Whether to skip the keys under a prefix whose value at the index was purged, instead of rejecting the rollback.
   package var skipsPurged = false
 
   package init() {}
@@ -78,7 +79,8 @@ package struct KVRollback: DescribedWrite, NamespacedWrite {
 package struct RollbackOutcome: Record {
   package var restored: [String] = []
   package var deleted: [String] = []
-  /// Keys of a folder that differ, but belong to a session or have a TTL, now or at the index; or whose value was purged.
+  /// The keys under a prefix that differ but were not rolled back: those that have a session or a TTL, now or at the
+  /// index, and those whose value was purged.
   package var skipped: [String] = []
   package var refusal: HistoryRefusal?
 
@@ -113,7 +115,7 @@ private struct RollbackPlan {
     var newest = keys.isPrefix ? rows.newest(prefix: keys.bytes) : rows.value(keys.bytes)?.value.modifyIndex ?? 0
     if index > 0 {
       let log = state.tables.keyHistory.log(for: keys)
-      // Only the history tells of deletions.
+      // Only the history records deletions.
       if index < log.oldestIndex, keys.isPrefix || newest == 0, newest <= index { throw .tooOld(index, log) }
       log.forEachChange(of: keys, after: index) {
         newest = max(newest, $0.value.change.index)

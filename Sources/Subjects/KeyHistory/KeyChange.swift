@@ -10,13 +10,13 @@ package struct KeyChange: Record {
   package var entry: Row<KVEntry>?
   /// Whether the value of `entry` was removed.
   package var isPurged = false
-  /// When that happened, and by which token. Unset for a version that is older than the history.
+  /// When the value was purged, and by which token. Unset for a version that is older than the history.
   package var purgeTime = Timestamp()
   package var purgerID = ""
   /// Unset for a version that is older than the history.
   package var time = Timestamp()
   package var accessorID = ""
-  /// A `ChangeCause`; "" for an ordinary write.
+  /// The raw value of a `ChangeCause`; "" for an ordinary write.
   package var cause = ""
 
   package init() {}

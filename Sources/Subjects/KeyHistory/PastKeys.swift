@@ -44,8 +44,8 @@ struct PastKeys {
 }
 
 extension StateSnapshot {
-  /// Whether the value of one key is certain at an index that the history no longer reaches. It is if the oldest known version
-  /// was written at that index or before it, unless a restore has brought that version back.
+  /// Whether a key's value is known at an index that is older than the history. It is known if the oldest known version
+  /// was written at or before that index, unless a restore reintroduced that version.
   fileprivate func knowsVersion(of key: KeySelection, at index: UInt64, _ log: ChangeLog<KeptChange>) -> Bool {
     guard let writtenAt = version(of: key, at: index, log)?.index else { return false }
     return writtenAt == index || (writtenAt < index && hasNoRestore(since: index))

@@ -59,7 +59,8 @@ package struct CatalogCheckup {
   private var alive: [Member] { members.filter(\.isAlive) }
 
   /// Nodes whose agent has failed according to both the leader and gossip. External nodes have no agent, and so no
-  /// `serfHealth`. During central maintenance an agent is expected to be away, and removing its node would end the maintenance.
+  /// `serfHealth`. During central maintenance an agent is expected to be offline, and removing its node would end the
+  /// maintenance.
   package var abandoned: [Entry] {
     let names = Set(alive.map { $0.name.folded })
     return nodes.filter { node in
@@ -132,6 +133,6 @@ package struct CatalogCheckup {
 }
 
 extension NodeService {
-  /// Its name or its id, after its namespace unless that is the default.
+  /// A service's name or ID, prefixed with its namespace unless that is the default.
   fileprivate func label(_ name: String) -> String { ServiceName(name, in: scope).label(from: scope.defaultNamespace) }
 }

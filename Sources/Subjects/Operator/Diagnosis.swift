@@ -67,7 +67,7 @@ package struct ServerStats: Record {
   /// The Raft operation that is stalled (`RaftStall.Work`), and for how many seconds; "" if none is.
   package var stalledWork = ""
   package var stalledFor = 0.0
-  /// The tables in which it differs from the majority of the servers.
+  /// The tables in which this server differs from the majority of the servers.
   package var differingTables: [String] = []
   /// On the leader, the tables in which the servers differ without a majority.
   package var disputedTables: [String] = []
@@ -88,11 +88,11 @@ package struct ServerStats: Record {
   /// Unset if there is no such certificate.
   package var certificateExpiry = Timestamp()
   package var agentAuthorityExpiry = Timestamp()
-  /// Why servers with the same files refuse its certificate; "" if they do not.
+  /// Why servers with the same TLS files would reject this agent's certificate; "" if they accept it.
   package var certificateRefusal = ""
-  /// On the leader, the nodes whose agents may not register something.
+  /// On the leader, the nodes whose agents were denied a registration.
   package var blockedNodes: [String] = []
-  /// Nil while the datacenter has only the default namespace.
+  /// The status of namespaces and partitions; nil while the datacenter has only the default namespace.
   package var tenancy: TenancyStatus?
   package var rootExpiry = Timestamp()
   /// Unset until the renewal of the intermediate is overdue.
@@ -101,7 +101,7 @@ package struct ServerStats: Record {
   package var slowRequests = 0
   package var droppedAuditEvents = 0
   package var droppedLogLines = 0
-  /// Of the last ten seconds.
+  /// The busiest callers of the last ten seconds.
   package var busiest: [BusyCaller] = []
   package var throttles: [Throttle] = []
   /// What the agent's background work reports about itself, such as a failing backup.

@@ -61,7 +61,7 @@ package struct RaftStats: Record {
   package var lastContact = ""
   package var lastTerm: UInt64 = 0
   package var lastIndex: UInt64 = 0
-  /// See `ClusterIdentity`, like the next.
+  /// For this field and the next, see `ClusterIdentity`.
   package var clusterID = ""
   package var isClusterAccepted = false
 

@@ -3,19 +3,19 @@ import ProconsulBaseSubjects
 package import ProconsulKernel
 package import ProconsulStore
 
-/// What a server tells `consul operator diagnose` about namespaces and partitions.
+/// What a server reports to `consul operator diagnose` about namespaces and partitions.
 package struct TenancyStatus: Record {
-  /// Such as "namespace shop (2 of 2 keys)".
+  /// The quotas that are used up, such as "namespace shop (2 of 2 keys)".
   package var reachedLimits: [String] = []
   /// The namespaces that this secondary datacenter has, and the primary does not.
   package var orphans: [String] = []
-  /// Besides the default, like the next.
+  /// The number of partitions. This field and the next exclude the default partition.
   package var partitionCount = 0
   package var partitionsWithPeerings: [String] = []
 
   package init() {}
 
-  /// - Parameter throttled: the tenants that have recently written too fast.
+  /// - Parameter throttled: the tenants that have recently exceeded their write rate.
   package init?(_ tables: Tables, throttled: [Tenant]) {
     guard tables.hasNamespaces else { return nil }
     let namespaces = tables.namespaceRecords.rows.values.map(\.value)
@@ -26,7 +26,7 @@ package struct TenancyStatus: Record {
       let usage = tables.usage(of: tenant)
       for (name, count) in NamespaceUsage.counts {
         let limit = budget.limits[keyPath: count]
-        // The bytes of keys hardly ever add up to their limit exactly.
+        // Allow a margin of 10%, because the sizes of keys rarely add up to exactly the limit.
         let margin = count == \.bytes ? limit / 10 : 0
         guard limit > 0, usage[keyPath: count] >= limit - margin else { continue }
         reachedLimits.append("\(tenant.title) (\(usage[keyPath: count]) of \(limit) \(name))")

@@ -11,24 +11,25 @@ import ProconsulSubjectAPI
 package struct NamespaceCommand: Record, RecordCommand {
   enum Operation: String, FieldChoice {
     case set
-    /// Marks the namespace, and begins to empty it.
+    /// Marks the namespace for deletion, and starts emptying it.
     case delete
-    /// Goes on emptying a marked namespace.
+    /// Continues emptying a namespace that is marked for deletion.
     case vacate
     /// In a secondary datacenter: like `set`, but also replaces the id, and always counts as a change.
     case adopt
   }
 
   package static let commandType = CommandType(60, feature: .namespaces)
-  /// Instances, sessions and tokens that one command removes, which takes some milliseconds. Keys cost nothing.
+  /// The maximum number of instances, sessions and tokens that one command removes, which takes a few milliseconds.
+  /// Keys do not count.
   static let removalsAtOnce = 128
 
   var operation = Operation.set
-  /// For a deletion, its name, its id and the time.
+  /// The namespace's record. A deletion sets only the name, the ID and the time.
   package var namespace = Namespace()
-  /// Stored in the namespace if it is new.
+  /// A policy to store in the namespace if the namespace is new.
   var policy: ACLPolicy?
-  /// Whether `DeletedNamespaces` will list a deletion. Unset while a server does not know that.
+  /// Whether `DeletedNamespaces` will list this deletion. Unset as long as any server does not support that list.
   var isRemembered = false
 
   package init() {}
@@ -93,7 +94,7 @@ package struct NamespaceCommand: Record, RecordCommand {
     [.partitions, .furtherLimits, .namespacesOfPeers, .rememberedDeletions]
   }
 
-  /// Operators end an overload by giving a namespace a budget.
+  /// Operators end an overload by giving a namespace a quota.
   package var isEssential: Bool { true }
 
   package func log(_ result: CommandResult, index: UInt64, to logger: Logger) {
@@ -111,7 +112,8 @@ package struct NamespaceCommand: Record, RecordCommand {
 }
 
 extension StateTransaction {
-  /// Removes some of what a namespace has outside its own tables, and the namespace once that is all.
+  /// Removes a batch of the objects that a namespace has outside its own tables. When none remain, removes the
+  /// namespace.
   mutating func vacate(_ scope: Scope, limit: inout Int) {
     within(scope) { transaction in
       for subject in Subjects.all where limit > 0 { subject.vacate(&transaction, limit: &limit) }

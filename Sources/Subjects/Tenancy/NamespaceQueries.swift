@@ -4,7 +4,7 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// One namespace with its usage. To a token without any permission in it, it does not exist.
+/// Reads one namespace with its usage. For a token without any permission in it, the namespace appears not to exist.
 struct NamespaceRead: DescribedQuery, IndexedQuery {
   static let method = "Namespace.Read"
 
@@ -38,13 +38,13 @@ struct NamespaceRead: DescribedQuery, IndexedQuery {
   static let schema = describe("NamespaceResponse", "Record")
 }
 
-/// The namespaces in which the token has any permission, by name.
+/// The namespaces in which the token has any permission, ordered by name.
 struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
   typealias Reply = [Namespace]
   static let method = "Namespace.List"
   static var isReplicated: Bool { true }
 
-  /// Fails rather than leaving any out. A secondary datacenter would take those for lost.
+  /// Whether to fail rather than omit namespaces. A secondary datacenter would treat omitted namespaces as lost.
   var isComplete = false
   var parent = Scope.default
 

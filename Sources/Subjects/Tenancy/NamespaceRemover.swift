@@ -3,7 +3,8 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 
-/// Empties the namespaces and partitions that are marked for deletion, one command after another, so that other writes get in between.
+/// Empties the namespaces and partitions that are marked for deletion, one command at a time, so that other writes can
+/// run in between.
 final class NamespaceRemover: LeaderTask {
   private let duty: PersistentDuty
   private let current: @Sendable () -> StateSnapshot

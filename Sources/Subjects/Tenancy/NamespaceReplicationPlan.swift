@@ -1,12 +1,13 @@
 import Model
 
-/// The commands that make a secondary datacenter's namespaces those of the primary.
+/// The commands that make a secondary datacenter's namespaces match the primary's.
 ///
-/// Keys, sessions and instances exist only here, so a namespace is deleted only if the primary says that it was. One that is
-/// merely absent there, or that an operator has restored here, stays as an orphan until the primary has its name again.
+/// Keys, sessions and instances exist only in this datacenter, so a namespace is deleted only if the primary reports
+/// its deletion. A namespace that is merely absent there, or that an operator has restored here, stays as an orphan
+/// until the primary has a namespace of that name again.
 struct NamespaceReplicationPlan {
   private(set) var commands: [NamespaceCommand] = []
-  /// False while a namespace that was created again has to wait until the old one is gone.
+  /// False while a recreated namespace has to wait for the removal of the old namespace.
   private(set) var isComplete = true
 
   /// - Parameters:
@@ -32,14 +33,14 @@ struct NamespaceReplicationPlan {
         commands.append(NamespaceCommand(.adopt, old.settings))
       }
     }
-    // The default namespace has a record only once it was edited.
+    // The default namespace has a record only after it has been edited.
     let missing = wanted.values.filter { $0.createIndex > 0 }.sorted { bytewiseLess($0.name, $1.name) }
     commands += missing.map { NamespaceCommand(.set, $0.settings) }
   }
 }
 
 extension Namespace {
-  /// What is the same in all datacenters.
+  /// The fields that are the same in all datacenters.
   fileprivate var settings: Namespace {
     var settings = self
     settings.usage = nil

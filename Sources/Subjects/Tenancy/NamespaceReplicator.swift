@@ -3,8 +3,8 @@ import Model
 import ProconsulKernel
 import ProconsulStore
 
-/// Takes over the namespaces of the primary datacenter while this server leads a secondary one. The tasks of each namespace
-/// replicate its policies, roles, tokens and config entries.
+/// Replicates the namespaces of the primary datacenter while this server leads a secondary datacenter. The tasks of
+/// each namespace replicate its policies, roles, tokens and config entries.
 final class NamespaceReplicator: LeaderTask {
   private let secondary: SecondaryDatacenter
   private let leader: LeaderContext
@@ -54,7 +54,7 @@ final class NamespaceReplicator: LeaderTask {
     return plan.isComplete ? answer.index : 0
   }
 
-  /// A primary of release 0.4.0 cannot tell, so nothing counts as deleted.
+  /// A primary that runs release 0.4.0 cannot report deletions, so nothing counts as deleted.
   private func deleted(among ids: Set<String>, token: Secret) async throws(ServerError) -> Set<String> {
     if ids.isEmpty { return [] }
     var options = QueryOptions(in: .default)

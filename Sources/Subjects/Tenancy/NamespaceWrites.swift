@@ -4,12 +4,13 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// Creates a namespace or replaces its record, and returns that.
+/// Creates a namespace or replaces its record, and returns the stored record.
 struct NamespaceWrite: DescribedWrite {
   static let method = "Namespace.Write"
   /// A rule for the namespace can stand in for `operator:write`.
   static var authorizesItself: Bool { true }
-  /// A request across all namespaces visits each, and each has its own tasks on the leader.
+  /// The maximum number of namespaces. A request across all namespaces visits each one, and each has its own tasks on
+  /// the leader.
   static let countMax = 10_000
 
   var namespace = Namespace()
@@ -35,7 +36,7 @@ struct NamespaceWrite: DescribedWrite {
       namespace.defaults, replacing: old?.defaults ?? Namespace.Defaults())
     new.budget = (namespace.budget ?? old?.budget).flatMap { $0.isEmptyValue ? nil : $0 }
     if new.budget != old?.budget { try context.requireControl(ofPartition: scope) }
-    // A secondary datacenter that cannot read one record stops replicating all.
+    // A secondary datacenter that cannot read one record stops replicating all namespaces.
     try context.requireAllAgents(toSupport: new.budget == old?.budget ? [] : new.features)
     var command = NamespaceCommand(.set, new)
     if !scope.isDefaultNamespace, context.components[AccessControlSettings.self] != nil {
@@ -50,7 +51,7 @@ struct NamespaceWrite: DescribedWrite {
   static let arguments = describe("NamespaceWriteRequest") { $0.field("Record", \.write.namespace) }
 }
 
-/// Deletes a namespace with all that it holds. One that does not exist is no error.
+/// Deletes a namespace and everything in it. Deleting a namespace that does not exist is not an error.
 struct NamespaceDelete: DescribedWrite {
   static let method = "Namespace.Delete"
   static var authorizesItself: Bool { true }
@@ -83,7 +84,8 @@ struct NamespaceDelete: DescribedWrite {
 }
 
 extension WriteContext {
-  /// Requires `operator:write`. In another partition than the default, whoever can make any token there has it, too.
+  /// Requires `operator:write`. In a non-default partition, `acl:write` in the partition's default namespace is enough,
+  /// since it can create any token there.
   fileprivate func requireControl(ofPartition scope: Scope) throws(ServerError) {
     if !scope.isDefaultPartition, try reader()?.in(scope.defaultNamespace).allows(.aclWrite) == true { return }
     try require(.operatorWrite)

@@ -10,13 +10,13 @@ package struct PartitionCommand: Record, RecordCommand {
   package static let commandType = CommandType(58, feature: .partitions)
 
   var operation = NamespaceCommand.Operation.set
-  /// For a deletion, its name, its id and the time.
+  /// The partition's record. A deletion sets only the name, the ID and the time.
   package var partition = Partition()
-  /// Stored in the partition if it is new.
+  /// A policy to store in the partition if the partition is new.
   var policy: ACLPolicy?
-  /// Whether `DeletedNamespaces` will list a deletion. Unset while a server does not know that.
+  /// Whether `DeletedNamespaces` will list this deletion. Unset as long as any server does not support that list.
   var isRemembered = false
-  /// If set, the command changes nothing but the keys. `partition` has its name and the next key.
+  /// If set, the command changes only the gossip keys, and `partition` carries the partition's name and the next key.
   var keyStep: KeyRotationStep?
 
   package init() {}
@@ -75,7 +75,7 @@ package struct PartitionCommand: Record, RecordCommand {
 
   package static var contentFeatures: [LogFeature] { [.partitionKeyRotation] }
 
-  /// Operators end an overload by giving a partition a budget.
+  /// Operators end an overload by giving a partition a quota.
   package var isEssential: Bool { true }
 
   package func log(_ result: CommandResult, index: UInt64, to logger: Logger) {
@@ -101,7 +101,8 @@ extension StateTransaction {
     bumpIndex(IndexName.partitions, to: partition.modifyIndex)
   }
 
-  /// Removes some of the namespaces of a partition, and the partition after the last. That is the default one, with the nodes.
+  /// Removes some of a partition's namespaces, and the partition itself after the last namespace. The default
+  /// namespace, which holds the nodes, is removed last.
   fileprivate mutating func vacate(_ partition: Partition) {
     var limit = NamespaceCommand.removalsAtOnce
     for scope in tables.in(partition.scope).scopes.reversed() where limit > 0 {

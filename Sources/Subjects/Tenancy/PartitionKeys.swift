@@ -6,12 +6,13 @@ package import ProconsulKernel
 import ProconsulRoutes
 package import ProconsulStore
 
-/// The key of a partition's gossip, for an agent that may register its node there; empty if it has no gossip.
+/// Reads a partition's gossip key, for an agent that is allowed to register its node there; empty if the partition has
+/// no gossip.
 package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuery {
   package static let method = "Partition.GossipKey"
 
   private var node = ""
-  /// Whether the answer is `gossipKeys`. Agents of release 0.4.0 take only one.
+  /// Whether the response is the whole list `gossipKeys`. Agents of release 0.4.0 accept only one key.
   private var wantsAll = false
 
   package init() {}
@@ -44,11 +45,11 @@ package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuer
 
 /// The steps of a rotation, in their order. Agents that are one step apart still understand each other.
 package enum KeyRotationStep: String, FieldChoice {
-  /// Agents accept a new key, too.
+  /// Agents also accept a new key.
   case install
-  /// They encrypt with it.
+  /// Agents encrypt with the new key.
   case use
-  /// They refuse the old one.
+  /// Agents reject the old key.
   case retire
 }
 
@@ -57,7 +58,7 @@ extension LogFeature {
 }
 
 extension Partition {
-  /// The keys that its agents accept, separated by commas. They encrypt with the first.
+  /// The keys that the partition's agents accept, separated by commas. Agents encrypt with the first key.
   package var gossipKeys: Secret {
     Secret([gossipKey, nextGossipKey, formerGossipKey].filter { !$0.isEmpty }.map(\.revealed).joined(separator: ","))
   }
@@ -68,7 +69,7 @@ extension Partition {
     formerGossipKey = other.formerGossipKey
   }
 
-  /// A step can be repeated.
+  /// Applies one step of a rotation. It is safe to repeat a step.
   mutating func rotateKey(_ step: KeyRotationStep, to new: Secret) {
     switch step {
     case .install: if nextGossipKey.isEmpty { nextGossipKey = new }

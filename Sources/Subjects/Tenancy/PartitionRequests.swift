@@ -4,7 +4,7 @@ import ProconsulKernel
 package import Model
 import ProconsulStore
 
-/// One partition with its usage. To a token without any permission in it, it does not exist.
+/// Reads one partition with its usage. For a token without any permission in it, the partition appears not to exist.
 struct PartitionRead: DescribedQuery, IndexedQuery {
   static let method = "Partition.Read"
 
@@ -32,7 +32,7 @@ struct PartitionRead: DescribedQuery, IndexedQuery {
   static let schema = describe("PartitionResponse", "Record")
 }
 
-/// The partitions in which the token has any permission, by name.
+/// The partitions in which the token has any permission, ordered by name.
 struct PartitionList: PlainQuery, IndexedQuery {
   static let method = "Partition.List"
 
@@ -56,11 +56,12 @@ struct PartitionList: PlainQuery, IndexedQuery {
   static let schema = describe("PartitionListResponse", "Records", .neverNil)
 }
 
-/// Creates a partition or replaces its record, and returns that.
+/// Creates a partition or replaces its record, and returns the stored record.
 struct PartitionWrite: DescribedWrite {
   static let method = "Partition.Write"
   static let countMax = 1000
-  /// Every server is a member of each pool, and runs all of them on the thread of its LAN pool.
+  /// The maximum number of partitions with a gossip pool. Every server is a member of each pool, and runs all pools on
+  /// the thread of its LAN pool.
   static let poolsMax = 250
 
   var partition = Partition()
@@ -105,7 +106,7 @@ struct PartitionWrite: DescribedWrite {
   static let arguments = describe("PartitionWriteRequest") { $0.field("Record", \.write.partition) }
 }
 
-/// Deletes a partition with all that it holds. One that does not exist is no error.
+/// Deletes a partition and everything in it. Deleting a partition that does not exist is not an error.
 struct PartitionDelete: DescribedWrite {
   static let method = "Partition.Delete"
 
@@ -137,7 +138,7 @@ extension Partition {
       ?? (scope.isDefault && disableGossip ? "the servers gossip in the default partition: remove DisableGossip" : nil)
   }
 
-  /// Whether the servers keep a gossip pool for it, beside that of the default partition.
+  /// Whether the servers run a gossip pool for this partition, in addition to the default partition's pool.
   package var hasGossip: Bool { !gossipKey.isEmpty && !disableGossip && deletedAt == nil }
 }
 

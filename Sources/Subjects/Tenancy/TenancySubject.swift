@@ -7,7 +7,8 @@ import ProconsulRoutes
 import ProconsulStore
 import ProconsulSubjectAPI
 
-/// Namespaces and partitions: their records, their deletion and their replication. What is in them belongs to the other subjects.
+/// Namespaces and partitions: their records, their deletion and their replication. Their contents belong to the other
+/// subjects.
 enum TenancySubject: Subject {
   static let commands: [any LogCommand.Type] = [NamespaceCommand.self, PartitionCommand.self]
   static let queries: [any ReadQuery.Type] = [
@@ -61,7 +62,7 @@ package struct Tenancy: Sendable {
   package init(isEnabled: Bool) { self.isEnabled = isEnabled }
 }
 
-/// Tells operators of the policies whose `namespace` blocks grant nothing.
+/// Warns operators about policies whose `namespace` blocks grant nothing.
 private final class DormantPolicies: LeaderTask {
   let current: @Sendable () -> StateSnapshot
   let logger: Logger

@@ -5,10 +5,10 @@ import ProconsulSubjectAPI
 import ProconsulTelemetry
 import Synchronization
 
-/// Shows what each namespace and partition holds, and its limits, as gauges with its name as a label.
+/// Publishes the usage and limits of each namespace and partition as gauges, labelled with its name.
 final class UsageMetrics: ServerTask {
   private let store: StateStore
-  /// Those that have gauges.
+  /// The tenants that have gauges.
   private let shown = Mutex<Set<Tenant>>([])
 
   init(_ store: StateStore) { self.store = store }
@@ -18,7 +18,7 @@ final class UsageMetrics: ServerTask {
     let tenants = Set(
       tables.allScopes.dropFirst().map(Tenant.namespace)
         + tables.partitions.dropFirst().map { .partition($0.partition) })
-    // One that is gone reads as empty.
+    // A deleted tenant reads as empty.
     for tenant in shown.withLock({ exchange(&$0, with: tenants) }).union(tenants) {
       let (kind, name, budget) =
         switch tenant {

@@ -4,7 +4,7 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 
-/// All throttles.
+/// Lists all throttles.
 struct ThrottleList: PlainQuery, SinglePermissionQuery {
   static let method = "Operator.ThrottleList"
 
@@ -20,7 +20,7 @@ struct ThrottleList: PlainQuery, SinglePermissionQuery {
   func evaluate(_ state: StateSnapshot) -> QueryResult<[Throttle]> { state.throttles }
 }
 
-/// Sets the throttle of a token or an address, or lifts it.
+/// Sets the throttle of a token or an address, or removes it.
 struct ThrottleApply: WriteRequest, RPCWriteRequest {
   static let method = "Operator.ThrottleApply"
   static let schema = Schema<ThrottleApply>("ThrottleRequest") {
@@ -30,7 +30,7 @@ struct ThrottleApply: WriteRequest, RPCWriteRequest {
     $0.field("Token", \.token)
   }
 
-  /// A server of Consul would store a throttle, and not enforce it.
+  /// A Consul server would store a throttle, but not enforce it.
   private static let enforcement = LogFeature(name: "a throttle", consul: nil, own: ReleaseNumber(0, 4))
 
   typealias Response = Bool

@@ -8,8 +8,8 @@ import ProconsulSubjectAPI
 import ProconsulTelemetry
 import Synchronization
 
-/// The rates to which operators have slowed tokens and addresses. They are entries of the system metadata, which every server
-/// can store, so that a throttle never keeps one from joining or from being downgraded.
+/// The request rates to which operators have limited tokens and addresses. Throttles are system metadata entries, which
+/// every server can store, so a throttle never prevents a server from joining or from being downgraded.
 enum ThrottleSubject: Subject {
   static let queries: [any ReadQuery.Type] = [ThrottleList.self]
   static let writes: [any WriteRequest.Type] = [ThrottleApply.self]
@@ -21,7 +21,7 @@ enum ThrottleSubject: Subject {
 extension Throttle {
   static let keyPrefix = "proconsul-throttle/"
 
-  /// Nil if this release cannot enforce it.
+  /// Returns nil if this release cannot enforce the stored throttle.
   fileprivate init?(stored entry: SystemMetadataEntry) {
     try? self.init(from: Dynamic(json: Array(entry.value.revealed.utf8)), DecodingContext(.api))
     guard target != nil, rate > 0 else { return nil }

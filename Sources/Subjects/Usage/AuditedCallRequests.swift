@@ -8,7 +8,8 @@ import ProconsulStore
 extension AuditedCall: ObservationRecord {
   static let keyPrefix = "audited-call/"
 
-  /// Begins with the key of its destination. Names are hashed, since they may have any character and keys ignore case.
+  /// The observation's key, which begins with the key of the call's destination. Names are hashed, since they may
+  /// contain any character and keys ignore case.
   var key: String { Self.key(of: destination) + Identifier.derived(from: ends.map(\.goQuoted).joined()) }
 
   static func key(of destination: ServiceName) -> String {
@@ -31,7 +32,8 @@ extension StateSnapshot {
   }
 }
 
-/// Tells of calls to the services of one namespace. It needs the permission that their proxies have.
+/// Reports audited calls to the services of one namespace. It needs the permission that the proxies of those services
+/// have.
 struct AuditedCallReport: DescribedWrite, NamespacedWrite {
   static let method = "Intention.AuditReport"
   static var authorizesItself: Bool { true }
@@ -49,7 +51,8 @@ struct AuditedCallReport: DescribedWrite, NamespacedWrite {
     return context.observe { [now = context.now] draft in
       // A proxy may outlive its namespace.
       for var call in calls where draft.state.tables.isWritable(call.destination.scope) {
-        // A proxy's clock may be wrong. Too late a time only keeps the call in view.
+        // A proxy's clock may be wrong, so use the leader's. A time that is too late only keeps the call listed for
+        // longer.
         call.last = now
         call.first = min(call.first, now)
         let stored = draft[AuditedCall.self, call.key]
@@ -73,18 +76,18 @@ struct AuditedCallReport: DescribedWrite, NamespacedWrite {
   typealias Response = Bool
 }
 
-/// The calls that the denials in audit mode would cut.
+/// The calls that the denials in audit mode would block.
 package struct AuditReport: RPCReply, GuardedReply {
   package var auditsDefaultDeny = false
   package var calls: [AuditedCall] = []
-  /// The agent that answers turns them into caveats.
+  /// The agent that serves the HTTP request turns these blind spots into caveats.
   var blindSpots: [AuditBlindSpot] = []
   package var gaps = ReportGaps()
   package var meta = RPCQueryMeta()
 
   package init() {}
 
-  /// Those of several datacenters or namespaces.
+  /// Merges the reports of several datacenters or namespaces.
   package init(joining parts: [AuditReport]) {
     auditsDefaultDeny = parts.first?.auditsDefaultDeny ?? false
     let sums = Dictionary(parts.flatMap(\.calls).map { ($0.ends, $0) }) { one, other in
@@ -162,7 +165,7 @@ struct AuditedCallList: PlainQuery, NamespacedQuery {
   typealias Response = AuditReport
 }
 
-/// Writes the intention with which some audited calls would not be cut. Returns false if they need none.
+/// Writes the intention that allows some audited calls. Returns false if they need no intention.
 struct AuditedCallAllow: DescribedWrite, NamespacedWrite {
   static let method = "Intention.AuditAllow"
 
@@ -184,7 +187,7 @@ struct AuditedCallAllow: DescribedWrite, NamespacedWrite {
       guard var source = try context.state.auditedDenials(of: call).intentionAllowingCalls(jwt: entry?.jwt) else {
         return .immediate(false)
       }
-      // An intention between the same services keeps its description and its ID.
+      // An existing intention between the same services keeps its description and its ID.
       if var old = entry?.sources.first(where: { $0.isSameSource(as: source) }) {
         old.auditsDenial = false
         old.permissions = source.permissions

@@ -10,7 +10,7 @@ extension AuditBlindSpot: ObservationRecord {
   var key: String { AuditedCall.key(of: destination) + cause.rawValue }
 }
 
-/// Tells that a proxy may not report all audited calls. It needs the permission that the proxy has.
+/// Reports that a proxy might miss some audited calls. It needs the permission that the proxy has.
 struct BlindSpotReport: DescribedWrite, NamespacedWrite {
   static let method = "Intention.AuditBlindSpot"
   static var authorizesItself: Bool { true }
@@ -21,7 +21,7 @@ struct BlindSpotReport: DescribedWrite, NamespacedWrite {
     let name = spot.destination.name
     try context.require(.serviceWrite(name))
     guard name.utf8.count <= AuditedCall.textBytesMax else { throw .invalid("the report is too large") }
-    // By the leader's clock.
+    // Timestamped with the leader's clock.
     let stored = AuditBlindSpot(spot.cause, of: ServiceName(name, in: context.state.scope), now: context.now)
     return context.observe { $0[AuditBlindSpot.self, stored.key] = stored }
   }

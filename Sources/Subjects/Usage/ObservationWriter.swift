@@ -11,18 +11,18 @@ import Synchronization
 
 /// A record that is stored as an observation.
 protocol ObservationRecord: Record {
-  /// The beginning of the keys of all such observations.
+  /// The key prefix of all observations of this type.
   static var keyPrefix: String { get }
 }
 
 extension ObservationRecord {
-  /// Nil if this release cannot read it.
+  /// Returns nil if this release cannot read the stored text.
   init?(stored text: String) {
     guard case .success(let bytes) = Base64.decode(text), let value = try? Self(messagePack: bytes) else { return nil }
     self = value
   }
 
-  /// - Parameter key: without `keyPrefix`.
+  /// - Parameter key: the key without `keyPrefix`.
   init?(_ key: String, in state: StateSnapshot) {
     guard let found = state.observation(Self.keyPrefix + key) else { return nil }
     self.init(stored: found.value)
@@ -48,7 +48,7 @@ struct ObservationDraft {
     }
   }
 
-  /// Nil if nothing has changed.
+  /// The command that logs the changes; nil if nothing has changed.
   var command: Command? {
     if changes.isEmpty { return nil }
     var update = ObservationUpdate()
@@ -57,8 +57,8 @@ struct ObservationDraft {
   }
 }
 
-/// Adds reports to the observations. One command is in flight at a time, so that no report overwrites another, and all that arrive
-/// meanwhile share the next one. A report that says nothing new is not logged.
+/// Merges reports into the observations. Only one command is in flight at a time, so that no report overwrites another.
+/// Reports that arrive meanwhile share the next command. A report that contains nothing new is not logged.
 final class ObservationWriter: LeaderTask {
   typealias Change = @Sendable (inout ObservationDraft) -> Void
   typealias Completion = @Sendable (Result<Bool, ServerError>) -> Void
@@ -73,7 +73,7 @@ final class ObservationWriter: LeaderTask {
     var accessorPosition = ""
   }
 
-  /// A command takes no further report once it has this many bytes.
+  /// Once a command has this many bytes, no further report is added to it.
   private static let commandBytes = 128 << 10
   private static let waitingMax = 1024
   private static let sweepInterval = TimeAmount.minutes(1)
@@ -123,7 +123,7 @@ final class ObservationWriter: LeaderTask {
   private func write() {
     var draft = ObservationDraft(store.current)
     var completions: [Completion] = []
-    // Without a change, other work gets the thread after a few reports.
+    // Limit the number of reports, so that other work gets the thread even if the reports change nothing.
     while draft.size < Self.commandBytes, completions.count < 16,
       let next = state.withLock({ $0.waiting.isEmpty ? nil : $0.waiting.removeFirst() })
     {
@@ -142,7 +142,7 @@ final class ObservationWriter: LeaderTask {
     proposals.propose(command) { finish($0.map { _ in true }) }
   }
 
-  /// Looks at the next few observations.
+  /// Checks the next few observations, and removes obsolete ones.
   private func sweep(_ draft: inout ObservationDraft) {
     let found = Array(draft.state.observations(prefix: "", from: state.withLock { $0.position }).prefix(Self.sweptMax))
     state.withLock { $0.position = found.count < Self.sweptMax ? "" : found.last?.key ?? "" }
@@ -160,7 +160,7 @@ final class ObservationWriter: LeaderTask {
     }
   }
 
-  /// Removes the observations of deleted tokens, of past blind spots, and of calls that would no longer be cut.
+  /// Removes the observations of deleted tokens, of past blind spots, and of calls that would no longer be blocked.
   static func sweep(_ found: [StateSnapshot.Observation], from draft: inout ObservationDraft) {
     let current = draft.state
     for (key, value, _) in found {

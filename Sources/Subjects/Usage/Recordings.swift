@@ -5,12 +5,12 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 
-/// What a token has used during its latest recording.
+/// The permissions that a token has used during its latest recording.
 struct RecordedPermissions: ObservationRecord {
   static let keyPrefix = "recording/"
-  /// Some 2,000 uses. The observation is logged again whenever it grows.
+  /// The maximum size in bytes, enough for about 2,000 uses. The observation is logged again whenever it grows.
   static let sizeMax = 192 << 10
-  /// The deepest folders to which keys are reduced when there are too many.
+  /// The maximum depth of the prefixes that replace keys when there are too many keys.
   private static let keyDepthMax = 8
 
   /// See `ACLTokenRecording`.
@@ -19,7 +19,8 @@ struct RecordedPermissions: ObservationRecord {
   /// Whether some uses did not fit.
   var isIncomplete = false
 
-  /// If they are too many, replaces keys by ever shorter folders, and finally nodes by all nodes.
+  /// Adds uses. If there are too many, replaces keys with ever shorter prefixes, and finally individual nodes with all
+  /// nodes.
   mutating func add(_ more: [PermissionUse], within authorizer: @autoclosure () -> PolicyAuthorizer) {
     func fits(_ uses: [PermissionUse]) -> Bool { uses.reduce(0) { $0 + $1.size } <= Self.sizeMax }
     let all = (uses + more).minimal()
@@ -47,7 +48,8 @@ struct RecordedPermissions: ObservationRecord {
   }
 }
 
-/// Tells what a recorded token has used at one agent. Like `TokenUseReport`, it needs only the secret.
+/// Reports the permissions that a recorded token has used at one agent. Like `TokenUseReport`, it needs only the
+/// token's secret.
 struct RecordingReport: DescribedWrite {
   static let method = "ACL.RecordingReport"
   static var authorizesItself: Bool { true }
@@ -88,8 +90,8 @@ struct RecordingReport: DescribedWrite {
   typealias Response = Bool
 }
 
-/// Asks since when the tokens that an agent holds are recorded. The time is unset for the others. It goes the way of the reports,
-/// and needs only the secrets.
+/// Asks when the recording of each token that an agent holds began. The time is unset for tokens that are not being
+/// recorded. The request is routed like the reports, and needs only the secrets.
 struct RecordingCheck: DescribedWrite {
   static let method = "ACL.RecordingCheck"
   static var authorizesItself: Bool { true }
@@ -108,7 +110,7 @@ struct RecordingCheck: DescribedWrite {
   typealias Response = [Timestamp]
 }
 
-/// What one datacenter has recorded of a token.
+/// Reads what one datacenter has recorded for a token.
 struct RecordingRead: DescribedQuery, ACLQuery {
   static let method = "ACL.RecordingRead"
 
@@ -145,7 +147,7 @@ struct RecordingRead: DescribedQuery, ACLQuery {
     return .immediate(found)
   }
 
-  /// The upstreams in this datacenter that a proxy has asked for in vain.
+  /// The upstreams in this datacenter that a proxy has queried without finding an instance.
   private static func emptyUpstreams(among uses: [PermissionUse], in state: StateSnapshot) -> [ServiceName] {
     let read = Dictionary(grouping: uses.compactMap { $0.singleService(at: .read) }, by: \.name)
     var upstreams: Set<ServiceName> = []
@@ -162,7 +164,8 @@ struct RecordingRead: DescribedQuery, ACLQuery {
     }
   }
 
-  /// Whoever reads a locked key may hold the lock with a session that it never renews, or wait for its turn.
+  /// The uses that a lock implies. A client that reads a locked key may hold the lock with a session that it never
+  /// renews, or may be waiting to acquire it.
   private static func usesOfLock(behind use: PermissionUse, in state: StateSnapshot) -> [PermissionUse] {
     guard let (name, scope) = use.singleKey, let key = state.in(scope).kvEntry(name).value?.value, !key.session.isEmpty,
       let session = state.in(scope).session(key.session).value?.value
@@ -177,11 +180,11 @@ struct RecordingRead: DescribedQuery, ACLQuery {
   typealias Response = Found
 }
 
-/// The least policy of a token, with what it is based on.
+/// The least-privilege policy of a token, with the data that it is based on.
 package struct LeastPolicyReport: Record {
   package var accessorID = ""
   package var since = Timestamp()
-  /// Whether the recording goes on.
+  /// Whether the recording is still running.
   package var isRecording = false
   /// Whether the token has used more than a recording can hold, so that the policy lacks some rules.
   package var isIncomplete = false

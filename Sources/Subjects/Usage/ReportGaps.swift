@@ -4,11 +4,11 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulRoutes
 
-/// Where something may have happened that a report lacks.
+/// The places where activity may be missing from a report.
 package struct ReportGaps: Record {
-  /// Some of the agents that run an earlier release, or Consul.
+  /// A sample of the agents that send no reports, because they run an earlier release or Consul.
   package var silentAgents: [String] = []
-  /// Those that did not answer, or refused the token.
+  /// The datacenters that did not respond, or that rejected the token.
   package var missingDatacenters: [String] = []
   /// Other reasons, as sentences for the operator.
   package var caveats: [String] = []
@@ -35,9 +35,10 @@ package struct ReportGaps: Record {
 }
 
 extension Exchange {
-  /// Reads from all datacenters. Only a failure of the one that the request names fails the request.
+  /// Reads from all datacenters. The request fails only if the datacenter that it names fails.
   ///
-  /// - Parameter answer: gets that datacenter's result first, and the names of those that gave none.
+  /// - Parameter answer: receives the results, starting with that datacenter's, and the names of the datacenters that
+  ///   returned none.
   func readEverywhere<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions,
     _ answer: @escaping @Sendable (_ results: [Query.Reply], _ missing: [String]) -> Void

@@ -3,7 +3,8 @@ import ProconsulKernel
 import ProconsulStore
 import Synchronization
 
-/// Knows up to which index the proxies have had time to report on the config entries, which have no time of their own.
+/// Tracks the log index up to which proxies have had time to report on config entries. An index is needed because
+/// config entries have no timestamp.
 final class ReportHorizon: LeaderTask {
   private struct State {
     var index: UInt64 = 0
@@ -25,7 +26,7 @@ final class ReportHorizon: LeaderTask {
     loop = leader.loop
   }
 
-  /// Nil on a follower.
+  /// The index of the horizon; nil on a follower.
   var index: UInt64? { state.withLock { $0.ticks == nil ? nil : $0.index } }
 
   func startLeading() {

@@ -12,7 +12,8 @@ import ProconsulRoutes
 enum TokenUsageEndpoints {
   private static let read = Route.Authorization.requires { _, _ in .aclRead }
 
-  /// A holder of a lock renews its session every 7.5 seconds, and its agent reports within 5 more.
+  /// How long the first reports can take. A lock holder renews its session every 7.5 seconds, and its agent reports
+  /// within 5 more.
   private static let reportingTime = GoDuration.seconds(15)
 
   static let all: [Endpoint] = [
@@ -101,7 +102,7 @@ enum TokenUsageEndpoints {
         }
         exchange.respond(made) { report in exchange.json { report.encodeJSON(&$0) } }
       }
-      // The exchange follows one call at a time, and is done with the first only when this closure has returned.
+      // The exchange tracks one call at a time, and the first call ends only when this closure returns.
       exchange.loop.execute { exchange.readEverywhere(RecordingRead(accessor: accessor), options, show) }
     }
   }

@@ -6,7 +6,8 @@ package import ProconsulKernel
 import ProconsulStore
 
 extension TokenUse: ObservationRecord {
-  /// Whether it tells more than another use of the same token.
+  /// Whether this use is more informative than another use of the same token: it is later, or names an agent for the
+  /// same hour.
   func supersedes(_ other: TokenUse) -> Bool {
     (hour, agent.isEmpty ? 0 : 1) > (other.hour, other.agent.isEmpty ? 0 : 1)
   }
@@ -16,7 +17,7 @@ extension Timestamp {
   var startOfHour: Timestamp { Timestamp(seconds: seconds - seconds % 3600) }
 }
 
-/// Since when a datacenter has kept the uses of tokens.
+/// The time since which a datacenter has tracked the uses of tokens.
 private struct TrackingStart: ObservationRecord {
   static let keyPrefix = "tracking-start"
 
@@ -26,7 +27,8 @@ private struct TrackingStart: ObservationRecord {
 }
 
 extension StateSnapshot {
-  /// Nil before the first report. A restore loses the uses since its snapshot, so it begins the tracking anew.
+  /// When tracking started; nil before the first report. A restore loses the uses since its snapshot, so it restarts
+  /// the tracking.
   fileprivate var trackingStart: Timestamp? {
     guard let found = observation(TrackingStart.keyPrefix), found.index > tables.sharedIndex(of: IndexName.restore)
     else { return nil }
@@ -34,14 +36,15 @@ extension StateSnapshot {
   }
 }
 
-/// Tells which tokens an agent has seen in one hour. Whoever knows a secret could as well use it, so this needs no permission.
+/// Reports which tokens an agent has seen in one hour. It needs no permission, because whoever knows a secret could
+/// simply use that token.
 struct TokenUseReport: DescribedWrite {
   static let method = "ACL.TokenUseReport"
   static var authorizesItself: Bool { true }
   static let tokensMax = 512
 
   var hour = Timestamp()
-  /// "" for the tokens that a server has resolved for others.
+  /// The reporting agent; "" for tokens that a server has resolved for other agents.
   var agent = ""
   var datacenter = ""
   var tokens: [Secret] = []
@@ -71,7 +74,7 @@ struct TokenUseReport: DescribedWrite {
     }
   }
 
-  /// Without local tokens, a datacenter has none at all.
+  /// A datacenter that does not allow local tokens stores no tokens at all.
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { !here.allowsLocalTokens }
 
   static let arguments = describe("TokenUseReport") {
@@ -86,7 +89,8 @@ struct TokenUseReport: DescribedWrite {
 
 /// The last uses of tokens.
 package struct TokenUses: RPCReply {
-  /// Tokens without an entry were not used since then. Unset while that is not known for some datacenter.
+  /// When tracking started. Tokens without an entry have not been used since then. Unset while the time is unknown for
+  /// some datacenter.
   package var trackedSince = Timestamp()
   package var uses: [TokenUse] = []
   package var gaps = ReportGaps()
@@ -94,7 +98,7 @@ package struct TokenUses: RPCReply {
 
   package init() {}
 
-  /// Those of several datacenters or namespaces.
+  /// Merges the uses from several datacenters or namespaces.
   init(joining parts: [TokenUses]) {
     let starts = parts.map(\.trackedSince)
     trackedSince = starts.contains(where: \.isUnset) ? Timestamp() : starts.max() ?? Timestamp()

@@ -1,21 +1,23 @@
 import Model
 import ProconsulAuthorization
 
-/// What an agent has yet to report about tokens. A pure core: it reports each token once an hour, and each recorded permission once.
+/// The token uses that an agent has yet to report. It reports each token once an hour, and each recorded permission
+/// once. It performs no I/O.
 struct UsageBacklog: Sendable {
   private struct Sighting: Equatable {
     var hour: Timestamp
     var isFirstHand: Bool
   }
 
-  /// Of tokens, and of the permissions of one recording, while the servers take no reports.
+  /// The maximum number of tokens, and of permissions per recording, that are kept while the servers accept no reports.
   private static let countMax = 4 * UsageJournal.countMax
 
   private let agent: String
   private let datacenter: String
   private var hour = Timestamp()
   private var unsent: [String: Sighting] = [:]
-  /// What this hour's reports have told. The next hour repeats it, in case a restore has lost it.
+  /// The uses that were reported in this hour. They are reported again in the next hour, in case a restore has lost
+  /// them.
   private var sent = UsageJournal.Entries()
   private var permissions: [UsageJournal.Recording: Set<PermissionUse>] = [:]
   private var overflowed: Set<UsageJournal.Recording> = []
@@ -48,7 +50,7 @@ struct UsageBacklog: Sendable {
     }
   }
 
-  /// The next report of tokens; nil if there is none. It stays until it is confirmed.
+  /// The next report of tokens; nil if there is none. It stays pending until it is confirmed.
   var nextTokens: TokenUseReport? {
     guard let sighting = unsent.first?.value else { return nil }
     let tokens = unsent.lazy.filter { $0.value == sighting }.prefix(TokenUseReport.tokensMax)
@@ -63,7 +65,7 @@ struct UsageBacklog: Sendable {
     for token in tokens where unsent[token] == sighting { unsent[token] = nil }
   }
 
-  /// The same for recordings.
+  /// The next report of a recording; nil if there is none. It stays pending until it is confirmed.
   var nextRecording: RecordingReport? {
     guard let recording = permissions.keys.first ?? overflowed.first else { return nil }
     let uses = Array((permissions[recording] ?? []).prefix(RecordingReport.usesMax))

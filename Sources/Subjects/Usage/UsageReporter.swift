@@ -6,12 +6,13 @@ package import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulMeshRules
 
-/// Sends what an agent's journals have collected to the leader, and keeps it until the leader has taken it.
+/// Sends the contents of an agent's journals to the leader, and keeps them until the leader has accepted them.
 package actor UsageReporter {
   package struct Environment: Sendable {
     /// The number of agents that share the servers.
     package var agentCount: @Sendable () -> Int
-    /// Whether servers are known, and all of them take reports. Others end the session at an unknown method.
+    /// Whether any servers are known, and all of them accept reports. Other servers close the session when they receive
+    /// an unknown method.
     package var takesReports: @Sendable () -> Bool
     /// The tokens that the agent keeps for itself and its services. It may need them at any time, so they count as used.
     package var heldTokens: @Sendable () -> [HeldToken]
@@ -26,11 +27,11 @@ package actor UsageReporter {
     }
   }
 
-  /// How often the journals are emptied. Small clusters report as often.
+  /// How often the journals are emptied. In a small cluster, this is also how often the agent reports.
   private static let interval = Duration.seconds(5)
-  /// Of all agents together, if each has something new.
+  /// The maximum number of reporting rounds per second across all agents, if each agent has something new.
   private static let roundsPerSecond = 25
-  /// After the servers have refused the question about recordings, as those of an earlier release do.
+  /// The pause after the servers reject a `RecordingCheck`, as servers of an earlier release do.
   private static let refusedCheckPause = Duration.seconds(60)
   private static let backoff = Backoff(from: interval, upTo: .seconds(120))
 
@@ -72,7 +73,8 @@ package actor UsageReporter {
 
   private var pause: Duration { .seconds(environment.agentCount() / Self.roundsPerSecond) }
 
-  /// Notes each as used, and for those that are recorded, what they are held for.
+  /// Marks each held token as used. For tokens that are being recorded, also records the permissions that they are held
+  /// for.
   private func noteHeldTokens(in journal: UsageJournal) async {
     let held = Array(Dictionary(grouping: environment.heldTokens(), by: \.secret))
     for (token, _) in held where !token.isEmpty { journal.note(token) }
@@ -99,7 +101,7 @@ package actor UsageReporter {
     if let tokens { backlog.add(tokens.take(), at: WallClock.now()) }
   }
 
-  /// - Returns: false if something is left.
+  /// - Returns: false if something remains unreported.
   @discardableResult
   package func report() async -> Bool {
     collect()
@@ -144,7 +146,7 @@ package actor UsageReporter {
             if !hasFailed { try await send(report, in: scope, token: token) }
           } catch {
             logger.warning("cannot report audited calls", metadata: ["error": "\(error)"])
-            // A refusal would only be repeated.
+            // Do not retry after a refusal, which the servers would only repeat.
             hasFailed = !error.isRefusal
           }
           if hasFailed { for call in report.calls { calls.note(call, token: token) } }

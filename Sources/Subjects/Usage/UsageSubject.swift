@@ -7,7 +7,7 @@ import ProconsulStore
 import ProconsulSubjectAPI
 
 /// What agents and proxies observe, so that operators can tighten permissions without guessing: the last use of each token, the
-/// permissions that a recorded token uses, and the calls that a denial in audit mode would cut.
+/// permissions that a recorded token uses, and the calls that a denial in audit mode would block.
 ///
 ///     request, proxy ─▶ journal ─▶ UsageReporter ──report──▶ ObservationWriter ─▶ log ─▶ observations ◂── routes, of all datacenters
 enum UsageSubject: Subject {
@@ -18,7 +18,7 @@ enum UsageSubject: Subject {
   ]
   static var endpoints: [Endpoint] { TokenUsageEndpoints.all + AuditEndpoints.all }
 
-  /// Servers may differ in their observations, so these do not count against the limit.
+  /// Servers may differ in their observations, so removing observations does not count against the limit.
   static func vacate(_ transaction: inout StateTransaction, limit: inout Int) {
     let state = transaction.snapshot()
     let scope = transaction.scope
@@ -39,7 +39,7 @@ enum UsageSubject: Subject {
 }
 
 extension LogFeature {
-  /// Other servers would drop the reports, and other agents send none.
+  /// Servers without this feature would drop the reports, and agents without it send none.
   package static let usageReports = LogFeature(name: "a report of usage", consul: nil, own: ReleaseNumber(0, 4))
 }
 

@@ -4,7 +4,8 @@ import ProconsulBaseSubjects
 package import ProconsulStore
 import Synchronization
 
-/// The registrations of agents that the leader has lately denied, for `operator diagnose`. Only their own logs would show them.
+/// The agent registrations that the leader has recently denied, for `operator diagnose`. Otherwise the denials would
+/// appear only in the logs of those agents.
 package final class BlockedRegistrations: Sendable {
   private struct Entry {
     let request: RegisterRequest
@@ -14,9 +15,9 @@ package final class BlockedRegistrations: Sendable {
     var isRecent: Bool { NIODeadline.now() - time < BlockedRegistrations.memory }
   }
 
-  /// In a small cluster, an agent tries again within two minutes.
+  /// How long a denial is remembered. In a small cluster, an agent retries within two minutes.
   private static let memory = TimeAmount.minutes(3)
-  /// Callers without any permission choose the entries.
+  /// The maximum number of entries. Even callers without any permission can add entries.
   private static let countMax = 64
   private static let bytesMax = 64 << 10
 
@@ -34,7 +35,7 @@ package final class BlockedRegistrations: Sendable {
     }
   }
 
-  /// The nodes for which the catalog still lacks what was denied.
+  /// The nodes whose denied registrations are still missing from the catalog.
   package func nodes(in state: StateSnapshot) -> [String] {
     let pending = entries.withLock { Array($0.values) }.filter { entry in
       let (request, state) = (entry.request, state.in(entry.scope))

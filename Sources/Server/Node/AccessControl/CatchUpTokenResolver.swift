@@ -40,7 +40,7 @@ final class CatchUpTokenResolver: AuthorizerResolver {
       own.settings.usage?.noteResolved(token)
       return authorizer
     } catch {
-      // Programs give up on a token that is denied, and try again after other errors.
+      // Clients give up on a token that is denied, but retry after other errors.
       throw catchUp.isWaitingForState ? .unavailable : error
     }
   }

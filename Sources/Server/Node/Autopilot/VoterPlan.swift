@@ -44,7 +44,8 @@ struct VoterPlan: Sendable {
   // MARK: Who should vote
 
   private mutating func choose(from servers: [Server]) {
-    // A server that has just joined has no zone until its node is synced. A seat for it would go to another zone's standby.
+    // A server that has just joined has no zone until its node is synced. If it counted as a voting seat, that seat
+    // would go to another zone's standby.
     let seated = servers.filter { !$0.zone.isEmpty || isUsable($0) || $0.observation.isVoter }
     choose(from: servers, reserve: [], seats: seated.seats)
   }

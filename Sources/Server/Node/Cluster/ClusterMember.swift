@@ -132,10 +132,10 @@ package struct ServerMember: Sendable, Equatable {
 }
 
 extension ClusterMember {
-  /// Marks the agents with `tenancy.enabled`.
+  /// The gossip tag that marks agents with `tenancy.enabled`.
   package static let tenancyTag = "tenancy"
 
-  /// Whether it is known to have no namespaces. Release 0.4.0 has the setting, but not the tag.
+  /// Whether the member is known to run without namespaces. Release 0.4.0 has the setting, but does not set the tag.
   package var lacksTenancy: Bool {
     tags[Self.tenancyTag] == nil
       && ServerSoftware(build: tags["build"] ?? "").map { $0.own != ReleaseNumber(0, 4) } == true

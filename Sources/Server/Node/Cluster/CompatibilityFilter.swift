@@ -29,8 +29,9 @@ package final class CompatibilityFilter: Sendable {
   /// The server with this id, if it does not support everything that this release writes.
   package func outdatedServer(_ id: ServerID) -> ServerMember? { members.outdatedPeers.first { $0.id == id } }
 
-  /// Whether the address of an absent server now belongs to a server of Consul. That one would answer in its place, since Consul
-  /// does not say who responds: it would get data that is not filtered for it, and keep its predecessor from being removed.
+  /// Whether the address of an absent server now belongs to a Consul server. Consul's responses do not identify the
+  /// responder, so the new server would respond in place of the absent one. It would receive data that is not filtered
+  /// for it, and prevent the removal of its predecessor.
   package func hasSuccessor(_ id: ServerID, at address: ServerAddress) -> Bool {
     guard members.hasConsulServers, members.server(id: id)?.status != .alive else { return false }
     return members.servers.contains { $0.rpcAddress == address && $0.status == .alive && $0.isActiveConsul }

@@ -14,7 +14,7 @@ struct MemberReconciliation: Sendable {
   let datacenter: String
   /// The node name of this leader, which is never deregistered.
   let ownName: String
-  /// The default namespace of the members' partition, as which the state is seen.
+  /// The default namespace of the members' partition. The state is read in this scope.
   var scope = Scope.default
 
   /// The commands for the node of one name, in order; none if the catalog is up to date.
@@ -90,7 +90,8 @@ struct MemberReconciliation: Sendable {
     return (corrections.isEmpty ? [] : [transaction(corrections)]) + [Command(request).in(scope)]
   }
 
-  /// An agent without namespaces neither checks nor removes what they have on its node, so those instances would pass for ever.
+  /// An agent without namespaces neither checks nor removes the instances that other namespaces have on its node, so
+  /// those instances would stay passing forever.
   private func abandonedInstances(of member: ClusterMember, in state: StateSnapshot) -> [Command] {
     guard state.tables.hasNamespaces, member.lacksTenancy else { return [] }
     let node = NodeKey(member.name)
@@ -143,7 +144,8 @@ struct MemberReconciliation: Sendable {
   private func removal(of node: Node, in state: StateSnapshot) -> Command? {
     if node.node.isSameName(as: ownName) { return nil }
     guard state.hasCentralMaintenance(on: node.node) else { return transaction([TxnOp(TxnNodeOp(.deleteCAS, node))]) }
-    // Agents are stopped during maintenance, which would end with the node. It stays, as a failed one.
+    // Agents are stopped during maintenance, and removing the node would end the maintenance. The node therefore stays,
+    // marked as failed.
     return Self.status(of: node, in: state) == CheckStatus.critical.rawValue
       ? nil : transaction([Self.failure(of: node)])
   }

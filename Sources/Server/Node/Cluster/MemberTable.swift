@@ -30,18 +30,19 @@ package final class MemberTable: Sendable {
     var observers: [@Sendable (MemberChange) -> Void] = []
     var serverObservers: [@Sendable () -> Void] = []
     var forceLeave: (@Sendable (String) -> Void)?
-    /// On servers, the client agents of each other partition than the default.
+    /// On servers, the client agents of each non-default partition.
     var partitions: [Scope: Roster] = [:]
     var partitionObserver: (@Sendable (Scope, MemberChange) -> Void)?
-    /// In a partition, what the servers last said in their `sizeTag`.
+    /// On an agent in a partition, the latest value of the servers' `sizeTag`.
     var announcedSize = 0
 
     var outdatedPeers: [ServerMember] { outdatedServers.filter { !incompatible.contains($0.id) } }
   }
 
-  /// In the pool of a partition, servers tell with this tag about how many agents they have in all pools.
+  /// In a partition's gossip pool, servers use this tag to announce the approximate number of agents in all pools.
   package static let sizeTag = "agents"
-  /// Any member can set the tag. This keeps the intervals that follow from it below half an hour.
+  /// The upper bound on `sizeTag`, which any member can set. It keeps the intervals derived from the tag below half an
+  /// hour.
   private static let announcedSizeMax = 100_000
 
   package let datacenter: String
@@ -65,7 +66,7 @@ package final class MemberTable: Sendable {
     change(pool, .changed(member))
   }
 
-  /// - Returns: whether nothing else is new about the member. Any other change of a server makes all agents sync.
+  /// - Returns: whether the size tag is the member's only change. Any other change of a server makes all agents sync.
   private func takeSize(from member: ClusterMember) -> Bool {
     guard let size = member.tags[Self.sizeTag].flatMap({ Int($0) }) else { return false }
     return state.withLock { state in
@@ -98,7 +99,8 @@ package final class MemberTable: Sendable {
     for observer in serverObservers { observer() }
   }
 
-  /// Records a change in the pool of a partition. Whatever a member of it claims to be, it is no server.
+  /// Records a change in a partition's gossip pool. A member of that pool is never treated as a server, whatever it
+  /// claims.
   package func change(_ change: MemberChange, inPartition scope: Scope) {
     let member =
       switch change {
@@ -174,10 +176,11 @@ package final class MemberTable: Sendable {
   /// The number of members in the LAN pool, including those that have failed or left.
   package var count: Int { state.withLock { $0.lan.count } }
 
-  /// The number of members of the LAN pool that are alive and have this value of the tag `role`.
+  /// The number of live members of the LAN pool whose `role` tag has this value.
   package func aliveCount(role: String) -> Int { state.withLock { $0.lan.aliveByRole[role] } ?? 0 }
 
-  /// The number of agents that share the servers, in all partitions. The more there are, the less often each calls them.
+  /// The number of agents that share the servers, in all partitions. The more agents there are, the less often each one
+  /// calls the servers.
   package var datacenterSize: Int {
     state.withLock { state in
       max(state.partitions.values.reduce(state.lan.count) { $0 + $1.count }, state.announcedSize)
@@ -241,7 +244,7 @@ package final class MemberTable: Sendable {
     OutdatedServers(features, among: outdatedPeers)
   }
 
-  /// Whether there are servers, and all that are alive support a feature.
+  /// Whether at least one server is known, and all live servers support the feature.
   package func allServersKnow(_ feature: LogFeature) -> Bool {
     let alive = servers.filter { $0.status == .alive }
     return !alive.isEmpty && alive.allSatisfy { feature.isKnown(to: $0.software) }

@@ -9,7 +9,7 @@ struct Roster: Sendable {
   /// By exact name.
   private var serversByName: [String: ServerMember] = [:]
   private(set) var count = 0
-  /// The number of members that are alive, by their tag `role`.
+  /// The number of live members, keyed by their `role` tag.
   private(set) var aliveByRole: [String: Int] = [:]
 
   var members: [ClusterMember] { claimants.values.flatMap { $0 } }

@@ -8,14 +8,17 @@ import ProconsulRaft
 import ProconsulStore
 import Synchronization
 
-/// Every server's part in a comparison: it hashes its state when the log says so, and is suspended while that differs from the
-/// majority's. A suspended server answers nothing from its own state, sends no snapshot, and does not act as the leader. It
-/// still votes and stores the log.
+/// Each server's part in a state comparison. The server hashes its state when a log entry requests it, and is suspended
+/// while its state differs from the majority's.
+///
+/// A suspended server serves no request from its own state, sends no snapshot, and does not act as the leader. It still
+/// votes and stores the log.
 package final class ComparedState: Sendable {
   private struct State {
     var hashes = StateHashes()
     var differingTables: [String]
-    /// Only the newest: a server that replays its log meets many.
+    /// The next state to hash. Only the newest is kept, because a server that replays its log encounters many
+    /// comparisons.
     var waiting: StateToCompare?
     var isHashing = false
     /// Whether a leader's snapshot is about to replace a state that differs.
@@ -24,10 +27,10 @@ package final class ComparedState: Sendable {
   }
 
   private let state: Mutex<State>
-  /// Outside the lock, because every read checks it.
+  /// Whether this server is suspended. Kept outside the lock, because every read checks it.
   private let suspended: Atomic<Bool>
   private let file: SuspensionFile?
-  /// Locked, because a leader that loses patience sends its snapshot again.
+  /// Protected by a lock, because a leader that times out sends its snapshot again.
   private let replaced: Mutex<ReplacedStates?>
   private let logger: Logger
 
@@ -45,7 +48,7 @@ package final class ComparedState: Sendable {
 
   package var isSuspended: Bool { suspended.load(ordering: .relaxed) }
   package var differingTables: [String] { state.withLock { $0.differingTables } }
-  /// When the log last had a comparison, or the server started.
+  /// The time of the last comparison in the log, or of the server's start if there was none since.
   var lastComparison: NIODeadline { state.withLock { $0.lastComparison } }
 
   package var hashes: StateHashes {
@@ -80,8 +83,8 @@ package final class ComparedState: Sendable {
     state.withLock { $0.isBeingRepaired = true }
   }
 
-  /// Called after each restore. No leader sends a state that is known to differ, so its snapshot ends the suspension. The server's
-  /// own snapshot, which it restores at its start, does not.
+  /// Called after each restore. A leader never sends a state that is known to differ, so a leader's snapshot ends the
+  /// suspension. The server's own snapshot, which it restores at startup, does not.
   func stateReplaced() {
     if state.withLock({ exchange(&$0.isBeingRepaired, with: false) }) { setDiffering([]) }
   }

@@ -10,7 +10,7 @@ struct ComparisonRound: Sendable {
     case skipped(reason: String)
   }
 
-  /// Followers get this much time, and twice what the leader has taken.
+  /// Followers have this long to hash their state, plus twice the time that the leader took.
   private static let patience = Duration.seconds(3)
   private static let hashingMax = Duration.seconds(300)
   private static let pollInterval = Duration.milliseconds(50)
@@ -59,7 +59,8 @@ struct ComparisonRound: Sendable {
     return comparison
   }
 
-  /// Waits until the followers that differ have applied their verdict. Only then do they keep the state that a snapshot replaces.
+  /// Waits until the followers that differ have applied their verdict. Only then do they save their state before a
+  /// snapshot replaces it.
   func suspendedServers(of comparison: StateComparison) async -> Set<ServerID> {
     let differing = Set(comparison.servers(.differs).map(\.id)).subtracting([raft.options.id])
     var suspended: Set<ServerID> = []
@@ -74,7 +75,7 @@ struct ComparisonRound: Sendable {
 
   private func obstacle(_ configuration: RaftConfiguration) -> String? {
     if configuration.servers.count < 2 { return "it is the only server" }
-    // A snapshot from Consul need not be what our servers make of the same log.
+    // A snapshot from Consul may differ from the state that our servers derive from the same log.
     return members.hasConsulServers ? "a server runs Consul" : nil
   }
 

@@ -4,8 +4,8 @@ import ProconsulSnapshotArchive
 import ProconsulStore
 import ProconsulSubjects
 
-/// The states that repairs have replaced, as archives that `consul snapshot` reads. A majority can be wrong, and then such a state
-/// is the last right copy. Only an operator deletes them.
+/// The states that repairs have replaced, stored as archives that `consul snapshot` can read. The majority can be
+/// wrong, and then a replaced state is the last correct copy. Only an operator deletes these archives.
 package struct ReplacedStates: Sendable {
   private let disk: any Disk
   private let folder: String

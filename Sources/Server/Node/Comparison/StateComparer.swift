@@ -8,27 +8,27 @@ import ProconsulTelemetry
 import Synchronization
 
 package struct ComparisonSettings: Sendable {
-  /// Zero compares only on request.
+  /// The time between automatic comparisons. With zero, states are compared only on request.
   package var interval = GoDuration.minutes(5)
   /// The release and commit of this program.
   package var build = Release.productVersion
-  /// Nil without a data directory.
+  /// The file that records a suspension; nil without a data directory.
   package var file: SuspensionFile?
-  /// Nil without a data directory.
+  /// The archives of states that repairs have replaced; nil without a data directory.
   package var replacedStates: ReplacedStates?
 }
 
-/// The leader's part in a comparison: it logs an entry as of which all servers hash their state, collects the hashes, and logs
-/// who differs.
+/// The leader's part in a state comparison. It logs an entry at whose index all servers hash their state, collects the
+/// hashes, and logs which servers differ.
 package final class StateComparer: StateComparing {
-  /// Asks the server at an address for its hashes.
+  /// Requests the hashes of the server at an address.
   package typealias Ask = @Sendable (_ address: String) async throws -> StateHashes
 
   private struct State {
     var raft: RaftNode?
     var ask: Ask?
     var timer: RepeatedTask?
-    /// The newest round. Servers keep only their last hashes, so each round waits for the one before.
+    /// The newest round. Servers keep only their latest hashes, so each round waits for the previous round.
     var round: Task<Void, Never>?
     var lastAttempt = NIODeadline.now()
     var disputedTables: [String] = []
@@ -72,7 +72,7 @@ package final class StateComparer: StateComparing {
   private func check() {
     guard let raft = state.withLock({ $0.raft }) else { return }
     guard raft.isLeader else { return state.withLock { $0.disputedTables = [] } }
-    // At random, so that two suspended servers do not pass it back and forth.
+    // The next leader is chosen at random, so that two suspended servers do not pass the leadership back and forth.
     let others = raft.configuration.servers.voters.filter { $0.id != raft.options.id }
     if own.isSuspended { return raft.transferLeadership(to: others.randomElement()?.id) { _ in } }
     let last = max(own.lastComparison, state.withLock { $0.lastAttempt })

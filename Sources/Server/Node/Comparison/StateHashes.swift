@@ -5,19 +5,20 @@ import ProconsulSnapshotArchive
 import ProconsulStore
 import ProconsulSubjects
 
-/// What a server tells the leader about its state.
+/// What a server reports to the leader about its state.
 package struct StateHashes: Record {
   package static let method = "Operator.StateHashes"
 
-  /// Releases may encode the same state differently, so only the hashes of one build are compared.
+  /// The server's build. Releases may encode the same state differently, so only hashes from the same build are
+  /// compared.
   var build = ""
-  /// A random number for each start of the server.
+  /// A random number that identifies the server's process. It changes at each start.
   var process: UInt64 = 0
-  /// The log index of the last state that it has hashed; 0 if there is none.
+  /// The log index of the last state that the server hashed; 0 if there is none.
   var index: UInt64 = 0
-  /// By the name of the table.
+  /// The hash of each table, keyed by table name.
   var tables: [String: UInt64] = [:]
-  /// Whether it has been told that it differs.
+  /// Whether the server has been told that its state differs.
   var isSuspended = false
 
   package init() {}
@@ -32,7 +33,8 @@ package struct StateHashes: Record {
 }
 
 extension StateSnapshot {
-  /// A hash of the records that a snapshot would have of each table. It takes about as long as writing one.
+  /// For each table, a hash of the records that a snapshot would contain. This takes about as long as writing a
+  /// snapshot.
   ///
   /// The table of indexes is left out: restoring a snapshot adds rows to it, and it holds no data.
   func tableHashes(key: [UInt8]) throws -> [String: UInt64] {

@@ -1,7 +1,7 @@
 import ProconsulComparison
 import ProconsulRaft
 
-/// Decides from the hashes of one index whose state is wrong. A pure core.
+/// Decides which servers have a wrong state, from their hashes at one index. It performs no I/O.
 struct StateVote {
   struct Ballot {
     var server: RaftServer
@@ -10,14 +10,16 @@ struct StateVote {
   }
 
   private let ballots: [Ballot]
-  /// The hashes that a majority of all voters has, if any. The leader's count no more than those of others.
+  /// The hashes that a majority of all voters share, if any. The leader's hashes count no more than those of other
+  /// servers.
   private let agreed: [String: UInt64]?
 
-  /// - Parameter voters: the number of all voters, also those without a ballot.
+  /// - Parameter voters: the total number of voters, including those without a ballot.
   init(_ ballots: [Ballot], voters: Int) {
     self.ballots = ballots
     let cast = ballots.filter { $0.server.suffrage == .voter }
-    // A state that was found wrong must not outvote another, or be cleared by a copy of itself while the other is away.
+    // Suspended servers count only in a unanimous vote. A state that was found wrong must not outvote another state, or
+    // be cleared by a copy of itself while the server with the other state is unreachable.
     let isUnanimous = cast.count == voters && cast.allSatisfy { $0.tables == cast.first?.tables }
     let votes = cast.filter { isUnanimous || !$0.isSuspended }.map(\.tables)
     agreed = votes.first { candidate in votes.count { $0 == candidate } > voters / 2 }

@@ -1,7 +1,7 @@
 package import ProconsulRaft
 
-/// The tables in which a server differs from the others, one on each line. It keeps the server suspended across restarts, since
-/// its snapshots may have the wrong state, too.
+/// A file that lists the tables in which this server differs from the others, one per line. It keeps the server
+/// suspended across restarts, since the server's snapshots may contain the wrong state, too.
 package struct SuspensionFile: Sendable {
   private let disk: any Disk
   private let folder: String
@@ -18,7 +18,7 @@ package struct SuspensionFile: Sendable {
     return String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
   }
 
-  /// Without tables, it removes the file.
+  /// Writes the list, or removes the file if `tables` is empty.
   func store(_ tables: [String]) throws(DiskError) {
     if tables.isEmpty {
       try disk.remove(path)

@@ -55,7 +55,7 @@ final class LeaderTasks: Sendable {
     logger = settings.logger
   }
 
-  /// `components`, with the tasks of a namespace in place of those of the default.
+  /// `components`, with the tasks of the given namespace in place of the default namespace's tasks.
   func components(in scope: Scope) -> Components {
     scope.isDefault ? components : namespaces.components(in: scope) ?? components
   }

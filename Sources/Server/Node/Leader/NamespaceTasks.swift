@@ -5,7 +5,7 @@ import ProconsulSubjectAPI
 import ProconsulSubjects
 import Synchronization
 
-/// Runs the tasks of all subjects for each namespace besides the default, from its creation until it is marked for deletion.
+/// Runs the tasks of all subjects for each non-default namespace, from its creation until it is marked for deletion.
 final class NamespaceTasks: LeaderTask {
   private let leader: LeaderContext
   private let running = Mutex<[Scope: (createIndex: UInt64, context: LeaderContext)]>([:])

@@ -3,7 +3,8 @@ package import ProconsulRaft
 package import ProconsulSubjectAPI
 import Synchronization
 
-/// Sends the `SnapshotAttachment` ahead of a snapshot, so that it outlives the replacement of every server.
+/// Sends the `SnapshotAttachment` ahead of a snapshot, so that the attachment survives even if every server is
+/// replaced.
 package struct AttachmentTransfer: Sendable {
   /// The first release that takes the attachment off the snapshot.
   private static let firstRelease = ReleaseNumber(0, 3)
@@ -29,7 +30,7 @@ package struct AttachmentTransfer: Sendable {
     return (request, AttachedContent(attachment, before: content))
   }
 
-  /// A server that has lost its data returns with a new ID, and gets the snapshot that is sent to its predecessor.
+  /// A server that has lost its data returns with a new ID, and receives the snapshot that is addressed to its old ID.
   private func receiver(_ id: ServerID, at address: ServerAddress) -> ServerMember? {
     let named = members.server(id: id)
     if named?.status == .alive { return named }

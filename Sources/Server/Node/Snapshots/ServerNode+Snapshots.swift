@@ -76,7 +76,7 @@ extension ServerNode: SnapshotBackend {
         let answer = result.map { _ in }.mapError { ServerError($0) }
         if case .success = answer {
           leaderTasks.stateReplaced()
-          // The archive lacks the members that have joined since, and has those that have left.
+          // The archive lacks the members that joined after it was saved, and still contains those that have left.
           loop.execute { self.memberReconciler.reconcileAll() }
         }
         loop.execute { completion(answer) }
@@ -84,8 +84,8 @@ extension ServerNode: SnapshotBackend {
     }
   }
 
-  /// The cluster that an archive is from may have gone on after it. Its clients hold those later indexes, which must not come to
-  /// mean something else here, so a restore into another cluster leaves out a range.
+  /// The archive's source cluster may have continued after the archive was saved. Its clients hold those later indexes,
+  /// which must not get a different meaning here, so a restore into another cluster skips a range of indexes.
   private func highestIndexInUse(_ content: ArchiveWork.Content) -> UInt64 {
     let own = store.current.historyID
     let isOwn =
@@ -103,7 +103,7 @@ extension ServerNode: SnapshotBackend {
 
 /// File and CPU work on archives, which must not run on event loops.
 package enum ArchiveWork {
-  /// Each job has a thread of its own, since one may take minutes.
+  /// Each job runs on its own thread, since a job may take minutes.
   package static func run(_ job: @escaping @Sendable () -> Void) { SystemThread.detached(name: "archive", job) }
 
   /// The state of an archive, in a file and being decoded.

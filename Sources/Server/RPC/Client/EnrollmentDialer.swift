@@ -20,7 +20,8 @@ package struct EnrollmentDialer: Sendable {
     try [String](decoding: await send(EnrollmentCall.authoritiesMethod, RPCArgument(RPCEmpty()), to: address, nil))
   }
 
-  /// The call is sent only after the handshake has shown that one of the CAs has certified a server with this name.
+  /// Sends the call only after the TLS handshake has proved that one of `authorities` certified a server named
+  /// `serverName`.
   package func enroll(_ call: EnrollmentCall, at address: String, trusting authorities: [String], serverName: String)
     async throws -> EnrollmentAnswer
   {

@@ -8,7 +8,7 @@ import ProconsulRPCFraming
 /// It always names a datacenter: Consul's servers do not default an empty one and would find no path to it.
 package struct RPCArgument: Sendable {
   let body: ByteBuffer
-  /// Set if the call has anything to do with namespaces. It becomes part of the method's name (`ScopedMethod`).
+  /// The call's namespace, if the call involves namespaces. It becomes part of the method name (`ScopedMethod`).
   private(set) var scope: Scope?
 
   /// - Parameters:
@@ -21,10 +21,10 @@ package struct RPCArgument: Sendable {
     scope = encoded.hasOptInField ? .default : nil
   }
 
-  /// The same for a call in a namespace.
+  /// This argument, for a call in the given namespace.
   func `in`(_ scope: Scope) -> RPCArgument { scope.isDefault ? self : keeping(scope) }
 
-  /// The same for a call that is passed on with the namespace that it came with.
+  /// This argument, for a forwarded call that keeps the namespace it arrived with.
   func keeping(_ received: Scope?) -> RPCArgument {
     var argument = self
     argument.scope = received ?? scope

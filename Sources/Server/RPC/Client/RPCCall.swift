@@ -5,7 +5,8 @@ import Synchronization
 
 /// A pending RPC. Completed once, or cancelled.
 final class RPCCall: PendingQuery {
-  /// A bare closure in a generic container would be wrapped in another one whenever it is stored or read.
+  /// Wraps the closure, because a bare closure in a generic container is wrapped in another closure whenever it is
+  /// stored or read.
   private struct Completion {
     let call: @Sendable (Result<ByteBuffer, RPCError>) -> Void
   }
@@ -18,7 +19,7 @@ final class RPCCall: PendingQuery {
   private let loop: any EventLoop
   private let connection: RPCConnection
   private let completion: Mutex<Completion?>
-  /// 0 while it has none: no stream of yamux has that id.
+  /// The call's yamux stream; 0 until it has one, since no stream has that ID.
   private let streamID = Atomic<UInt32>(0)
 
   /// The stream of the call.

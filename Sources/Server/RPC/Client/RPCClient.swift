@@ -38,9 +38,9 @@ package final class RPCClient: Sendable {
     /// Why connecting is impossible at present; nil if it is possible. Calls then fail with this reason immediately.
     package var refusal: @Sendable () -> String? = { nil }
     package var yamux = YamuxSettings()
-    /// `tenancy.enabled`
+    /// The setting `tenancy.enabled`.
     package var hasTenancy = false
-    /// Counts the connections for calls and for streams.
+    /// Counts the connections opened for calls and for streams.
     let opened = ConnectionCounter()
 
     package init() {}
@@ -135,7 +135,7 @@ package final class RPCClient: Sendable {
     }
   }
 
-  /// Whether a call would need no new connection.
+  /// Whether a call to the address could use an existing connection.
   func hasConnection(to address: String) -> Bool {
     state.withLock { state in
       guard case .running(let connections) = state else { return false }

@@ -9,8 +9,8 @@ import SystemPackage
 
 /// The connection to one server and the calls on it. Runs entirely on its event loop.
 ///
-/// Unchecked: every request uses it, and a check at each access would cost time. Other threads only hand calls to its
-/// loop.
+/// `@unchecked Sendable` because every request uses it, and a check at each access would cost time. Other threads only
+/// hand calls to its loop.
 final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   private enum State {
     case new

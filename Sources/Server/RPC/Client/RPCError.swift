@@ -17,7 +17,7 @@ package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
   case rateLimited
   case shutDown
 
-  /// Begins the reason of a call that was given up after its request had left.
+  /// The start of the error text for a call that was abandoned after its request had been sent.
   static let uncertainWrite = "the write may or may not have been applied"
 
   package var description: String {

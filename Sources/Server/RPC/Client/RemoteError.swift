@@ -2,14 +2,14 @@ import Model
 import ProconsulAuthorization
 import ProconsulKernel
 
-/// The error that another server has returned. It gets its type here and nowhere else (wire/rpc.md, section 6).
+/// An error that another server returned. This is the only place that classifies such errors (wire/rpc.md, section 6).
 package struct RemoteError: Sendable, Equatable {
-  /// What each server that forwards a call puts in front of its error.
+  /// The prefix that each forwarding server adds to an error.
   static let hopPrefix = "rpc error making call: "
 
-  /// As it has arrived.
+  /// The error text exactly as it was received.
   let text: String
-  /// Nil from Consul and from earlier releases, and if a server has failed to forward the call.
+  /// The structured error. Nil from Consul and from earlier releases, and if a server failed to forward the call.
   let coded: CodedError?
   let meaning: ServerError
 
@@ -19,12 +19,12 @@ package struct RemoteError: Sendable, Equatable {
     meaning = self.coded?.meaning ?? Self.meaning(of: ErrorChain(text)) ?? .rejected(Self.hopPrefix + text)
   }
 
-  /// Whether a server of Consul has lost the leadership before it logged the request.
+  /// Whether a Consul server lost the leadership before it logged the request.
   var asksForRetry: Bool {
     coded == nil && [MatchedPhrase.notLeader, MatchedPhrase.resubmitChunks].contains(where: ErrorChain(text).has)
   }
 
-  /// Whether a server of Consul has lost its own connection to another one.
+  /// Whether a Consul server lost its own connection to another server.
   var isLostConnection: Bool {
     coded == nil && ["EOF", "unexpected EOF", "stream closed", "session shutdown"].contains(ErrorChain(text).root)
   }
@@ -40,7 +40,7 @@ package struct RemoteError: Sendable, Equatable {
   }
 }
 
-/// The body of an error response, which Consul ignores: the error as it was on the server where it arose.
+/// The body of an error response, which Consul ignores. It describes the error as it arose on the original server.
 struct CodedError: Record {
   var code = ""
   var message = ""
@@ -54,7 +54,7 @@ struct CodedError: Record {
 
   init(_ error: ServerError) { self.init(code: error.code, message: error.description) }
 
-  /// Nil for the code of a later release.
+  /// The error that the code stands for; nil for a code that only a later release knows.
   var meaning: ServerError? {
     let refusal = AccessRefusal(described: message).flatMap { $0.description == message ? $0 : nil }
     let candidates: [ServerError] = [
@@ -71,7 +71,7 @@ struct CodedError: Record {
 }
 
 extension ServerError {
-  /// Part of the protocol between releases.
+  /// The error's code on the wire. The codes are part of the protocol between releases.
   fileprivate var code: String {
     switch self {
     case .noLeader: "no-leader"

@@ -6,7 +6,7 @@ import ProconsulRPCFraming
 struct SingleCall: Sendable {
   let group: any EventLoopGroup
   let localAddress: String?
-  /// For the call, once it has a connection.
+  /// The timeout of the call, counted from when it has a connection.
   let timeout: TimeAmount
 
   /// - Parameter secure: performs the handshake, on the loop of the channel.

@@ -21,7 +21,7 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     case native
     /// A client without a certificate; there is only one protocol for it.
     case withoutCertificate
-    /// The same for a machine that enrolls.
+    /// Like `withoutCertificate`, for a machine that is enrolling.
     case enrollment
     case over
   }
@@ -135,7 +135,7 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     // A client that requests a snapshot half-closes at once. The end of its input may arrive with the first byte and is part of
     // the request.
     try context.channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
-    // The time that it has waited must not end a handshake that has begun.
+    // Restart the deadline when the turn comes, so that time spent in the queue cannot end a handshake that has begun.
     let turn = HandshakeTurn(settings.handshakes.queue(of: context.eventLoop)) { [self] in restartDeadline(context) }
     try context.pipeline.syncOperations.addHandlers([turn] + secured.handlers, position: .before(self))
     if rest.readableBytes > 0 { context.pipeline.fireChannelRead(rest) }

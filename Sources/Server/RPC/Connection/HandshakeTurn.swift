@@ -1,14 +1,15 @@
 import NIOCore
 import ProconsulKernel
 
-/// Holds the beginning of a TLS handshake until it has its turn on the event loop. A handshake takes as long as dozens of calls,
-/// so when thousands of agents connect at once, the calls of those that are connected would wait for seconds. The busier the loop
-/// is with those calls, the fewer agents it lets in.
+/// Delays the start of a TLS handshake until its turn on the event loop.
+///
+/// A handshake takes as long as dozens of calls. Without this queue, calls from connected agents would wait for seconds
+/// when thousands of agents connect together. The busier the loop is with calls, the fewer new agents it admits.
 final class HandshakeTurn: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer
 
-  /// More than any ClientHello, after which a client has to wait for the server.
+  /// The maximum number of bytes to buffer. It exceeds any ClientHello, after which a client must wait for the server.
   private static let heldMax = 128 << 10
 
   private let turns: TurnQueue

@@ -19,7 +19,7 @@ package struct ServerProtocols: Sendable {
   package var raft: RaftConnections?
   /// The methods for agents without a certificate; nil if they get none.
   package var uncertified: RPCMethods?
-  /// The methods for a machine that enrolls from an IP address; nil if none can.
+  /// Returns the RPC methods for a machine that enrolls from an IP address; nil if no machine can enroll.
   package var enrollment: (@Sendable (_ address: String) -> RPCMethods)?
   /// The gRPC services; nil without any.
   package var grpc: GRPCServer?
@@ -71,7 +71,8 @@ package final class ServerListener: Sendable {
   }
 
   private static let drainTimeMax = Duration.seconds(5)
-  /// Our agents close their connections when they are done. Those of Consul get this time to be turned away.
+  /// Our agents close their connections when they are done. Consul's agents do not, so the listener waits this long to
+  /// turn their calls away.
   private static let lingerTime = Duration.milliseconds(500)
 
   private let group: any EventLoopGroup
@@ -131,7 +132,7 @@ package final class ServerListener: Sendable {
     guard limit.acquire(client) else { throw ChannelError.operationUnsupported }
     channel.closeFuture.whenComplete { [limit] _ in limit.release(client) }
     ServerMetrics.acceptedConnection.increment()
-    // NIO cannot register a channel that its initializer has closed without failing.
+    // Throw instead of closing: NIO cannot register a channel that its initializer has closed without an error.
     guard track(channel) else { throw ChannelError.alreadyClosed }
     try channel.pipeline.syncOperations.addHandler(FirstByteHandler(protocols, settings, rejections))
   }
@@ -159,8 +160,8 @@ package final class ServerListener: Sendable {
     }
   }
 
-  /// Closes the port, sends callers to other servers, and waits for the writes that this server has taken. A write whose connection
-  /// breaks cannot be retried, since it may have been applied.
+  /// Closes the port, redirects callers to other servers, and waits for the writes that this server has accepted. A
+  /// write whose connection breaks cannot be retried, since it may have been applied.
   package func drain() async {
     try? await open.withLock { $0.listening }?.close()
     let start = ContinuousClock.now

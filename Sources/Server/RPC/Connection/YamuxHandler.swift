@@ -28,7 +28,8 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
   private static let writeTimeout = TimeAmount.seconds(10)
   /// The most messages that leave together. With larger batches, each side would idle while the other works on one.
   private static let batchMax = 16
-  /// In nanoseconds. A message that follows such a pause is unlikely to have company, so it leaves at once.
+  /// In nanoseconds. A message that follows a pause of this length is unlikely to be followed by others, so it is sent
+  /// immediately.
   private static let quietTime: UInt64 = 1_000_000
 
   private var session: YamuxSession
@@ -59,7 +60,7 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
     return session.open(now: MonotonicClock.now())
   }
 
-  /// Sends a message of net/rpc.
+  /// Sends a net/rpc message.
   func write(_ header: some Record, body: ByteBuffer, to stream: UInt32) {
     var writer = MessagePackWriter()
     writer.reserve(96)

@@ -11,7 +11,7 @@ struct BootstrapLookup: Sendable {
   private let backend: any Backend
   private let tokens: TokenCheck
   private let call: PublicCall
-  /// Nil until the token has told it.
+  /// The proxy's namespace; nil until it has been derived from the token.
   private var scope: Scope?
 
   private var node: String { request.nodeName.isEmpty ? request.nodeID : request.nodeName }

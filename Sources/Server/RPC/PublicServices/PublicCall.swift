@@ -11,9 +11,9 @@ struct PublicCall: Sendable {
 
   /// The secret ID; "" for the anonymous token.
   let token: String
-  /// The metadata `x-consul-namespace`.
+  /// The value of the gRPC metadata `x-consul-namespace`.
   let namespace: String
-  /// The metadata `x-consul-partition`.
+  /// The value of the gRPC metadata `x-consul-partition`.
   let partition: String
   let stream: GRPCServerCall
 

@@ -18,7 +18,7 @@ package final class PublicServices: Sendable {
     /// "" if the caller has sent none.
     package let token: String
     package let client: SocketAddress?
-    /// For names without a namespace or partition; nil for the agent's own.
+    /// The scope of names that have no namespace or partition; nil for the agent's own scope.
     package let scope: Scope?
   }
 

@@ -7,7 +7,7 @@ import Synchronization
 /// A stream whose messages each replace the one before. A caller that reads slowly gets only the latest, so at most one
 /// waits. The token is checked before every message.
 final class WatchStream<Message: ProtobufMessage & Equatable & Sendable>: GRPCCallHandler, OpenStream, Sendable {
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var latest: Message?
     var sent: Message?

@@ -15,7 +15,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
     case closed
   }
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var state = State.idle
     /// Requests that wait for the connection.

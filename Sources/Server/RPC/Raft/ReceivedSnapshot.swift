@@ -11,9 +11,9 @@ final class ReceivedSnapshot: SnapshotContent {
   private struct State {
     var pieces = CircularBuffer<ByteBuffer>()
     var queuedBytes = 0
-    /// Those that the reader has not had yet.
+    /// The number of snapshot bytes that the reader has not received yet.
     var missingBytes: Int64
-    /// Further input is discarded.
+    /// Whether further input is discarded.
     var isStopped = false
 
     var isFull: Bool { queuedBytes > ReceivedSnapshot.queuedBytesMax }

@@ -3,9 +3,10 @@ import NIOCore
 import ProconsulKernel
 import ProconsulRPCFraming
 
-/// Decodes the results of reads on the agent that asked (wire/rpc.md, section 7.5).
+/// Decodes the results of reads on the requesting agent (wire/rpc.md, section 7.5).
 struct ReplyDecoder: Sendable {
-  /// What a request tells the server. It keeps the content until the response, even if another call replaces that meanwhile.
+  /// What a request tells the server about the reply that this agent holds. The offer retains that reply until the
+  /// response arrives, even if another call replaces it meanwhile.
   struct Offer: Sendable {
     fileprivate let slot: HeldReply
     let held: HeldReply.Content?

@@ -57,7 +57,8 @@ package final class ClusterBackend: Sendable {
     var indexes = CatchUp.Indexes(applied: { [raft = server.raft] in raft.appliedIndex }) { [weak self] done in
       if let self { leaderIndex(done) } else { done(nil) }
     }
-    // With namespaces, even requests that the leader would authorize need their token here, for its namespace.
+    // With namespaces, this server must resolve the token to find its namespace, even for requests that the leader
+    // authorizes.
     indexes.isWaitingForState = { [weak server, hasTenancy] in
       server.map { !$0.answersStaleReads && (hasTenancy || $0.raft.leader != nil) } ?? false
     }
@@ -179,7 +180,8 @@ extension ClusterBackend: Backend {
     return readAsRequested(query, options, on: loop, completion)
   }
 
-  /// Not inlined, like `readOverGRPC`: each generic type in a function costs a lookup at its start, also on paths that do not use it.
+  /// Not inlined, like `readOverGRPC`: each generic type in a function costs a metadata lookup on entry, even on paths
+  /// that do not use the type.
   @inline(never)
   private func readInSecondary<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
@@ -227,7 +229,7 @@ extension ClusterBackend {
 }
 
 extension AgentCache {
-  /// The cache of an agent. The reads that its own server answers pass it by.
+  /// Creates an agent's cache. Reads that the agent's own server answers bypass it.
   package convenience init(over cluster: ClusterBackend, streams: (any EventStreams)?, lastGood: (any LastGoodAnswers)?)
   {
     self.init(

@@ -20,7 +20,7 @@ package struct AutoEncryptSettings: Sendable {
 }
 
 extension ClusterBackend {
-  /// The CAs in the files of this client's server; nil if it does not tell them.
+  /// The CAs in the TLS files of this client's server; nil if the server does not provide them.
   package func manualAuthorities() async -> [String]? {
     guard !servers.includesConsul, let address = servers.first else { return nil }
     return try? await ask(address, AutoEncryptSettings.authoritiesMethod, DCSpecificRequest(), on: client.anyLoop)
@@ -29,7 +29,7 @@ extension ClusterBackend {
 }
 
 extension RPCMethodTable {
-  /// It needs no token: the certificates of CAs are public.
+  /// The method needs no token, because CA certificates are public.
   mutating func registerAuthorities(_ settings: AutoEncryptSettings) {
     thisServer(AutoEncryptSettings.authoritiesMethod) { (_, _: DCSpecificRequest) in settings.manualAuthorities }
   }

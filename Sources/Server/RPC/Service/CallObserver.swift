@@ -20,9 +20,9 @@ struct CallObserver: Sendable {
   private let labels: [MetricLabel]?
   private let start = MetricClock.now
 
-  /// Nil if none of these is enabled.
+  /// Returns nil if no observation of calls is enabled.
   ///
-  /// - Parameter method: without its namespace, which only the audit log has.
+  /// - Parameter method: the method name without its namespace, which only the audit log records.
   init?(_ header: RPCRequestHeader, _ method: String, _ body: ByteBuffer, from peer: String, _ methods: RPCMethods) {
     let isMeasured = MetricsRegistry.shared.recordsCalls
     guard isMeasured || methods.settings.audit != nil || !header.traceParent.isEmpty, methods.has(method) else {

@@ -9,7 +9,8 @@ struct RPCFailure: Error, Equatable {
   var endsSession = false
   var coded: CodedError?
 
-  /// Errors may quote the request, and callers reject oversized headers.
+  /// The maximum length of the error text, in bytes. Errors may quote the request, and callers reject oversized
+  /// headers.
   private static let textBytesMax = 32 << 10
 
   init(_ text: String, endsSession: Bool = false) {
@@ -30,7 +31,7 @@ struct RPCFailure: Error, Equatable {
     if case .remote(let remote) = error { coded = remote.coded }
   }
 
-  /// What the caller makes of it.
+  /// The error as the caller interprets it.
   var meaning: ServerError { RemoteError(text, coded: coded).meaning }
 
   static func unknownService(_ method: String) -> RPCFailure {

@@ -84,7 +84,7 @@ extension ServerNode {
     // Client agents then move to another server.
     if comparedState.isSuspended { stats.lastContact = "never" }
     let identity = store.current.clusterIdentity
-    // A server that is still replaying its log cannot tell.
+    // A server that is still replaying its log does not know the cluster's ID yet.
     stats.clusterID = answersStaleReads ? identity.id : ClusterIdentity.unread
     // A development server has no data directory, and is meant to start empty.
     stats.isClusterAccepted = identity.isAccepted || settings.attachment == nil

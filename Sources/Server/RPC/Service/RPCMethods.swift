@@ -19,7 +19,7 @@ package final class RPCMethods: Sendable {
     package var audit: AuditLog?
     /// Collects diagnostics of this server's process, on a thread that may block.
     package var vitals: (@Sendable () -> ServerStats)?
-    /// Tells client agents the CAs in this server's files.
+    /// The settings for telling client agents the CAs in this server's TLS files.
     package var authorities: AutoEncryptSettings?
     /// Timeout for the rest of a request, unless it keeps making progress.
     package var requestTimeout = TimeAmount.seconds(10)
@@ -36,7 +36,7 @@ package final class RPCMethods: Sendable {
   /// A registered method.
   struct Entry {
     let perform: NamespacedMethod
-    /// Whether it is a read that may be refused under overload.
+    /// Whether the method is a read that may be rejected under overload.
     var isDispensable = false
   }
 

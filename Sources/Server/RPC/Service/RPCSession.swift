@@ -34,7 +34,7 @@ final class RPCSession {
   private var unconsumed = 0
   private var isHandling = false
   private var isDraining = false
-  /// That of the current or the last request.
+  /// The method of the current request, or else of the last request.
   private var methodName = ""
   /// The header of the response to the current request, if it succeeds.
   private var responseHeader = RPCResponseHeader()
@@ -85,7 +85,7 @@ final class RPCSession {
     end()
   }
 
-  /// Turns further requests away, and ends a waiting read, which its caller repeats at another server.
+  /// Rejects further requests, and ends a waiting read, which its caller then repeats at another server.
   ///
   /// - Returns: whether a request is still being executed.
   func drain() -> Bool {
@@ -148,7 +148,7 @@ final class RPCSession {
 
   private func handle(_ header: RPCRequestHeader, _ body: ByteBuffer) {
     responseHeader = RPCResponseHeader(sequence: header.sequence, method: header.method)
-    // The one error after which the agents of every release repeat a write.
+    // This is the only error after which agents of every release retry a write.
     if isDraining { return answer(.failure(RPCFailure(.noLeader))) }
     let method = ScopedMethod(received: header.method)
     methodName = method.name
@@ -165,7 +165,7 @@ final class RPCSession {
     }
   }
 
-  /// The server that has forwarded a call has counted it, with the address of its caller.
+  /// A forwarded call was already counted by the forwarding server, under the address of the original caller.
   private func sample(_ method: String, _ body: ByteBuffer, at server: ServerNode) {
     if method.hasPrefix("Status.") || server.members.hasServer(at: peer) { return }
     let token = (try? CallObserver.Credentials(decoding: body))?.token ?? ""

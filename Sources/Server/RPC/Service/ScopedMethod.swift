@@ -1,8 +1,10 @@
 import Model
 
-/// The name of a method in a request: `KVS.Get`, or `KVS.Get@[PARTITION/]NAMESPACE` for a call in a namespace (wire/rpc.md, "Namespaces").
+/// The name of a method in a request: `KVS.Get`, or `KVS.Get@[PARTITION/]NAMESPACE` for a call in a namespace
+/// (wire/rpc.md, "Namespaces").
 ///
-/// A server without namespaces knows no such method and refuses the call. It would skip a field, and answer for the default.
+/// A server without namespaces does not know such a method and rejects the call. If the namespace were a field instead,
+/// that server would skip the field and answer for the default namespace.
 struct ScopedMethod {
   let name: String
   let scope: Scope?

@@ -16,7 +16,7 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
   /// Limit of buffered bytes; beyond it the connection is not read.
   private static let queuedBytesMax = 1 << 20
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var channel: (any Channel)?
     var completion: Completion?

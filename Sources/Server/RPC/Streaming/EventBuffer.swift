@@ -45,10 +45,11 @@ struct EventBuffer: Sendable {
   /// Records that nothing has changed up to this index.
   mutating func advance(to index: UInt64) { self.index = max(self.index, index) }
 
-  /// The events after `seen`; nil unless this buffer has had the content of that index, and still has all that followed.
+  /// The events after `seen`; nil unless this buffer once held the content at that index, and still has all later
+  /// events.
   ///
-  /// An event is the difference between two readings of the state, which can be several commits apart. It would not undo what a
-  /// subscriber has seen in between at another server.
+  /// An event is the difference between two readings of the state, which can be several commits apart. It would not
+  /// undo an intermediate state that a subscriber saw at another server.
   func events(after seen: UInt64) -> ArraySlice<PublishedEvent>? {
     if seen == index { return [] }
     if seen == base { return events[...] }

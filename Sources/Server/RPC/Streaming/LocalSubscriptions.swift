@@ -10,10 +10,10 @@ import ProconsulStore
 
 /// Starts the subscriptions that a server serves from its own state.
 struct LocalSubscriptions: Sendable {
-  /// The subscriber keeps its view, and tries another server.
+  /// On this status, the subscriber keeps its view and tries another server.
   private static let notCurrent = GRPCStatus(.unavailable, ServerError.noLeader.description)
 
-  /// The subscriber uses blocking queries instead. Whether the namespace exists is not told.
+  /// On this status, the subscriber uses blocking queries instead. It does not reveal whether the namespace exists.
   private static let notStreamed = GRPCStatus(
     .failedPrecondition, "this token is not allowed to stream from this namespace")
 
@@ -61,7 +61,7 @@ struct LocalSubscriptions: Sendable {
   private func permissions(_ token: String, in scope: Scope) throws(GRPCStatus) -> Subscription.Permissions? {
     guard let resolver = server.access else { return nil }
     do {
-      // In this order, a change between the two ends the stream.
+      // Resolved in this order, so that a permission change between the two lookups ends the stream.
       let audience = StreamAuthorization(token, try resolver.authorizer(for: token), resolver)
       let reader = try RequestAuthorization(token, in: scope, resolver).reader()
       return Subscription.Permissions(reader: reader, audience: audience)
@@ -72,8 +72,11 @@ struct LocalSubscriptions: Sendable {
 }
 
 extension Reader {
-  /// What a token of another partition sees depends on exports, which streams do not follow. An outsider would learn from the
-  /// indexes when a service changes. It is admitted to the default namespace, where older agents cannot fall back.
+  /// Whether the reader is allowed to stream this namespace.
+  ///
+  /// What a token from another partition sees depends on exports, which streams do not follow. An outsider would learn
+  /// from the indexes when a service changes. Outsiders are still admitted to the default namespace, because older
+  /// agents cannot fall back to blocking queries there.
   fileprivate var mayStream: Bool {
     isUnlimited || (ownScope.isInSamePartition(as: scope) && (scope.isDefault || !isOutsider))
   }

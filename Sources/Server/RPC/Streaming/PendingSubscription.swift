@@ -3,7 +3,7 @@ import ProconsulGRPC
 
 /// A subscription that starts once its token is resolved, and the server has caught up with its subscriber.
 final class PendingSubscription: GRPCCallHandler, Sendable {
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var subscription: Subscription?
   }

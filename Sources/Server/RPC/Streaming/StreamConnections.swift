@@ -61,7 +61,7 @@ package final class StreamConnections: Sendable {
     }
   }
 
-  /// Opens a connection for later.
+  /// Opens a connection for later use.
   func prepare(_ address: String) {
     connection(to: address) { result in
       guard case .success(let connection) = result else { return }
@@ -69,7 +69,8 @@ package final class StreamConnections: Sendable {
     }
   }
 
-  /// Servers close a connection on which no call begins. Any method will do, even one that they do not have.
+  /// The method that a standby connection calls, because servers close a connection on which no call begins. Any method
+  /// will do, even one that the server does not have.
   private static let greetingPath = "/subscribe.StateChangeSubscription/Standby"
 
   private final class IgnoredResponses: GRPCResponses {

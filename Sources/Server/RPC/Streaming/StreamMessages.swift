@@ -99,7 +99,8 @@ struct ServiceHealthUpdate: ProtobufMessage {
   /// A `CatalogOp`.
   var op = CatalogOp.register
   var instance: CheckServiceNode?
-  /// `Scope.description` of the service, unless that is the default. An extension, which other implementations ignore.
+  /// The service's `Scope.description`, unless the scope is the default. This field is an extension, which other
+  /// implementations ignore.
   var scope = ""
 
   static let layout = ProtobufLayout<ServiceHealthUpdate> {
@@ -115,7 +116,7 @@ extension ServiceHealthUpdate {
     self.init(op: op, instance: CheckServiceNode(instance), scope: scope.isDefault ? "" : scope.description)
   }
 
-  /// The instance in its namespace, which the messages of services and checks leave out.
+  /// The instance with its namespace filled in, which the service and check messages leave out.
   var scopedInstance: ServiceInstance? {
     guard let instance = instance?.instance else { return nil }
     if scope.isEmpty { return instance }

@@ -9,14 +9,16 @@ package import ProconsulServer
 /// section 10.1).
 package struct SubscribeService: Sendable {
   static let path = "/subscribe.StateChangeSubscription/Subscribe"
-  /// For other namespaces than the default. Older servers refuse it; at `path` they would answer from the default.
+  /// The path for non-default namespaces. Older servers reject it, whereas at `path` they would answer from the default
+  /// namespace.
   static let scopedPath = "/subscribe.StateChangeSubscription/SubscribeInNamespace"
-  /// What subscribers send. Consul names its gRPC library here; agents of Proconsul 0.3 send nothing, and know named ports by
-  /// other field numbers (wire/protobuf.md).
+  /// The metadata that subscribers send. Consul names its gRPC library here. Agents of Proconsul 0.3 send nothing, and
+  /// use other field numbers for named ports (wire/protobuf.md).
   static let metadata: HPACKHeaders = ["user-agent": "proconsul"]
-  /// The metadata for `ReadPosition.accessIndex`: in a request that of the subscriber's view, in a response that of the stream.
+  /// The metadata key for `ReadPosition.accessIndex`. A request carries the access index of the subscriber's view, and
+  /// a response carries the stream's.
   static let accessIndexName = "proconsul-access-index"
-  /// The metadata for the index of the subscriber's view, which it keeps also when it asks for a snapshot.
+  /// The metadata key for the index of the subscriber's view. The subscriber sends it even when it asks for a snapshot.
   static let viewIndexName = "proconsul-view-index"
 
   private let server: ServerNode
@@ -140,7 +142,7 @@ extension ProtobufMessage {
 
 /// A subscription served by another server. Messages are forwarded unchanged, with backpressure.
 private final class ForwardedSubscription: GRPCCallHandler, GRPCResponses, ServerUser, Sendable {
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var remoteCall: GRPCClientCall?
     var server: ServerUsers.Server

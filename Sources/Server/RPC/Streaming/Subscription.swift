@@ -30,11 +30,11 @@ final class Subscription: GRPCCallHandler, Sendable {
   static let reset = GRPCStatus(
     .aborted, "the subscription was reset: discard the view and subscribe again")
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var topic: Topic?
     var hasBegun = false
-    /// Whether the subscriber has to be told that a snapshot replaces what it knows.
+    /// Whether the subscriber already has a view, and so must be told that a snapshot replaces it.
     var hasView = false
     var waiting = CircularBuffer<ByteBuffer>()
     /// Bytes of the events in `waiting`, not counting the initial snapshot.
@@ -56,7 +56,7 @@ final class Subscription: GRPCCallHandler, Sendable {
   /// - Parameters:
   ///   - permissions: nil without ACLs.
   ///   - formerNumbers: whether the subscriber is an agent of Proconsul 0.3 or earlier.
-  ///   - metadata: that of the response.
+  ///   - metadata: the metadata of the response.
   init(
     _ call: GRPCServerCall, _ publisher: EventPublisher, _ store: StateStore, _ permissions: Permissions?,
     formerNumbers: Bool, metadata: HPACKHeaders
@@ -73,7 +73,7 @@ final class Subscription: GRPCCallHandler, Sendable {
 
   /// - Parameters:
   ///   - seen: the last index that the subscriber knows.
-  ///   - mayResume: false if what it knows was filtered by other permissions.
+  ///   - mayResume: false if the subscriber's view was filtered with different permissions.
   func start(_ subject: TopicSubject, seen: UInt64, mayResume: Bool) {
     confined.hasView = seen > 0
     confined.topic = publisher.subscribe(self, subject, seen: mayResume ? seen : 0)
@@ -106,7 +106,7 @@ final class Subscription: GRPCCallHandler, Sendable {
     return StreamFrames.live(event.index, own.updates, isFiltered: own.isFiltered)
   }
 
-  /// Nil if this subscriber can take the frames that all others share.
+  /// The updates as this subscriber must receive them; nil if it can use the frames that all subscribers share.
   private func ownVersion(of updates: [TopicUpdate]) -> (updates: [TopicUpdate], isFiltered: Bool)? {
     let visible = visible(updates)
     // Anonymous subscribers are not told that results were filtered.
@@ -127,7 +127,7 @@ final class Subscription: GRPCCallHandler, Sendable {
   func begin(_ start: Start) {
     loop.assertInEventLoop()
     guard call.isOpen, !confined.hasBegun else { return }
-    // The content was read after the permissions.
+    // The content was read after the permissions, which may have changed in between.
     if permissions?.audience.hasChanged() == true { return finish(Self.reset) }
     confined.hasBegun = true
     call.sendHead(metadata)

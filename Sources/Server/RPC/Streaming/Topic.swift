@@ -14,7 +14,7 @@ final class Topic: Sendable {
     init(_ loop: any EventLoop) { self.loop = loop }
   }
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var content = TopicContent.names([])
     var buffer = EventBuffer(at: 0)

@@ -25,7 +25,7 @@ enum TopicContent: Sendable {
 
 /// One encoded change, with the names that decide who may see it.
 struct TopicUpdate: Sendable {
-  /// Nil for the name of a service.
+  /// The node of the changed instance; nil if the update is about the name of a service.
   private var node: String?
   private let service: ServiceName
   /// The peer that the instance is imported from; "" for a local one.
@@ -58,7 +58,7 @@ struct TopicUpdate: Sendable {
     payload = event.protobuf()
   }
 
-  /// The terminating gateway of a service may be in another namespace than the reader's.
+  /// A service's terminating gateway may be in a different namespace from the reader's.
   func isVisible(to reader: Reader) -> Bool {
     if let node, !reader.allows(.nodeRead(node), at: peer) { return false }
     return reader.in(service.scope).allows(.serviceRead(service.name), at: peer)
@@ -149,7 +149,8 @@ extension ServiceInstance {
   }
 }
 
-/// The position of an instance in the catalog: by node and id, ignoring case. Gateways of two namespaces can have the same of both.
+/// The position of an instance in the catalog: by node and ID, ignoring case. Gateways in two namespaces can have the
+/// same node and ID.
 struct InstancePosition: Comparable {
   let node: String
   let id: String

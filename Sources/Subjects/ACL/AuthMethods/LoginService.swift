@@ -122,6 +122,6 @@ extension ServerError {
 }
 
 extension StateSnapshot {
-  /// The name of an auth method that is unique in the datacenter.
+  /// Qualifies an auth method's name with its scope, which makes the name unique in the datacenter.
   func qualified(_ method: String) -> String { "\(scope)/\(method)" }
 }

@@ -12,13 +12,14 @@ extension ACLQuery {
   package var requiredPermission: Permission { .aclRead }
 }
 
-/// Reads those of some policies or roles that the request's token has. Client agents use it to resolve a token.
+/// Reads the requested policies or roles that are linked to the request's token. Client agents use it to resolve a
+/// token.
 package protocol OwnLinksQuery: DescribedQuery where Reply == [Item] {
   associatedtype Item: Sendable
 
-  /// The items that were asked for, whoever has them.
+  /// All requested items, whether or not they are linked to the token.
   func all(in state: StateSnapshot) -> QueryResult<[Item]>
-  /// Selects the items of a token.
+  /// Returns a predicate that selects the items linked to a token.
   static func isLinked(to token: ACLToken, in state: StateSnapshot) -> (Item) -> Bool
 }
 
@@ -38,7 +39,7 @@ extension OwnLinksQuery {
 }
 
 extension PreparedWrite {
-  /// - Parameter failure: begins the error if the command fails.
+  /// - Parameter failure: the start of the error message if the command fails.
   static func committing(
     _ command: AccessControlCommand, orFailWith failure: String, reply: @escaping @Sendable () -> Reply
   ) -> Self {

@@ -114,7 +114,7 @@ struct IdentityRules {
         found.append(policy)
         continue
       }
-      // One without datacenters holds in all.
+      // A templated policy without datacenters applies to all datacenters.
       let known = found[same].datacenters
       found[same].datacenters =
         known.isEmpty || policy.datacenters.isEmpty ? [] : known + policy.datacenters.filter { !known.contains($0) }
@@ -126,10 +126,10 @@ struct IdentityRules {
 }
 
 extension WriteContext {
-  /// Resolves the links of a namespace's defaults. Any change needs `acl:write` in the default namespace: a new link hands out its
-  /// permissions, and a removed one may lift a denial.
+  /// Resolves the links in a namespace's defaults. Any change needs `acl:write` in the default namespace: a new link
+  /// grants its permissions, and removing a link may lift a denial.
   ///
-  /// - Parameter old: the defaults so far.
+  /// - Parameter old: the current defaults.
   package func resolve(_ defaults: Namespace.Defaults, replacing old: Namespace.Defaults) throws(ServerError)
     -> Namespace.Defaults
   {

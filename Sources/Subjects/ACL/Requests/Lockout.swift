@@ -5,7 +5,8 @@ package import ProconsulKernel
 import ProconsulStore
 import ProconsulTelemetry
 
-/// A write that can take away the last management token. Consul allows that, so only a caller that asks for it is refused.
+/// A write that can remove the last management token. Consul allows that, so the write is rejected only if the caller
+/// asks for this protection.
 package protocol LockoutCheckedWrite: WriteRequest {
   var keepsManagement: Bool { get set }
 }
@@ -21,12 +22,13 @@ extension ServerError {
 }
 
 extension LockoutCheckedWrite {
-  /// Two changes at once could each rely on the token that the other one removes.
+  /// These writes run one at a time, because two concurrent changes could each rely on the token that the other
+  /// removes.
   package var waitsForItsTurn: Bool { keepsManagement }
 
   /// Tries the command on a copy of the state.
   ///
-  /// - Returns: the write, which logs a warning if it takes away the last management token.
+  /// - Returns: the write, which logs a warning if it removes the last management token.
   /// - Throws: `ServerError.lockout` instead, if `keepsManagement` is set.
   func checkingLockout(_ write: PreparedWrite<Reply>, _ context: WriteContext) throws(ServerError) -> PreparedWrite<
     Reply
@@ -50,13 +52,14 @@ extension LockoutCheckedWrite {
   }
 }
 
-/// What a datacenter has, from worst to best.
+/// The best management token that a datacenter has, ordered from worst to best.
 private enum BestManagementToken: Comparable {
   case none, expiring, lasting
 }
 
 extension StateSnapshot {
-  /// A management token has the policy `global-management`, itself or by a role. It must be enabled, and no other policy may deny it ACLs.
+  /// A management token has the policy `global-management`, directly or through a role. It must be enabled, and no
+  /// other policy may deny it `acl:write`.
   fileprivate func bestManagementToken(in datacenter: String, at now: Timestamp) -> BestManagementToken {
     let roles = aclRoles(policy: ACLPolicy.managementID).value
     let holders =

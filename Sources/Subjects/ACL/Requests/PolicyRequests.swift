@@ -82,7 +82,7 @@ package struct PolicyBatchRead: DescribedQuery, ACLQuery {
   package typealias Response = IndexedReply<PoliciesContent>
 }
 
-/// The policies among these that the request's token has.
+/// Reads the requested policies that are linked to the request's token.
 package struct PolicyResolve: OwnLinksQuery {
   package static let method = "ACL.PolicyResolve"
   package var ids: [String] = []
@@ -176,7 +176,7 @@ package struct PolicySet: DescribedWrite, NamespacedWrite, LockoutCheckedWrite {
     }
     policy.id = old.id
     if policy.isTemplate, !old.isTemplate { throw .invalid("a policy cannot become a template: create a new one") }
-    // Programs written for Consul do not send the field back.
+    // Clients written for Consul do not send this field back.
     policy.isTemplate = old.isTemplate
     if policy.name != old.name {
       if let problem = ACLNames.problem(ofPolicy: policy.name) { throw .invalid("Invalid Policy: \(problem)") }
@@ -229,14 +229,16 @@ package struct PolicyDelete: DescribedWrite, NamespacedWrite {
 }
 
 extension StateSnapshot {
-  /// A leader whose configuration lacks namespaces must not take the force from blocks that already count.
+  /// Whether namespace blocks apply to the policy. A leader configured without namespaces must not disable blocks that
+  /// are already in effect.
   fileprivate func usesNamespaces(_ policy: String) -> Bool {
     tables.hasNamespaces || aclPolicy(id: policy).value?.value.appliesNamespaceBlocks == true
   }
 }
 
 extension ACLPolicy {
-  /// Whether it has `namespace` or `partition` blocks that grant nothing, because it was stored without namespaces.
+  /// Whether the policy has `namespace` or `partition` blocks that grant nothing, because it was stored without
+  /// namespaces.
   package var hasDormantBlocks: Bool {
     guard !appliesNamespaceBlocks, (try? PolicyRules(rules, readsGlobs: appliesGlobs)) != nil else { return false }
     return (try? PolicyRules(rules, readsBlocks: true, readsGlobs: appliesGlobs))?.blocks.isEmpty != true

@@ -70,7 +70,7 @@ package struct RoleBatchRead: DescribedQuery, ACLQuery {
   package typealias Response = IndexedReply<RolesContent>
 }
 
-/// The roles among these that the request's token has.
+/// Reads the requested roles that are linked to the request's token.
 package struct RoleResolve: OwnLinksQuery {
   package static let method = "ACL.RoleResolve"
   package var ids: [String] = []

@@ -8,7 +8,7 @@ package struct TokenPolicies {
   /// Without duplicates, in the token's order; only those that are valid in the datacenter.
   package private(set) var policies: [ACLPolicy] = []
   package private(set) var roles: [ACLRole] = []
-  /// Those that it has as defaults of its namespace.
+  /// The policies that the token gets from its namespace's defaults.
   private(set) var defaults: [ACLPolicy] = []
   private var seen: Set<String> = []
   private let datacenter: String?
@@ -89,8 +89,8 @@ extension CompiledRules {
     return CompiledRules(sources, of: scope, fallback: fallback)
   }
 
-  /// Equal for tokens that have the same rules. A recorded token shares them with none, so that everything that follows its
-  /// permissions is checked again when the recording begins.
+  /// A key that is equal for tokens with the same rules. A recorded token gets a unique key, so that everything that
+  /// depends on its permissions is checked again when the recording starts.
   static func version(of policies: [ACLPolicy], defaults: [ACLPolicy], for token: ACLToken?) -> [String] {
     let scope = token?.scope ?? .default
     var own = policies.map(\.version)

@@ -19,7 +19,7 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
     package var token: ACLToken
     package var policies: [ACLPolicy]
     package var roles: [ACLRole]
-    /// The policies that it has as defaults of its namespace, and the links that lead to them.
+    /// The policies that the token gets from its namespace's defaults, and the links that lead to them.
     package var defaults: [ACLPolicy] = []
     var defaultLinks = Namespace.Defaults()
     /// The datacenter that stores the token; "" from releases that do not report it.
@@ -93,7 +93,7 @@ package struct TokenRead: KeptQuery, NamespacedQuery {
       // A caller that resolves a secret may use it in another datacenter, and filters the policies itself.
       let place: String? = if case .accessor = name { datacenter } else { nil }
       let all = TokenPolicies(token, in: state, datacenter: place)
-      // An error would make the caller fall back on its down policy.
+      // Report the token as unknown, because an error would make the caller fall back on its down policy.
       if isOpen,
         token.isDisabled || (!callerEnforcesExtensions && (all.policies + all.defaults).contains(where: \.appliesGlobs))
       {
@@ -203,7 +203,7 @@ package struct ACLTokenResponse: RPCReply {
   package var agentDefaultPolicy = ""
   package var agentDownPolicy = ""
   package var resolvedByAgent = ""
-  /// The policies that the defaults of the token's namespace amount to.
+  /// The policies that the defaults of the token's namespace resolve to.
   var namespaceDefaults: [ACLPolicy] = []
   package var namespaceDefaultPolicyIDs: [String] = []
   package var namespaceDefaultRoleIDs: [String] = []

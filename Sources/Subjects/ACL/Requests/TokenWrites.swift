@@ -246,7 +246,7 @@ package struct TokenDelete: DescribedWrite, NamespacedWrite, LockoutCheckedWrite
   package func reply(_ response: String) -> Bool { !response.isEmpty }
 }
 
-/// Begins a new recording of the permissions that a token uses, or ends it. Returns false if the token does not exist.
+/// Starts or stops recording the permissions that a token uses. Returns false if the token does not exist.
 package struct TokenRecord: DescribedWrite, NamespacedWrite {
   package static let method = "ACL.TokenRecord"
 

@@ -27,7 +27,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     package var policyTTL = GoDuration.seconds(30)
     package var roleTTL = GoDuration.seconds(30)
     package var usage: UsageJournal?
-    /// Runs before the servers are asked about a token, and calls `done` on any thread.
+    /// Runs before a token is looked up on the servers, and calls `done` on any thread.
     package var beforeLookup: (@Sendable (_ token: String, _ done: @escaping @Sendable () -> Void) -> Void)?
 
     package init(nodeName: String) { self.nodeName = nodeName }
@@ -122,9 +122,9 @@ package final class RemoteTokenResolver: AuthorizerResolver {
   /// Whether a result for this token is cached, even an expired one.
   func isCached(_ token: String) -> Bool { cache.withLock { $0.known[Self.secret(token)] != nil } }
 
-  /// Whether the token's permissions are known without a server.
+  /// Whether the token's permissions are known without querying a server.
   ///
-  /// - Parameter kept: its last good description, which is used unless a recent one is cached.
+  /// - Parameter kept: the token's last good answer, which is used unless a recent lookup is cached.
   package func recalls(_ token: String, kept: () -> TokenRead.Found?) -> Bool {
     if let known = cache.withLock({ $0.known[Self.secret(token)] }), known.fetchedAt + lifetime > clock() {
       return true

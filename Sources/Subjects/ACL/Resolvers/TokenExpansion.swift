@@ -94,7 +94,7 @@ struct TokenExpansion: Sendable {
 }
 
 extension TokenRead.Found {
-  /// Whether the servers have sent all roles and policies of the token with it.
+  /// Whether the servers sent all of the token's roles and policies along with the token.
   var isExpanded: Bool {
     let links = token.policies + token.roles + roles.flatMap(\.policies)
     return Set(policies.map(\.id) + roles.map(\.id)).isSuperset(of: links.map(\.id))

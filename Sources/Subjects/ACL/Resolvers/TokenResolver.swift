@@ -12,9 +12,9 @@ import Synchronization
 /// Two caches make this fast: the authorizers of tokens, and the compiled rules of sets of policies. After a change to any token,
 /// policy or role, a cached token is compared with the state on its next use, which costs less than resolving it.
 package final class TokenResolver: AuthorizerResolver {
-  /// A class, so that a lookup retains one object.
+  /// A class, so that a lookup retains only one object.
   private final class CachedToken: Sendable {
-    /// Nil for the anonymous token of a new cluster.
+    /// The token's row; nil for the anonymous token of a new cluster.
     let row: Row<ACLToken>?
     let authorizer: any Authorizer
     let expiration: Timestamp?
@@ -30,12 +30,13 @@ package final class TokenResolver: AuthorizerResolver {
 
   private struct Entry {
     let token: CachedToken
-    /// The state in which it was last known to be right.
+    /// The version of the state in which the cached token was last known to be correct.
     let version: AccessVersion
     let accessIndex: UInt64
   }
 
-  /// Tokens with the same rules share this copy of the key. It is large: as in Consul, the id of an identity's policy spells out its rules.
+  /// Tokens with the same rules share this copy of the key. The key is large: as in Consul, the ID of an identity's
+  /// policy spells out its rules.
   private typealias KeyedRules = (key: [String], rules: CompiledRules)
 
   private struct Cache {
@@ -45,8 +46,8 @@ package final class TokenResolver: AuthorizerResolver {
     /// By the versions of the policies, in order.
     var rules = ExpiringTable<[String], KeyedRules>(TokenResolver.retention)
 
-    /// Sweeps only when the version changes. Each token then uses its rules again before they can become idle: streams and blocking
-    /// queries would take rules that are compiled again for a change of their permissions.
+    /// Sweeps the caches only when the version changes. Each token then uses its rules again before they can become
+    /// idle. Otherwise streams and blocking queries would mistake recompiled rules for a change of their permissions.
     mutating func advance(to new: AccessVersion, now: NIODeadline) {
       version = new
       guard rules.isSweepDue(now: now) else { return }
@@ -55,7 +56,8 @@ package final class TokenResolver: AuthorizerResolver {
     }
   }
 
-  /// Of tokens, and of compiled rules. Only tokens that exist are cached, and a datacenter may have one for each pod.
+  /// The limits of both caches: tokens and compiled rules. Only existing tokens are cached, and a datacenter may have
+  /// one for each pod.
   static let retention = Retention(countMax: 262_144, idleTime: .minutes(5), idleMax: 256)
 
   package let settings: AccessControlSettings
@@ -89,7 +91,7 @@ package final class TokenResolver: AuthorizerResolver {
     let secret = token.isEmpty ? ACLToken.anonymousSecret : Secret(token)
     let snapshot = state()
     let version = snapshot.accessVersion
-    // The cache spares the digest of the secret.
+    // A cache hit avoids hashing the secret.
     let isKnown = cache.withLock { cache in
       cache.recovery?.secret == secret
         || cache.tokens[secret].map { $0.version == version && $0.token.row != nil } == true
@@ -127,7 +129,7 @@ package final class TokenResolver: AuthorizerResolver {
 
   // MARK: Resolving
 
-  /// Brings the entry of a token to the version of `snapshot`.
+  /// Updates a token's cache entry to the version of `snapshot`.
   private func refresh(_ known: Entry?, _ secret: Secret, isAnonymous: Bool, in snapshot: StateSnapshot)
     throws(AccessControlError) -> CachedToken
   {
@@ -155,7 +157,7 @@ package final class TokenResolver: AuthorizerResolver {
     return found
   }
 
-  /// Indexes say nothing across a restore, or about an earlier state.
+  /// Indexes cannot be compared across a restore, or with an earlier state.
   private static func isUnchanged(_ entry: Entry, _ row: Row<ACLToken>, in snapshot: StateSnapshot) -> Bool {
     entry.token.row === row && entry.version.generation == snapshot.generation && entry.accessIndex > 0
       && entry.accessIndex < snapshot.accessIndex

@@ -97,7 +97,7 @@ extension Endpoints {
     collection(ACLAuthMethods.self, "/v1/acl/auth-methods", "/v1/acl/auth-method")
     + collection(ACLBindingRules.self, "/v1/acl/binding-rules", "/v1/acl/binding-rule")
 
-  /// - Parameter traits: of the endpoint for a single item.
+  /// - Parameter traits: the traits of the endpoint for a single item.
   private static func collection<Items: ACLCollection>(
     _ items: Items.Type, _ all: String, _ one: String, traits: Endpoint.Traits = []
   ) -> [Endpoint] {

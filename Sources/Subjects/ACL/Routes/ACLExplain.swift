@@ -25,7 +25,7 @@ enum ACLExplain {
       _ = exchange.permissions
       return find(exchange.token, asked, exchange)
     }
-    // A token of the default namespace may be asked about another.
+    // The question may be about another namespace, while the token is in the default namespace.
     let places =
       [request.scope]
       + (request.scope.isDefaultNamespace || !exchange.permissions.in(request.scope.defaultNamespace).allows(.aclRead)
@@ -36,7 +36,7 @@ enum ACLExplain {
 
   private struct Question {
     var permissions: [Permission]
-    /// Nil for the namespace of the token.
+    /// The scope that the question is about; nil for the token's namespace.
     var scope: Scope?
   }
 
@@ -209,7 +209,7 @@ enum RequestPermissions {
     )
   }
 
-  /// The scope that a request line names, in the partition of the question unless it names another.
+  /// The scope that a request line names. It is in the question's partition unless the line names another partition.
   static func scope(in line: String, beside question: Scope, _ api: API) throws(HTTPError) -> Scope? {
     guard api.hasTenancy, let mark = line.firstIndex(of: "?") else { return nil }
     let query = Array(line[mark...].dropFirst().utf8).withUnsafeBytes { QueryParameters($0) }

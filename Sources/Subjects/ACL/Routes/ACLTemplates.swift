@@ -24,7 +24,7 @@ enum ACLTemplates {
     exchange.read(PolicyList(), options) { policies in
       let ids = policies.value.filter(\.isTemplate).map(\.id)
       if ids.isEmpty { return show([]) }
-      // The exchange follows one call at a time, and is done with the first only when this closure has returned.
+      // The exchange tracks one call at a time, and the first call ends only when this closure returns.
       exchange.loop.execute { exchange.read(PolicyBatchRead(ids), options) { show($0.value) } }
     }
   }

@@ -129,7 +129,7 @@ enum ACLTokens {
     }
   }
 
-  /// PUT begins a recording, and DELETE ends it.
+  /// PUT starts a recording, and DELETE stops it.
   static func record(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try ACL.requireEnabled(api)
     var change = TokenRecord()

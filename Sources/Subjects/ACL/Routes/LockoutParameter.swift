@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulRoutes
 
 extension ACL {
-  /// Asks for status 409 instead of a change that takes away the last management token.
+  /// The query parameter that requests status 409 instead of a change that removes the last management token.
   package static let keepManagement = "keep-management"
 
   /// Like `Exchange.write`, with the parameter `keepManagement`.
@@ -24,7 +24,7 @@ extension ACL {
       case .success(let reply): answer(reply)
       case .failure(let error) where ErrorChain(error.description).has(ServerError.lockout.description):
         exchange.fail(HTTPError(.conflict, ServerError.lockout.description))
-      // A leader of an earlier release refuses the field that it does not know.
+      // A leader of an earlier release rejects the unknown field, so retry without it.
       case .failure(let error) where ErrorChain(error.description).refusesField(keepsManagementField):
         exchange.write(write, datacenter: datacenter, answer)
       case .failure(let error): exchange.fail(HTTPError(error))

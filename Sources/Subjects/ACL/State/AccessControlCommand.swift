@@ -101,7 +101,7 @@ package enum AccessControlCommand: LogCommand {
 
   package static var contentFeatures: [LogFeature] { [.globRules, .storedTemplates, .disabledTokens, .recordedTokens] }
 
-  /// These take permissions away from a client that causes an overload.
+  /// These commands let an operator remove the permissions of a client that causes an overload.
   package var isEssential: Bool {
     switch self {
     case .deleteTokens, .setPolicies: true

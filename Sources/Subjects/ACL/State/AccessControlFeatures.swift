@@ -1,7 +1,8 @@
 import Model
 package import ProconsulKernel
 
-/// What Consul and earlier releases would ignore, and so grant or deny other things than this one.
+/// ACL features that Consul and earlier releases would ignore, and so would grant or deny differently from this
+/// release.
 extension LogFeature {
   static let globRules = addition("a glob rule")
   static let storedTemplates = addition("a policy template")
@@ -23,7 +24,8 @@ extension ACLToken {
 }
 
 extension WriteContext {
-  /// Client agents decide about their own routes, and other datacenters by their copies of the policies.
+  /// Servers alone are not enough: client agents authorize their own routes, and other datacenters use their copies of
+  /// the policies.
   package func requireAllAgents(toSupport features: [LogFeature]) throws(ServerError) {
     for feature in features {
       guard let releases = components[AgentReleases.self] else { return }
@@ -38,7 +40,7 @@ extension WriteContext {
 }
 
 extension ServerError {
-  /// For an agent that joined after the feature came into use, and does not send `EnforcesExtensions`.
+  /// The error for an agent that joined after the feature came into use, and does not send `EnforcesExtensions`.
   static func outdatedReader(of feature: LogFeature) -> ServerError {
     .invalid(
       "the result contains \(feature.name), which the requesting agent would not enforce: upgrade it to \(Release.product) \(feature.own)"

@@ -16,7 +16,7 @@ extension StateSnapshot {
     tokenResult(tables.aclTokens[.of(accessor)])
   }
 
-  /// A token of any namespace by its secret.
+  /// Looks up a token by its secret, in any namespace.
   package func aclToken(secret: Secret) -> QueryResult<ACLToken?> {
     let row = aclTokenRow(secret: secret)
     return read(in: row?.value.scope ?? .default) { $0.tokenResult(row) }
@@ -36,7 +36,7 @@ extension StateSnapshot {
       || tables.namespaceTokens.rows.values(prefix: .of(accessor, closed: true)).contains { _ in true }
   }
 
-  /// Those of this namespace.
+  /// The accessor IDs of this namespace's tokens.
   package var tokenAccessors: [String] { tables.aclTokens.rows.values.map(\.value.accessorID) }
 
   /// The token as stored.
@@ -147,7 +147,7 @@ extension StateSnapshot {
       watch: [.index(IndexName.aclPolicies)])
   }
 
-  /// A built-in template, or one of this namespace.
+  /// A built-in template, or a template stored in this namespace.
   func policyTemplate(named name: String) -> PolicyTemplate? {
     PolicyTemplate.named(name) ?? aclPolicy(name: name).value.flatMap { PolicyTemplate($0.value) }
   }
@@ -195,7 +195,7 @@ extension StateSnapshot {
 
   // MARK: Defaults of namespaces
 
-  /// The same links with current names, and without those to deleted objects.
+  /// The defaults with current names in their links, and without links to deleted objects.
   package func withCurrentLinks(_ defaults: Namespace.Defaults) -> Namespace.Defaults {
     var holder = ACLToken()
     holder.policies = defaults.policies
@@ -255,7 +255,7 @@ extension Tables {
     return row.value.scope.isDefault || isWritable(row.value.scope) ? row : nil
   }
 
-  /// Also one whose namespace or partition is being deleted.
+  /// Finds a token even if its namespace or partition is being deleted.
   func tokenInAnyNamespace(_ secret: Secret) -> Row<ACLToken>? {
     if secret.isEmpty { return nil }
     let key = Schemas.secretKey(secret)
@@ -267,16 +267,16 @@ extension Tables {
 }
 
 extension [ACLTemplatedPolicy] {
-  /// The links to those of the templates that are stored as policies.
+  /// The links to the templates that are stored as policies, as opposed to built in.
   var storedLinks: [ACLLink] { filter { !$0.isBuiltin }.map { ACLLink(id: $0.templateID) } }
 }
 
 extension ACLToken {
-  /// To its policies and its stored templates.
+  /// The links to its policies and its stored templates.
   var policyLinks: [ACLLink] { policies + templatedPolicies.storedLinks }
 }
 
 extension ACLRole {
-  /// To its policies and its stored templates.
+  /// The links to its policies and its stored templates.
   var policyLinks: [ACLLink] { policies + templatedPolicies.storedLinks }
 }

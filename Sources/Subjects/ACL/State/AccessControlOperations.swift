@@ -53,7 +53,8 @@ extension StateTransaction {
   }
 
   private func requireFreeSecret(of token: ACLToken) throws(ACLStateError) {
-    // Logs name a token by its accessor alone, so one team must not take that of another's token.
+    // Logs identify a token by its accessor alone, so one namespace must not reuse the accessor of another namespace's
+    // token.
     let elsewhere = tables.namespaceTokens.rows.values(prefix: .of(token.accessorID, closed: true)).contains {
       $0.value.scope != scope
     }
@@ -271,7 +272,7 @@ extension StateTransaction {
     }
   }
 
-  /// Call it when the defaults of a namespace have changed, or its deletion has ended all its tokens.
+  /// Call this when a namespace's defaults have changed, or when deleting the namespace has invalidated all its tokens.
   package mutating func permissionsOfAllTokensChanged(in scope: Scope) {
     tables.accessChanges &+= 1
     bumpIndex(IndexName.aclInNamespaces)

@@ -7,7 +7,8 @@ extension Tables {
     _modify { yield &self[Schemas.aclTokens] }
   }
 
-  /// The tokens of all namespaces but the default once more, since a request brings only a secret.
+  /// A second table of the tokens of all non-default namespaces, because a request carries only a secret and no
+  /// namespace.
   var namespaceTokens: Table<Row<ACLToken>> {
     _read { yield self[shared: Schemas.namespaceTokens] }
     _modify { yield &self[shared: Schemas.namespaceTokens] }
@@ -58,12 +59,14 @@ extension Schemas {
 
   enum NamespaceTokenIndex {
     static let secret = 0
-    /// Only tokens from an auth method of their partition's default namespace. By partition and method.
+    /// Indexes tokens by partition and auth method. It covers only tokens from an auth method in their partition's
+    /// default namespace.
     static let authMethod = 1
     static let expiration = 2
   }
 
-  /// Each key ends with the namespace: a secondary datacenter may get a token before the deletion of one with the same secret.
+  /// Each key ends with the namespace, because a secondary datacenter may receive a token before the deletion of
+  /// another token with the same secret.
   static let namespaceTokens = TableKey<Row<ACLToken>>(
     primary: { $0.value.datacenterKey },
     indexes: [
@@ -110,7 +113,8 @@ extension IndexName {
   static let aclRoles = "acl-roles"
   static let aclBindingRules = "acl-binding-rules"
   static let aclAuthMethods = "acl-auth-methods"
-  /// The last change of a token, policy or role in another namespace, or of the defaults of any.
+  /// The index of the last change to a token, policy or role in a non-default namespace, or to the defaults of any
+  /// namespace.
   static let aclInNamespaces = "acl-in-namespaces"
   /// The index of the ACL bootstrap, which a bootstrap reset must specify.
   static let aclBootstrap = "acl-token-bootstrap"
@@ -119,6 +123,6 @@ extension IndexName {
 extension ACLToken {
   fileprivate var datacenterKey: Key { .of(accessorID, scope.description) }
 
-  /// The namespace of its auth method.
+  /// The namespace of the token's auth method.
   var authMethodScope: Scope { authMethodNamespace.isEmpty ? scope : scope.with(namespace: authMethodNamespace) }
 }

@@ -39,7 +39,8 @@ extension StateSnapshot {
       tables.index(of: IndexName.aclRoles), tables.index(of: IndexName.aclInNamespaces))
   }
 
-  /// Whether a token may have other permissions than it had at an earlier `accessIndex`. False if that is 0, for unknown.
+  /// Whether a token's permissions may have changed since an earlier `accessIndex`. False if `earlier` is 0, which
+  /// means unknown.
   package func permissions(of token: String, mayDifferSince earlier: UInt64) -> Bool {
     guard earlier > 0, earlier < accessIndex else { return false }
     if let row = aclTokenRow(secret: Self.secret(in: token)) {
@@ -50,7 +51,7 @@ extension StateSnapshot {
     }
   }
 
-  /// The same for a token of this state.
+  /// Whether the permissions of a token in this state may have changed since an earlier `accessIndex`.
   func permissions(of token: ACLToken, mayDifferSince earlier: UInt64) -> Bool {
     let ofPartition = tables.in(token.scope.defaultNamespace)
     let lastOfDefaults = max(ofPartition.index(of: IndexName.aclRoles), ofPartition.index(of: IndexName.aclPolicies))
@@ -60,7 +61,7 @@ extension StateSnapshot {
       return true
     }
     let tables = tables.in(token.scope)
-    // What is missing may have been deleted by the last change to its table.
+    // A missing role or policy may have been deleted by the last change to its table.
     let lastOfRoles = tables.index(of: IndexName.aclRoles)
     let lastOfPolicies = tables.index(of: IndexName.aclPolicies)
     let roles = token.roles.map { tables.aclRoles[.of($0.id)]?.value }

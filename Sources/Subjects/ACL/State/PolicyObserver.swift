@@ -2,7 +2,7 @@ package import Model
 import ProconsulKernel
 package import ProconsulStore
 
-/// Sees each change of a policy within its transaction. No replicated table may depend on what it does.
+/// Observes each policy change within its transaction. No replicated table may depend on what the observer does.
 package struct PolicyObserver: Sendable {
   package typealias Observe = @Sendable (inout StateTransaction, _ old: ACLPolicy?, _ new: ACLPolicy?) -> Void
 
@@ -12,7 +12,7 @@ package struct PolicyObserver: Sendable {
 }
 
 extension Tables {
-  /// Snapshots do not contain it.
+  /// The observer is local to this server; snapshots do not contain it.
   package var policyObserver: PolicyObserver? {
     get { self[shared: Schemas.policyObserver] }
     set { self[shared: Schemas.policyObserver] = newValue }

@@ -2,7 +2,7 @@ package import Model
 
 /// Chooses the namespace of a login's token.
 package enum NamespaceRules {
-  /// The settings by which a method of the type `kubernetes` mirrors the namespaces of service accounts.
+  /// The settings with which a `kubernetes` auth method mirrors the namespaces of service accounts.
   struct Mirroring {
     let isEnabled: Bool
     let prefix: String
@@ -22,11 +22,11 @@ package enum NamespaceRules {
     return try namespace(rule, identity.variables).with(partition: method.scope.partition)
   }
 
-  /// Validates the rules of a method.
+  /// Validates the namespace rules of an auth method.
   ///
   /// - Parameters:
   ///   - template: an example identity of the method.
-  ///   - areAllowed: whether the method may have any.
+  ///   - areAllowed: whether the method is allowed to have namespace rules.
   package static func check(_ method: ACLAuthMethod, _ template: Identity, areAllowed: Bool) throws(AuthenticationError)
   {
     for rule in rules(of: method) {
@@ -61,7 +61,7 @@ package enum NamespaceRules {
     } catch {
       throw .rule("BindNamespace: \(error)")
     }
-    // An empty attribute must not lead into the default namespace.
+    // An empty attribute must not select the default namespace.
     if name.isEmpty { throw .rule("BindNamespace is empty for this identity") }
     let scope = Scope.default.with(namespace: name)
     if let problem = scope.nameProblem { throw .rule("BindNamespace: \(problem)") }

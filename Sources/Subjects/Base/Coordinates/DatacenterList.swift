@@ -2,7 +2,7 @@ import Model
 package import NIOCore
 package import ProconsulKernel
 
-/// The names of all datacenters, as a question to the agent's cache.
+/// The names of all datacenters, as a query to the agent's cache.
 package struct DatacenterList: CacheQuestion {
   package static var canBlock: Bool { false }
   /// The list needs no token, so all callers share one entry.

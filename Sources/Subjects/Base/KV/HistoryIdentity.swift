@@ -3,10 +3,10 @@ import ProconsulAuthorization
 import ProconsulKernel
 package import ProconsulStore
 
-/// Gives the sequence of states an identity, so that a reader or a restore can tell it from another with the same indexes. The leader logs it in
-/// a new cluster and after each restore.
+/// Gives the sequence of states an identity, so that a reader or a restore can distinguish it from another sequence
+/// with the same indexes. The leader logs this command in a new cluster and after each restore.
 struct HistoryBeginning: Record, RecordCommand {
-  /// Servers that skip it show no identity, and check none.
+  /// Servers that skip this command neither report nor check an identity.
   static let commandType = CommandType(62, feature: nil, isIgnorable: true)
 
   private var id: UInt64 = 0
@@ -19,7 +19,7 @@ struct HistoryBeginning: Record, RecordCommand {
     return [Command(beginning)]
   }
 
-  /// In the table of indexes, whose rows every release and Consul keep without knowing them.
+  /// Stores the identity in the table of indexes, where every release and Consul preserve rows that they do not know.
   func apply(to transaction: inout StateTransaction) -> CommandResult {
     transaction.setIndex(IndexName.historyID, id)
     transaction.setIndex(IndexName.historyBeginning, transaction.index)
@@ -44,14 +44,14 @@ extension Tables {
 }
 
 extension StateSnapshot {
-  /// "" until the leader has logged one.
+  /// The identity of the history; "" until the leader has logged one.
   package var historyID: String { tables.historyID }
 
   /// The index at which the leader logged `historyID`.
   var historyBeginning: UInt64 { tables.sharedIndex(of: IndexName.historyBeginning) }
 
-  /// Whether the keys are known to have come from those at an index by changes alone. A leader that runs Consul does not tell of
-  /// its restores.
+  /// Whether the current keys are known to derive from the keys at `index` without a restore. A leader that runs Consul
+  /// does not record its restores.
   package func hasNoRestore(since index: UInt64) -> Bool {
     index >= restoredAt && tables.sharedIndex(of: IndexName.consulTerm) == 0
   }

@@ -17,7 +17,7 @@ extension Schemas {
   enum KVIndex {
     /// Only locked keys.
     static let session = 0
-    /// Only keys with a TTL, the earliest first; those that a session holds come last.
+    /// Indexes the keys with a TTL, earliest expiry first. Keys that a session holds come last.
     static let expiration = 1
   }
   static let kv = TableKey<Row<KVEntry>>(

@@ -9,7 +9,8 @@ extension KVEntry {
   /// The flags of a semaphore's keys, as all its clients set them.
   static let semaphoreFlags: UInt64 = 0xe0f6_9a2b_aa41_4de0
 
-  /// Whether a program could conclude from the entry that it holds a lock. A semaphore lists its holders in a key without a session.
+  /// Whether a client could conclude from the entry that it holds a lock. A semaphore lists its holders in a key
+  /// without a session.
   fileprivate var showsLock: Bool { !session.isEmpty || flags == Self.semaphoreFlags || key.hasSuffix("/.lock") }
 }
 
@@ -24,7 +25,7 @@ private func entries(of wide: any Sendable, under prefix: String) -> [Row<KVEntr
   (wide as? KVList.Reply)?.filter { $0.value.key.wireBytes.starts(with: prefix.wireBytes) }
 }
 
-// Swift takes two spellings of an accent for equal, but they are different keys.
+// Swift treats two Unicode spellings of an accented letter as equal, but they are different keys.
 
 extension KVGet {
   package static func == (a: KVGet, b: KVGet) -> Bool { a.key.utf8.elementsEqual(b.key.utf8) }
@@ -32,7 +33,7 @@ extension KVGet {
   package static func isSafeWhenStale(_ reply: Row<KVEntry>?) -> Bool { reply?.value.showsLock != true }
   package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? { listing(of: key, among: keyPrefixes) }
 
-  /// A key that the list lacks may only be hidden from the token.
+  /// A key that is missing from the list may exist, but be hidden from the token.
   package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Row<KVEntry>?? {
     let entry = (wide as? KVList.Reply)?.first { $0.value.key.utf8.elementsEqual(key.utf8) }
     return entry != nil || isPermitted(.keyRead(key)) ? .some(entry) : .none

@@ -2,19 +2,19 @@ package import Model
 import ProconsulKernel
 package import ProconsulStore
 
-/// Sees each change of a key within its transaction. No replicated table may depend on what it does.
+/// Observes each change of a key within its transaction. No replicated table may depend on what the observer does.
 package typealias KeyObserver =
   @Sendable (_ transaction: inout StateTransaction, _ key: String, _ old: Row<KVEntry>?, _ new: Row<KVEntry>?) -> Void
 
 extension Tables {
-  /// Snapshots do not contain it.
+  /// The observer is local to this server; snapshots do not contain it.
   package var keyObserver: KeyObserver? {
     get { self[shared: Schemas.keyObserver].observer }
     set { self[shared: Schemas.keyObserver].observer = newValue }
   }
 }
 
-/// A closure that is stored in a generic container directly is wrapped anew at each access.
+/// Wraps the closure, because a closure stored directly in a generic container is wrapped again at each access.
 private struct ObserverSlot {
   var observer: KeyObserver?
 }

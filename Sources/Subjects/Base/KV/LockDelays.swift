@@ -16,7 +16,7 @@ private struct LockDelays: Sendable {
   }
 
   var delays = RadixTree<Delay>()
-  /// Expired delays are removed at this count, which then becomes twice the remaining number.
+  /// Expired delays are removed when there are this many delays. The threshold then becomes twice the remaining number.
   var sweepCount = 64
 
   mutating func add(_ delay: Delay, now: UInt64, owner: UInt64) {

@@ -130,7 +130,7 @@ enum PreparedQueries {
     _ op: PreparedQueryOp, _ query: PreparedQuery, _ datacenter: String, _ exchange: Exchange,
     _ done: @escaping @Sendable (String) -> Void
   ) {
-    // The query belongs to the datacenter, and only its service to a namespace.
+    // The query belongs to the datacenter; only its service belongs to a namespace.
     var query = query
     func expression(_ name: String) -> String { name.contains("${") ? name : "" }
     query.service.scope = exchange.scope.changed(

@@ -40,7 +40,7 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
   package var source = QuerySource()
   /// The datacenter that executes the query.
   package var datacenter = ""
-  /// The caller's rules. They tell entries of the cache apart, which are not refreshed when ACLs change.
+  /// The caller's ACL rules. They are part of the cache key, because cache entries are not refreshed when ACLs change.
   var callerRules: RulesIdentity?
 
   package init() {}
@@ -255,7 +255,8 @@ private struct ServiceSearch {
     return result
   }
 
-  /// The namespace of the service, if that is exported to the reader's partition, and the reader may use imports.
+  /// The state of the service's namespace, if the service is exported to the reader's partition and the reader is
+  /// allowed to use imports.
   private func exporter(in state: StateSnapshot) -> StateSnapshot? {
     guard let reader, !reader.isUnlimited, !query.service.scope.isDefault || !reader.ownScope.isDefault else {
       return nil
@@ -268,7 +269,7 @@ private struct ServiceSearch {
     return isExported && reader.mayImport(into: reader.ownScope) ? source : nil
   }
 
-  /// The first member with a match answers.
+  /// Returns the result of the first member that has a match.
   private func find(at members: [SamenessGroupMember], in state: StateSnapshot) -> PreparedQueryResult {
     var result = PreparedQueryResult(query: query)
     result.datacenter = datacenter

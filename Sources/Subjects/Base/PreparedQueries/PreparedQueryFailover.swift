@@ -62,8 +62,8 @@ extension PreparedQueryExecute {
     return (Self.method, query.request.messagePack)
   }
 
-  /// The agent does not know the query's definition. So it adds only instances that are like one that it had in the result, and
-  /// ignores the checks that were critical in the result already.
+  /// The agent does not know the query's definition. It therefore adds only instances that resemble one of its own
+  /// instances in the result, and ignores the checks that were already critical in the result.
   package func corrected(_ reply: Result<PreparedQueryResult, PreparedQueryError>, by facts: FirstHand) -> Result<
     PreparedQueryResult, PreparedQueryError
   >? {

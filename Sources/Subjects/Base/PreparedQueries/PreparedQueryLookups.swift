@@ -52,7 +52,7 @@ extension PreparedQueryEntry {
 }
 
 extension StateSnapshot {
-  /// The tokens with which queries run. A query for a failover may not be executed for months.
+  /// The tokens with which prepared queries run. A failover query may go months without being executed.
   package var tokensOfPreparedQueries: [HeldToken] {
     tables.allScopes.flatMap { self.in($0).preparedQueries().value }.map(\.value).filter { !$0.token.isEmpty }.map {
       query in

@@ -99,7 +99,8 @@ extension LogFeature {
 }
 
 extension ServiceQuery {
-  /// A query that only spells out its own namespace stays readable for every release.
+  /// Omits the query's own scope from its failover targets, so that every release can still read a query that names no
+  /// other scope.
   fileprivate mutating func omitOwnScopeInTargets() {
     for (place, target) in failover.targets.enumerated() {
       if target.namespace.isSameName(as: scope.namespace) { failover.targets[place].namespace = "" }

@@ -5,7 +5,8 @@ package import ProconsulKernel
 import ProconsulRoutes
 package import ProconsulStore
 
-/// Tells the client agents to give up the answers that they keep of an earlier cluster, and to use this one.
+/// Tells client agents to discard the last good answers that they keep from an earlier cluster, and to use this
+/// cluster.
 struct ClusterAcceptance: DescribedWrite {
   static let method = "Operator.AcceptCluster"
   fileprivate static let key = "proconsul-cluster-accepted"
@@ -40,9 +41,9 @@ struct ClusterAcceptance: DescribedWrite {
 
 extension StateSnapshot {
   package var clusterIdentity: ClusterIdentity {
-    // Each probe of a client asks for this, and the state remembers the result of this query.
+    // Every probe from a client needs this value, so it comes from a query whose result the state caches.
     let firstRegistration = healthServiceNodes("consul").value.lazy.map(\.service.value.createIndex).min()
-    // A cluster that was upgraded gets its id later than its servers, and has not started empty then.
+    // An upgraded cluster gets its ID after its servers have registered, which shows that it did not start empty.
     let isAccepted =
       !hasNoRestore(since: 0) || firstRegistration ?? .max < historyBeginning
       || systemMetadata(ClusterAcceptance.key) != nil

@@ -6,7 +6,7 @@ package import ProconsulStore
 private let replacementMark = Secret("<replaced>")
 
 extension StateSnapshot {
-  /// Snapshot records that replace a snapshot's entries below a prefix by those of this state.
+  /// Snapshot records that replace a snapshot's entries below a prefix with the entries of this state.
   package func recordsReplacingMetadata(prefix: String) -> [UInt8] {
     var mark = SystemMetadataEntry()
     mark.key = prefix

@@ -3,20 +3,20 @@ import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulStore
 
-/// Changes what the leader keeps of the agents' reports, such as the last use of a token.
+/// Updates the observations: the data that the leader keeps from agents' reports, such as the last use of a token.
 ///
-/// Observations are entries of the system metadata, which Consul and earlier releases keep without knowing them. Nothing is decided by
-/// them, so a server may skip this command, and the comparison of states leaves them out.
+/// Observations are system metadata entries, which Consul and earlier releases preserve without understanding them. No
+/// decision depends on them, so a server may skip this command, and the state comparison leaves them out.
 package struct ObservationUpdate: Record, RecordCommand {
   package static let commandType = CommandType(57, feature: nil, isIgnorable: true)
   static let keyPrefix = "proconsul-observation/"
 
-  /// By key; an empty value removes the observation.
+  /// The new values by key. An empty value removes the observation.
   package var values = StringMap()
 
   package init() {}
 
-  /// No index changes, since no query waits for observations.
+  /// Changes no index, since no query waits for observations.
   package func apply(to transaction: inout StateTransaction) -> CommandResult {
     for (key, value) in values.map({ ($0.key, $0.value) }) {
       let entry = SystemMetadataEntry(observation: key, value: value, index: transaction.index)
@@ -60,9 +60,9 @@ extension StateSnapshot {
       Self.observation)
   }
 
-  /// The observations whose keys have a prefix, in their order, without the `lastUses` of tokens.
+  /// The observations whose keys have a prefix, in key order, without the `lastUses` of tokens.
   ///
-  /// - Parameter start: leaves out the keys before this one.
+  /// - Parameter start: the first key to include.
   package func observations(prefix: String, from start: String = "") -> some Sequence<Observation> {
     let prefix = ObservationUpdate.keyPrefix + prefix
     return tables.systemMetadata.rows.values(from: .of(max(prefix, ObservationUpdate.keyPrefix + start))).lazy

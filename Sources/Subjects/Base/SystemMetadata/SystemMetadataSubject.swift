@@ -45,7 +45,7 @@ extension SystemMetadataRequest: RecordCommand {
     [RequiredPermission(.operatorWrite)]
   }
 
-  /// An operator has to be able to throttle whoever overloads the leader.
+  /// An operator must be able to throttle a caller that overloads the leader.
   package var isEssential: Bool { true }
 
   package var requiredFeatures: [LogFeature] { [.systemMetadata] + (entry?.features ?? []) }

@@ -3,13 +3,13 @@ package import ProconsulStore
 
 /// The last use of a token.
 package struct TokenUse: Record {
-  /// The beginning of the key of its observation, which the accessor ID follows in lower case.
+  /// The prefix of the observation's key. The accessor ID follows it, in lower case.
   package static let keyPrefix = "token-use/"
 
   package var accessorID = ""
-  /// The beginning of the hour.
+  /// The start of the hour in which the token was used.
   package var hour = Timestamp()
-  /// The agent that got the request; "" if only a server has seen it.
+  /// The agent that received the request; "" if only a server has seen the token.
   package var agent = ""
   package var datacenter = ""
   package init() {}
@@ -22,15 +22,16 @@ package struct TokenUse: Record {
   }
 }
 
-/// A row of the table of last uses. The log and snapshots carry it as an entry of the system metadata, since Consul would refuse a
-/// snapshot with a type of record that it does not know.
+/// A row of the table of last uses. The log and snapshots carry it as an entry of the system metadata, since Consul
+/// would reject a snapshot with a record type that it does not know.
 final class TokenUseRow: Sendable {
   static let metadataPrefix = ObservationUpdate.keyPrefix + TokenUse.keyPrefix
 
   let use: TokenUse
   private let index: UInt64
 
-  /// Nil for any entry that the row could not reproduce exactly, such as a use with the fields of a later release.
+  /// Returns nil for any entry that the row could not reproduce exactly, such as a use with fields from a later
+  /// release.
   init?(_ entry: SystemMetadataEntry) {
     guard entry.key.hasPrefix(Self.metadataPrefix), case .success(let bytes) = Base64.decode(entry.value.revealed),
       let use = try? TokenUse(messagePack: bytes)
@@ -45,7 +46,7 @@ final class TokenUseRow: Sendable {
       observation: TokenUse.keyPrefix + use.accessorID.folded, value: Base64.encode(use.messagePack), index: index)
   }
 
-  /// The key in the table for the key of an observation; nil for observations of other kinds.
+  /// Converts an observation's key to the key in this table; nil for observations of other kinds.
   static func key(ofObservation key: String) -> Key? {
     key.hasPrefix(TokenUse.keyPrefix) ? .of(String(key.dropFirst(TokenUse.keyPrefix.count))) : nil
   }

@@ -16,7 +16,7 @@ package struct TransactionOperation: Record {
     $0.field("Check", \.check)
   }
 
-  /// The namespace and the partition that it names; "" for none.
+  /// The namespace and the partition that the operation names; "" for none.
   var names: (namespace: String, partition: String) {
     if let kv { return (kv.namespace, kv.partition) }
     if let node { return ("", node.node.partition) }

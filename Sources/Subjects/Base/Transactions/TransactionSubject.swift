@@ -23,7 +23,8 @@ extension TxnRequest: RecordCommand {
   }
 
   package func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] {
-    // `TxnRules` checks those in other namespaces. No other request makes such a command without checking them itself.
+    // `TxnRules` authorizes the operations in other namespaces. Any other request that creates such a command
+    // authorizes them itself.
     var permissions = TxnPermissions(state)
     return ops.flatMap { $0.scope.isDefault ? permissions.permissions(for: $0) : [RequiredPermission(.aclWrite)] }
   }

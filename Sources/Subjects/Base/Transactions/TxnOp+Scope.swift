@@ -1,7 +1,8 @@
 package import Model
 
 extension TxnOp {
-  /// The namespace that the operation runs in. A transaction itself is in the default, and may span several.
+  /// The namespace that the operation runs in. The transaction itself is in the default namespace, and may span several
+  /// namespaces.
   package var scope: Scope {
     get {
       kv?.dirEnt.scope ?? service?.value.service.scope ?? check?.value.check.scope ?? session?.value.session.scope

@@ -18,7 +18,7 @@ package enum UnchangedKeys {
     return operation
   }
 
-  /// Nil for another verb.
+  /// The keys that the condition covers; nil if the operation has a different verb.
   static func keys(of operation: TxnKVOp) -> KeySelection? {
     guard operation.verb == ofKey || operation.verb == ofPrefix else { return nil }
     return KeySelection(operation.dirEnt.key, isPrefix: operation.verb == ofPrefix)
@@ -28,7 +28,8 @@ package enum UnchangedKeys {
     summary(of: keys, tables) == (operation.dirEnt.modifyIndex, operation.dirEnt.flags)
   }
 
-  /// Every write raises the highest index, and without one, every deletion lowers the count.
+  /// The highest index and the number of the keys. Every write raises the highest index, and if there was no write,
+  /// every deletion lowers the count.
   private static func summary(of keys: KeySelection, _ tables: Tables) -> (newest: UInt64, count: UInt64) {
     guard keys.isPrefix else { return tables.kv[keys.bytes].map { ($0.value.modifyIndex, 1) } ?? (0, 0) }
     return tables.kv.rows.values(prefix: keys.bytes).reduce((0, 0)) { (max($0.0, $1.value.modifyIndex), $0.1 + 1) }

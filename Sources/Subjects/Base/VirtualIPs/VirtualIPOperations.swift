@@ -208,7 +208,8 @@ extension StateTransaction {
       }
   }
 
-  /// Removes those of a namespace that is being deleted. They are not used again, since callers may still have them.
+  /// Removes the virtual IPs of a namespace that is being deleted. They are not reused, since callers may still have
+  /// them.
   mutating func removeVirtualIPs(limit: inout Int) {
     let prefix = Key.of(ServiceVirtualIP.origin("", scope), closed: true)
     for row in Array(tables.virtualIPs.rows.values(prefix: prefix).prefix(limit)) {
@@ -254,7 +255,7 @@ extension StateTransaction {
     var row = row
     row.service = row.service.normalized
     tables.virtualIPs.put(Row(row), owner: owner)
-    // A snapshot has the rows of all namespaces in one place, and the indexes of each in its own.
+    // A snapshot stores the rows of all namespaces together, but the indexes of each namespace separately.
     guard row.service.serviceName.scope == scope else { return }
     addressesChanged(of: ServiceKey(row.service.serviceName.name, peer: row.service.peer), at: row.modifyIndex)
     if !row.portName.isEmpty { bumpIndex(IndexName.portVirtualIPs, to: row.modifyIndex) }

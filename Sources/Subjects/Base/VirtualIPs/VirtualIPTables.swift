@@ -7,7 +7,7 @@ extension Tables {
     .of(ServiceVirtualIP.origin(peer, scope), service, port, closed: closed)
   }
 
-  /// Those of all namespaces, since no two services may have the same address.
+  /// The virtual IPs of all namespaces, in one table because no two services may have the same address.
   package var virtualIPs: Table<Row<ServiceVirtualIP>> {
     _read { yield self[shared: Schemas.virtualIPs] }
     _modify { yield &self[shared: Schemas.virtualIPs] }
@@ -60,7 +60,7 @@ extension ServiceVirtualIP {
       Self.origin(service.peer, service.serviceName.scope), service.serviceName.name, portName.isEmpty ? nil : portName)
   }
 
-  /// The first part of a key. No peer has a slash in its name.
+  /// The first part of a key. It is unambiguous because peer names contain no slash.
   static func origin(_ peer: String, _ scope: Scope) -> String { scope.isDefault ? peer : "\(peer)/\(scope)" }
 
   fileprivate var occupied: [IPAddress] {

@@ -154,7 +154,7 @@ package struct AutoConfigSettings: ProtobufMessage, Record {
   package var acl: ACL?
   package var gossip: Gossip?
   package var tls: TLS?
-  /// `tenancy.enabled`. Consul has no such field, and skips its number.
+  /// The setting `tenancy.enabled`. Consul has no such field, and skips its field number.
   package var hasTenancy = false
 
   package init() {}

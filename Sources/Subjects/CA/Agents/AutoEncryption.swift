@@ -51,7 +51,8 @@ package final class AutoEncryption: Sendable {
     package var firstCertificate: FirstCertificate
     /// Called with every new certificate, so that it can be stored.
     package var observe: @Sendable (AgentCertificate, PrivateKey) -> Void = { _, _ in }
-    /// Asks a server for the CAs in its files, in PEM, after a pause that suits the size of the cluster. Nil if none tells.
+    /// Fetches the CAs in a server's TLS files, in PEM, after a pause that scales with the cluster's size. Returns nil
+    /// if no server provides them.
     package var nextManualAuthorities: (@Sendable () async -> [String]?)?
     /// The prefix of log messages.
     package var feature = "auto_encrypt"
@@ -78,7 +79,7 @@ package final class AutoEncryption: Sendable {
     case stopped
   }
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var state = State.idle
     var failures = 0
@@ -90,7 +91,8 @@ package final class AutoEncryption: Sendable {
     var observers: [@Sendable () -> Void] = []
   }
 
-  /// Callers choose their tokens, and must not make the agent open any number of connections.
+  /// Limits the attempts with callers' tokens. Callers choose their tokens, and must not be able to make the agent open
+  /// unlimited connections.
   private static let borrowedAttemptsMax = 4
 
   private let borrowedAttempts = Mutex(0)
@@ -122,7 +124,7 @@ package final class AutoEncryption: Sendable {
     }
   }
 
-  /// Calls `observer` whenever the agent has a certificate again after it had none, and once if it has one already.
+  /// Calls `observer` whenever the agent obtains a certificate after having none, and once now if it already has one.
   package func observeCertified(_ observer: @escaping @Sendable () -> Void) {
     loop.execute { [self] in
       confined.observers.append(observer)
@@ -142,10 +144,10 @@ package final class AutoEncryption: Sendable {
 
   // MARK: The first certificate
 
-  /// Requests the first certificate with a caller's token, unless the agent has a certificate. An agent without one cannot ask
-  /// the servers about any token, so it would deny even the request that gives it a token of its own.
+  /// Requests the first certificate with a caller's token, unless the agent has a certificate. An agent without a
+  /// certificate cannot look up any token on the servers, so it would deny even the request that sets its own token.
   ///
-  /// - Parameter done: is called on any thread, whatever the outcome.
+  /// - Parameter done: called on any thread, whatever the outcome.
   package func certify(with token: String, _ done: @escaping @Sendable () -> Void) {
     guard !token.isEmpty, security.awaitsAutomaticCertificate else { return done() }
     let isAdmitted = borrowedAttempts.withLock { count in
@@ -287,7 +289,8 @@ package final class AutoEncryption: Sendable {
     }
   }
 
-  /// The CAs that came with the first certificate must not outlast those in the servers' files: one may have been compromised.
+  /// Keeps the trusted CAs in step with the servers' TLS files. A CA that came with the first certificate must not stay
+  /// trusted after its removal, since it may have been compromised.
   private func followManualAuthorities() {
     guard confined.polling == nil, let next = settings.nextManualAuthorities else { return }
     confined.polling = Task { [weak self, loop] in

@@ -3,12 +3,14 @@ package import Model
 package import NIOCore
 
 extension IssuedCertificate {
-  /// Whether the clock of the leader that signed it was ahead of this one.
+  /// Whether the certificate is not valid yet, because the signing leader's clock was ahead of this machine's clock.
   func isPremature(at now: Timestamp = WallClock.now()) -> Bool { validAfter > now }
 
-  /// A random time, so that agents do not all renew at once. The rest of the lifetime is for failed attempts.
+  /// The time until renewal. It is random, so that agents do not all renew together, and leaves the rest of the
+  /// lifetime for retries.
   ///
-  /// A certificate that is not valid yet is replaced soon, but not at once: the wrong clock may be this one.
+  /// A certificate that is not valid yet is replaced soon, but not immediately, because this machine's clock may be the
+  /// wrong one.
   package func untilRenewal(at share: ClosedRange<Double> = 0.5...0.66, now: Timestamp = WallClock.now()) -> TimeAmount
   {
     if isPremature(at: now) { return .seconds(.random(in: 10...20)) }

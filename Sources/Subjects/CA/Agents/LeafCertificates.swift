@@ -27,7 +27,7 @@ package final class LeafCertificates: Sendable {
     package init() {}
   }
 
-  /// In place of a service's name, asks for the identity that all mesh gateways of a partition share.
+  /// Used in place of a service name to request the identity that all mesh gateways of a partition share.
   package static let meshGateway = "gateway/mesh"
 
   package typealias Completion = @Sendable (Result<Answer<IssuedCertificate>, ServerError>) -> Void
@@ -37,7 +37,7 @@ package final class LeafCertificates: Sendable {
     var hosts: [String]
     var token: String
 
-    /// Under which its certificate is kept among the last good answers.
+    /// The name under which the certificate is stored among the last good answers.
     var name: String {
       ([service.scope.isDefault ? "certificate" : "certificate in \(service.scope)", service.name] + hosts).map(
         \.goQuoted
@@ -144,7 +144,7 @@ package final class LeafCertificates: Sendable {
     lastGood?.keep(certificate?.messagePack, named: key.name, token: key.token)
   }
 
-  /// The last one that the servers issued, perhaps to an earlier process, if it is still valid.
+  /// The last certificate that the servers issued, perhaps to an earlier process, if it is still valid.
   fileprivate func keptCertificate(for key: Key) -> IssuedCertificate? {
     let kept = lastGood?.kept(named: key.name, token: key.token).flatMap { try? IssuedCertificate(messagePack: $0) }
     return kept.flatMap { $0.validBefore > WallClock.now() ? $0 : nil }
@@ -247,12 +247,13 @@ package final class LeafCertificates: Sendable {
 
 /// One certificate and the requests that wait for it. Runs on the owner's loop.
 private final class LeafEntry: SweptEntry, Sendable {
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var issued: IssuedCertificate?
     var rootID = ""
     var isIssuing = false
-    /// Whether `issued` is from the last good answers, so that its root is unknown and a new one is being asked for.
+    /// Whether `issued` comes from the last good answers. If so, its root is unknown and a new certificate is being
+    /// requested.
     var isKept = false
     var renewal: Scheduled<Void>?
   }

@@ -81,7 +81,7 @@ package final class CAManager: CertificateSigner {
   /// What is wrong with the provider; nil on followers.
   package var problem: CAProblem? { state.withLock { $0.isLeading ? $0.health.problem : nil } }
 
-  /// The same after a new check of an external provider. Blocks the thread for up to two seconds.
+  /// Checks an external provider again, and returns the current problem. Blocks the thread for up to two seconds.
   package func examineProvider() -> CAProblem? {
     guard store.current.caConfiguration?.isExternal == true,
       state.withLock({ $0.isLeading && !exchange(&$0.isExamining, with: true) })

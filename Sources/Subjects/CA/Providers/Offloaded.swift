@@ -1,6 +1,7 @@
 import NIOPosix
 
-/// Runs work that would hold up other tasks on the shared thread pool: reading files, or the arithmetic of RSA keys.
+/// Runs work on the shared thread pool that would otherwise hold up other tasks, such as reading files or RSA
+/// arithmetic.
 package func offloaded<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
   try await withCheckedThrowingContinuation { continuation in
     NIOThreadPool.singleton.submit { _ in continuation.resume(with: Result(catching: work)) }

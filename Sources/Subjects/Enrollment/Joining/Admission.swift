@@ -3,16 +3,17 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import ProconsulStore
 
-/// A machine that asks for a grant, with what the receiving server has found out about it.
+/// A machine that requests a grant, with the facts that the receiving server has established about it.
 struct Applicant: Record {
-  /// Without the fields that only admission fills in.
+  /// The machine's record, without the fields that admission fills in.
   var machine = Machine()
-  /// The IP address from which it has connected.
+  /// The IP address from which the machine connected.
   var address = ""
   var joinSecretHash = ""
-  /// Whether it has shown a certificate for this very machine. It was enrolled after the backup that the servers are from, then.
+  /// Whether the applicant presented a certificate for this same machine. If so, it enrolled after the backup from
+  /// which the servers were restored.
   var isCertified = false
-  /// Whether it is the server that sends the request. Such a server has the whole state already.
+  /// Whether the applicant is the server that sends the request. That server already has the whole state.
   var isSender = false
 
   static let schema = Schema<Applicant>("Applicant") {
@@ -24,15 +25,16 @@ struct Applicant: Record {
   }
 }
 
-/// Whether a machine may have a grant. Pure.
+/// The decision whether a machine gets a grant. It performs no I/O.
 enum Admission: Equatable {
-  /// It is enrolled already.
+  /// The machine is already enrolled.
   case known(Machine)
-  /// It is enrolled now, which counts as a use of the token, and expels the former holder of its name.
+  /// The machine becomes enrolled. This counts as a use of the token, and expels the previous holder of the machine's
+  /// name.
   case admitted(token: JoinTokenRecord?, replacing: Machine?)
   case refused(EnrollmentRefusal)
 
-  /// - Parameter isAlive: whether gossip has this machine as alive.
+  /// - Parameter isAlive: whether gossip reports a machine as alive.
   init(_ applicant: Applicant, _ state: StateSnapshot, now: Timestamp, isAlive: (Machine) -> Bool) {
     let machine = applicant.machine
     if state.isExpelled(machine) {
@@ -62,7 +64,7 @@ enum Admission: Equatable {
     }
   }
 
-  /// Nothing about the datacenter is revealed before the secret is known to be right.
+  /// Reveals nothing about the datacenter until the token's secret has been verified.
   private static func token(of applicant: Applicant, _ state: StateSnapshot, now: Timestamp) throws(EnrollmentRefusal)
     -> JoinTokenRecord
   {
@@ -130,7 +132,8 @@ enum Admission: Equatable {
     }
   }
 
-  /// A node without enrollment keeps its name, too. Node IDs are public, so its own agent is also known by its address.
+  /// Protects the name of a catalog node that is not enrolled. Node IDs are public, so the node's own agent is also
+  /// identified by its address.
   private static func checkCatalog(_ applicant: Applicant, _ token: JoinTokenRecord?, _ state: StateSnapshot)
     throws(EnrollmentRefusal)
   {

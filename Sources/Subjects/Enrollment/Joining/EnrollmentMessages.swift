@@ -10,13 +10,14 @@ package struct EnrollmentCall: Record {
   package var partition = ""
   package var nodeID = ""
   package var isServer = false
-  /// The machine's own. It is on its disk before the first call, so a repeated join uses the token only once.
+  /// The machine's own secret. The machine stores it on disk before the first call, so a repeated join uses the token
+  /// only once.
   package var secret = Secret()
   package var joinTokenID = ""
   package var joinSecret = Secret()
-  /// The certificate that the machine has, in PEM; "" before its first.
+  /// The machine's current certificate, in PEM; "" if it has none yet.
   package var certificate = ""
-  /// PEM. Only its key counts, since the servers choose the names. Servers send none.
+  /// A CSR in PEM. Only its key is used, since the servers choose the names. Servers send no CSR.
   package var signingRequest = ""
 
   package init() {}
@@ -34,10 +35,10 @@ package struct EnrollmentCall: Record {
   }
 }
 
-/// Has either a grant or a refusal.
+/// The response to an `EnrollmentCall`. It contains either a grant or a refusal.
 package struct EnrollmentAnswer: Record {
   package var grant: Grant?
-  /// The chain in PEM; "" for a server.
+  /// The certificate chain in PEM; "" for a server.
   package var certificate = ""
   /// Whether the server had caught up with the leader.
   package var isCurrent = false

@@ -10,8 +10,8 @@ import ProconsulSystem
 package import ProconsulTelemetry
 import Synchronization
 
-/// Answers the calls of machines, on every server. Only a new machine needs the leader, so certificates are renewed without a
-/// quorum, too.
+/// Handles the enrollment calls of machines, on every server. Only a new machine needs the leader, so certificates can
+/// be renewed without a quorum.
 package final class EnrollmentService: Sendable {
   private let host: any EnrollmentHost
   private let store: StateStore
@@ -20,10 +20,10 @@ package final class EnrollmentService: Sendable {
   private let loop: any EventLoop
   private let audit: AuditLog?
   private let logger: Logger
-  /// Anyone can call, and must not be able to flood the log.
+  /// Throttles the logging of refusals, because anyone can call and must not be able to flood the log.
   private let refusalLog = Mutex(LogThrottle(burst: 20, interval: .seconds(60)))
 
-  /// - Parameter catchUp: waits for what the leader has logged, and returns whether this server has it.
+  /// - Parameter catchUp: waits for the entries that the leader has logged, and returns whether this server has them.
   package init(
     _ host: any EnrollmentHost, store: StateStore, backend: any Backend, on loop: any EventLoop, audit: AuditLog?,
     logger: Logger, catchUp: @escaping @Sendable () async -> Bool
@@ -37,7 +37,7 @@ package final class EnrollmentService: Sendable {
     self.logger = logger
   }
 
-  /// The present and the former agent CAs, in PEM.
+  /// The current and former agent CAs, in PEM.
   package func authorities() throws(ServerError) -> [String] { try store.current.enrollment(of: host).knownAuthorities }
 
   /// - Parameter address: the caller's IP address.
@@ -48,7 +48,7 @@ package final class EnrollmentService: Sendable {
     let applicant = applicant(call, from: address, try store.current.enrollment(of: host))
     answer.refusal = try await admit(applicant, isCurrent: answer.isCurrent)
     if answer.refusal != nil { return answer }
-    // The keys may have changed meanwhile, so that state decides whether the machine still gets them.
+    // The keys may have changed meanwhile, so the latest state decides whether the machine still gets them.
     let state = store.current
     let enrolled = try state.enrollment(of: host)
     guard let machine = state.machine(call.node, in: applicant.machine.scope),
@@ -68,7 +68,7 @@ package final class EnrollmentService: Sendable {
     return answer
   }
 
-  /// Has the leader record this server itself, and create its tokens.
+  /// Asks the leader to enroll this server and to create its tokens.
   package func enrollOwnServer(_ machine: Machine, _ enrolled: EnrolledDatacenter) async throws {
     let applicant = Applicant(machine: machine, isSender: true)
     if let refusal = try await askLeader(applicant, enrolled) { throw refusal }
@@ -103,7 +103,7 @@ package final class EnrollmentService: Sendable {
     switch Admission(applicant, state, now: WallClock.now(), isAlive: host.isAlive) {
     case .known(let machine):
       let lacksTokens = enrolled.hasACLs && !MachineToken.missing(of: machine, in: state).isEmpty
-      // The certificate matters more, so it is renewed even if this fails.
+      // The certificate matters more than this update, so it is renewed even if the update fails.
       if isCurrent, lacksTokens || machine.nodeID != applicant.machine.nodeID {
         _ = try? await askLeader(applicant, enrolled)
         _ = await catchUp()
@@ -175,7 +175,7 @@ package final class EnrollmentService: Sendable {
 }
 
 extension StateSnapshot {
-  /// - Throws: if the state has no enrollment, or one that this server takes no part in.
+  /// - Throws: if the state has no enrollment, or has an enrollment that this server is not part of.
   func enrollment(of host: any EnrollmentHost) throws(ServerError) -> EnrolledDatacenter {
     // A server enrolls itself a moment after the datacenter has begun to adopt enrollment.
     guard let enrolled = enrolledDatacenter, enrolled.id == host.datacenterID || enrolled.stage == .adopting else {

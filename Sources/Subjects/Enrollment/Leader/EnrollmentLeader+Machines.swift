@@ -8,14 +8,14 @@ import ProconsulCA
 package import ProconsulKernel
 import ProconsulStore
 
-// How machines come and go.
+// Admitting and expelling machines.
 
 extension EnrollmentLeader {
-  /// Stores the enrollment of a first server. Repeating it changes nothing.
+  /// Stores the enrollment of a datacenter's first server. Repeating the call changes nothing.
   ///
   /// - Parameters:
-  ///   - new: is stored unless the state is from a backup with an enrollment. The servers of that backup are expelled.
-  ///   - managementToken: is created if ACLs are enabled.
+  ///   - new: stored unless the state comes from a backup with an enrollment. The servers in that backup are expelled.
+  ///   - managementToken: created if ACLs are enabled.
   package func found(_ new: EnrolledDatacenter, by server: Machine, managementToken: Secret) async throws(ServerError) {
     try await inTurn { [self] state in
       let stored = state.enrolledDatacenter.flatMap { $0.id == new.id ? $0 : nil }
@@ -34,7 +34,7 @@ extension EnrollmentLeader {
         try await commit(edit)
         try await deleteTokens(of: former)
       }
-      // DNS must not lead to the lost servers, and one of them may have this server's name.
+      // DNS must not resolve to the lost servers, and one of them may have this server's name.
       for (node, _) in state.catalogServers where node.id != server.nodeID {
         var request = DeregisterRequest()
         request.node = node.node
@@ -110,7 +110,8 @@ extension EnrollmentLeader {
       }
       let servers = machines.filter(\.isServer)
       try requireQuorum(without: servers)
-      // First, so that they get no entry with a new secret, and the quorum does not depend on them once they are cut off.
+      // Remove the servers from Raft first, so that they receive no entry with a new secret, and the quorum does not
+      // depend on them once they are cut off.
       for server in servers { try await host.removeServer(nodeID: server.nodeID) }
       var edit = EnrollmentEdit(state)
       for machine in machines { edit.expel(machine) }

@@ -8,19 +8,21 @@ package import ProconsulKernel
 import ProconsulStore
 import Synchronization
 
-/// Makes all changes of the enrollment, one at a time, and leads the agents through the steps of a `KeyChange`.
+/// Makes all changes to the enrollment, one at a time, and guides the agents through the steps of a `KeyChange`.
 package final class EnrollmentLeader: LeaderTask {
   private struct State {
     var rounds: Task<Void, Never>?
-    /// By machine id. A new leader starts without them, so agents repeat theirs until the change is over.
+    /// The revision that each machine has acknowledged, keyed by machine ID. A new leader starts with none, so agents
+    /// repeat their acknowledgements until the change is complete.
     var acknowledgedRevisions: [String: String] = [:]
     var waitingFor: [String] = []
-    /// Until when expelled machines may still have to be removed from gossip.
+    /// The time until which expelled machines may still have to be removed from gossip.
     var removalsEnd = ContinuousClock.now
     var hasDeletedTokens = false
   }
 
-  /// An expelled machine that keeps running fails only after the gossip key was replaced.
+  /// How long removals are attempted. An expelled machine that keeps running fails in gossip only after the gossip key
+  /// has been replaced.
   private static let removalTime = Duration.seconds(600)
 
   let host: any EnrollmentHost
@@ -95,7 +97,7 @@ package final class EnrollmentLeader: LeaderTask {
     try await commit(command)
   }
 
-  /// Finishes expulsions. If it fails, the next round does.
+  /// Completes expulsions by deleting the machines' tokens. If this fails, the next round retries.
   func deleteTokens(of machines: [Machine]) async throws(ServerError) {
     let hadDeletedTokens = state.withLock { state in
       state.removalsEnd = .now + Self.removalTime
@@ -111,7 +113,7 @@ package final class EnrollmentLeader: LeaderTask {
     state.withLock { $0.acknowledgedRevisions[machine.id] = revision }
   }
 
-  /// The live agents that have not taken the present step of a change yet.
+  /// The live agents that have not completed the current step of a change yet.
   package var waitingFor: [String] { state.withLock { $0.waitingFor } }
 
   // MARK: Regular work
@@ -122,8 +124,8 @@ package final class EnrollmentLeader: LeaderTask {
     while (try? await Task.sleep(for: pause)) != nil {
       pause = .seconds(1)
       do {
-        // Packets and handshakes with the keys of the last step have to arrive before the next. In a large datacenter, comparing
-        // the members with the records also takes time.
+        // Packets and handshakes that use the previous step's keys must arrive before the next step. In a large
+        // datacenter, comparing the members with the records also takes time.
         if try await inTurn(tend) { pause += .milliseconds(host.members.count / 2) }
         lastFailure = ""
       } catch {
@@ -136,7 +138,7 @@ package final class EnrollmentLeader: LeaderTask {
   /// - Returns: whether a change is in progress.
   @Sendable private func tend(_ current: StateSnapshot) async throws -> Bool {
     guard let stored = try? current.enrollment(of: host) else { return false }
-    // A former leader may not have got to it, or a restore may have brought the tokens back.
+    // A previous leader may not have deleted the tokens, or a restore may have brought them back.
     if !state.withLock({ $0.hasDeletedTokens }) {
       try await deleteTokens(of: current.expelledMachines)
       state.withLock { $0.hasDeletedTokens = true }
@@ -145,7 +147,7 @@ package final class EnrollmentLeader: LeaderTask {
     var enrolled = stored
     let setup = host.setup
     enrolled.settings = setup.settings
-    // After a restore, machines may have other ACL tokens or none. A new revision makes them ask.
+    // After a restore, machines may have different ACL tokens or none. A new revision makes them request a new grant.
     enrolled.restoredAt = current.restoredAt
     if enrolled == stored, let change = stored.changes.first, haveAllAcknowledged(stored.revision, current) {
       try enrolled.advance(ownGossip: setup.gossip, now: WallClock.seconds)
@@ -161,7 +163,7 @@ package final class EnrollmentLeader: LeaderTask {
     return !enrolled.changes.isEmpty
   }
 
-  /// Machines that are away are not waited for. They get the keys when they return.
+  /// Does not wait for offline machines, which get the keys when they return.
   private func haveAllAcknowledged(_ revision: String, _ current: StateSnapshot) -> Bool {
     let acknowledged = state.withLock { $0.acknowledgedRevisions }
     let waitingFor = host.members.filter { member in

@@ -4,22 +4,23 @@ package import ProconsulCertificates
 
 /// The CA that signs the certificates of agents, with its key. All parts are PEM.
 package struct AgentAuthority: Record {
-  /// A machine that has missed more rotations can no longer verify the servers.
+  /// The number of former CAs that are kept. A machine that has missed more rotations can no longer verify the servers.
   static let rotationsRemembered = 10
-  /// In seconds: a hundred years. A CA is replaced when an operator asks for it, and never because it expires.
+  /// The CA's lifetime in seconds: a hundred years. A CA is replaced when an operator asks for it, never because it
+  /// expires.
   private static let lifetime: Int64 = 100 * 365 * 86400
 
   package var certificate = ""
   var key = Secret()
-  /// This CA as signed by its predecessor, that one as signed by its own predecessor, and so on.
+  /// This CA as signed by its predecessor, the predecessor as signed by its own predecessor, and so on.
   var crossCertificates: [String] = []
 
   package init() {}
 
-  /// A new CA. It is valid since 1970, so that a leader whose clock is ahead cannot make one that nobody accepts.
+  /// Creates a CA. It is valid from 1970, so that a leader whose clock is ahead cannot create a CA that nobody accepts.
   init(for datacenter: String, succeeding former: AgentAuthority? = nil, now: Int64) throws(CertificatesError) {
     let key = try PrivateKey.generate(.p256)
-    // Verifiers look for an issuer by its name, so each CA has its own.
+    // Verifiers look up an issuer by its name, so each CA has a unique name.
     let name = "Agent CA \(Hexadecimal.text(key.publicKey.identifier.prefix(4))) of \(datacenter)"
     let validity = try Validity(notBefore: 0, notAfter: now + Self.lifetime)
     let root = try CertificateAuthority.root(.agentAuthority(named: name, validity: validity), key: key)
@@ -34,7 +35,7 @@ package struct AgentAuthority: Record {
     try CertificateAuthority(SignedCertificate(pem: certificate), key: PrivateKey(pem: key.revealed))
   }
 
-  /// A certificate, followed by the cross certificates with which the holders of former CAs verify it.
+  /// A certificate, followed by the cross certificates that let machines verify it with a former CA.
   package func chain(
     for publicKey: PublicKey, named name: String, _ names: AlternativeNames, lifetime: Duration, now: Int64
   ) throws(CertificatesError) -> String {

@@ -6,11 +6,11 @@ package import ProconsulCertificates
 package enum EnrollmentStage: String, FieldChoice, Comparable {
   /// Agents trust the agent CA besides their own TLS settings, and the operator manages the gossip keys.
   case adopting
-  /// They present their enrolled certificates, and get their gossip keys from the servers.
+  /// Agents present their enrolled certificates, and get their gossip keys from the servers.
   case presenting
-  /// They verify the servers, and encrypt the gossip that they send.
+  /// Agents verify the servers, and encrypt the gossip that they send.
   case verifying
-  /// They accept nothing else.
+  /// Agents accept only enrolled certificates and encrypted gossip.
   case enforced
 
   package static func < (a: Self, b: Self) -> Bool { allCases.prefix { $0 != b }.contains(a) }
@@ -26,7 +26,7 @@ package enum KeyChange: String, FieldChoice {
 }
 
 package struct GossipKeys: Record {
-  /// In base64. Agents encrypt with the first, and accept all.
+  /// The gossip keys, in base64. Agents encrypt with the first key, and accept all of them.
   package var keys: [Secret] = []
   package var verifiesIncoming = true
   package var verifiesOutgoing = true
@@ -45,7 +45,7 @@ package struct EnrolledDatacenter: Record {
   package var id = ""
   package var name = ""
   package var domain = ""
-  /// The id of the machine that has created the datacenter, or recovered it last.
+  /// The ID of the machine that created the datacenter, or that recovered it most recently.
   package var founder = ""
   /// A random value, which changes whenever the agents have to ask for a new `Grant`.
   package var revision = ""
@@ -59,9 +59,9 @@ package struct EnrolledDatacenter: Record {
   var formerAuthorities: [String] = []
   var trustsFormerAuthority = false
   package var gossip = GossipKeys()
-  /// The change in progress, followed by those that wait.
+  /// The change in progress, followed by the queued changes.
   package var changes: [KeyChange] = []
-  /// How many steps of the first change were taken.
+  /// The number of completed steps of the first change.
   var stepsTaken = 0
   package var settings = AutoConfigSettings()
   /// The `StateSnapshot.restoredAt` that the agents were told about.
@@ -82,26 +82,28 @@ package struct EnrolledDatacenter: Record {
     if stage > .adopting { gossip.keys = setup.gossip.keys.isEmpty ? [.randomKey()] : setup.gossip.keys }
   }
 
-  /// The CAs whose certificates agents accept, the signing one first.
+  /// The CAs whose certificates agents accept, the signing CA first.
   var trustedAuthorities: [String] {
     [authority.certificate] + [nextAuthority?.certificate].compactMap(\.self)
       + formerAuthorities.prefix(trustsFormerAuthority ? 1 : 0)
   }
 
-  /// Those and the former ones, which older join tokens pin.
+  /// The trusted CAs and the former CAs, which older join tokens pin.
   var knownAuthorities: [String] { trustedAuthorities + formerAuthorities.dropFirst(trustsFormerAuthority ? 1 : 0) }
 
-  /// Adds a change, unless the same change is planned.
+  /// Queues a change, unless the same change is already planned.
   ///
-  /// - Parameter needsNewKeys: whether a change that has made its keys already is not enough, as after an expulsion.
+  /// - Parameter needsNewKeys: if true, as after an expulsion, a change that has already generated its keys does not
+  ///   count as planned.
   mutating func plan(_ change: KeyChange, needsNewKeys: Bool = false) {
     let sufficient = needsNewKeys && stepsTaken > 0 ? changes.dropFirst() : changes[...]
     if !sufficient.contains(change) { changes.append(change) }
   }
 
-  /// Takes the next step of the change in progress, or ends it after the last. All agents must have the present revision.
+  /// Takes the next step of the change in progress, or ends the change after its last step. All agents must have the
+  /// current revision.
   ///
-  /// - Parameter ownGossip: the keys of the leader, which enforcement takes over.
+  /// - Parameter ownGossip: the leader's gossip keys, which enforcement takes over.
   mutating func advance(ownGossip: GossipKeys, now: Int64) throws(CertificatesError) {
     guard let change = changes.first else { return }
     guard stepsTaken < KeyChange.stepCount else {

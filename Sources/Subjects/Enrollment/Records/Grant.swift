@@ -8,7 +8,7 @@ package struct Grant: Record {
   package var datacenter = ""
   package var domain = ""
   package var revision = ""
-  /// The log index of the state that it is from.
+  /// The log index of the state from which the grant was built.
   package var index: UInt64 = 0
   package var stage = EnrollmentStage.adopting
   /// Whether the leader waits for the machine to acknowledge the revision.
@@ -18,18 +18,19 @@ package struct Grant: Record {
   /// While the datacenter adopts enrollment: the CAs in the servers' files.
   package var otherAuthorities: [String] = []
   package var usesTLS = false
-  /// Without keys in a partition, which has a key of its own.
+  /// The gossip keys. An agent in a partition gets none here, because its partition has its own key.
   package var gossip = GossipKeys()
   package var settings = AutoConfigSettings()
   package var agentToken = Secret()
   package var dnsToken = Secret()
   package var servers: [ServerAddresses] = []
-  /// Only for servers. They sign their own certificates, and so can start when all certificates have expired.
+  /// The CA with its key, for servers only. Servers sign their own certificates, and so can start when all certificates
+  /// have expired.
   package var signer: AgentAuthority?
 
   package init() {}
 
-  /// - Parameter setup: of the server that makes the grant.
+  /// - Parameter setup: the setup of the server that issues the grant.
   package init(
     for machine: Machine, _ enrolled: EnrolledDatacenter, _ state: StateSnapshot, _ setup: HostSetup,
     servers: [ServerAddresses]
@@ -52,9 +53,9 @@ package struct Grant: Record {
     signer = machine.isServer ? enrolled.authority : nil
   }
 
-  /// Whether a machine that holds `held` takes this grant instead. A server without a leader may have an older state.
+  /// Whether a machine should replace `held` with this grant. A server without a leader may have an older state.
   ///
-  /// - Parameter isCurrent: whether the server that made it had caught up with the leader.
+  /// - Parameter isCurrent: whether the server that issued this grant had caught up with the leader.
   package func supersedes(_ held: Grant, isCurrent: Bool) -> Bool {
     datacenterID == held.datacenterID && (isCurrent || revision == held.revision || index > held.index)
   }

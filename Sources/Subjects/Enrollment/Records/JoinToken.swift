@@ -6,7 +6,7 @@ import ProconsulJWT
 
 /// The string with which a machine joins: `join1.ID.CONTENT.CHECKSUM` (wire/rpc.md, "Enrollment").
 ///
-/// The servers decide by their own `JoinTokenRecord`. The limits in the string only tell the agent what to ask for.
+/// The servers enforce their own `JoinTokenRecord`. The limits in the string only tell the agent what to ask for.
 package struct JoinToken: Sendable, Equatable {
   package enum Problem: Error, Equatable, CustomStringConvertible {
     case notAToken, cutOff, damaged
@@ -36,7 +36,7 @@ package struct JoinToken: Sendable, Equatable {
   package var domain = ""
   package var partition = ""
   package var node = ""
-  /// The server ports, as `host:port`.
+  /// The addresses of the server ports, as `host:port`.
   package var servers: [String] = []
 
   package var secret: Secret { Secret(Base64.encode(secretBytes)) }
@@ -86,12 +86,13 @@ package struct JoinToken: Sendable, Equatable {
     return Secret("\(checked).\(Self.checksum(of: checked))")
   }
 
-  /// It finds mistakes in copying, and protects against nothing else.
+  /// The checksum detects copying mistakes. It provides no security.
   private static func checksum(of text: String) -> String {
     Hexadecimal.text(SHA256.hash(data: Array(text.utf8)).prefix(checksumDigits / 2))
   }
 
-  /// Those of a server's CAs, in PEM, that have the pinned key. Only the holder of that key can sign below them.
+  /// The CAs among `authorities`, in PEM, that have the pinned key. Only the holder of that key can issue certificates
+  /// under them.
   package func pinned(among authorities: [String]) -> [String] {
     authorities.compactMap { try? SignedCertificate(pem: $0) }.filter { $0.publicKey.identifier == pin }.map(\.pem)
   }

@@ -1,6 +1,6 @@
 package import Model
 
-/// What the servers know of a join token.
+/// The servers' record of a join token.
 package struct JoinTokenRecord: Record {
   package enum Status: String, FieldChoice {
     case valid, expired, revoked
@@ -15,20 +15,20 @@ package struct JoinTokenRecord: Record {
   package var id = ""
   package var description = ""
   package var isServer = false
-  /// The only name under which a machine may join; "" for any.
+  /// The only node name under which a machine may join; "" for any.
   package var node = ""
-  /// "" for the default.
+  /// The partition that machines may join; "" for the default partition.
   package var partition = ""
-  /// Tells the partition from a later one with the same name.
+  /// Distinguishes the partition from a later partition with the same name.
   var partitionID = ""
-  /// 0 for any number.
+  /// The maximum number of uses; 0 for unlimited.
   package var usesMax = 0
   package var uses = 0
   package var createdAt = Timestamp()
   package var expiresAt = Timestamp()
-  /// As stored, only `valid` or `revoked`; see `status(at:)`.
+  /// The stored status is only `valid` or `revoked`; see `status(at:)`.
   package var status = Status.valid
-  /// Never leaves the servers.
+  /// The hash of the token's secret. It never leaves the servers.
   var secretHash = ""
 
   package init() {}
@@ -39,7 +39,7 @@ package struct JoinTokenRecord: Record {
     return usesMax > 0 && uses >= usesMax ? .usedUp : .valid
   }
 
-  /// The record for operators.
+  /// The record as it is shown to operators.
   func shown(at now: Timestamp) -> JoinTokenRecord {
     var shown = self
     shown.status = status(at: now)

@@ -7,27 +7,27 @@ package import ProconsulCertificates
 /// An enrolled agent, or one that was expelled.
 package struct Machine: Record {
   package var node = ""
-  /// "" for the default.
+  /// The machine's partition; "" for the default partition.
   package var partition = ""
-  /// Tells the partition from a later one with the same name.
+  /// Distinguishes the partition from a later partition with the same name.
   var partitionID = ""
   package var nodeID = ""
   package var isServer = false
-  /// Of the secret that the machine has made for itself, and with which it renews its certificate.
+  /// The hash of the secret that the machine generated for itself, and with which it renews its certificate.
   package var secretHash = ""
-  /// "" for a machine that needed no join token.
+  /// The join token that the machine used; "" if it needed none.
   package var joinTokenID = ""
   package var enrolledAt = Timestamp()
 
   package init() {}
 
-  /// It is not secret: certificates contain it.
+  /// The machine's ID. It is not secret: certificates contain it.
   package var id: String { String(secretHash.prefix(32)) }
   package var scope: Scope { Scope(partition: partition) }
-  /// For messages.
+  /// The machine's name in messages.
   package var label: String { scope.isDefault ? node : "\(scope.partition)/\(node)" }
 
-  /// Node names end up in ACL rules, certificates and join tokens, so they are limited to what host names consist of.
+  /// Node names end up in ACL rules, certificates and join tokens, so they are limited to the characters of host names.
   package static func problem(withName name: String) -> String? {
     let isPlain = name.utf8.allSatisfy { byte in
       Character(Unicode.Scalar(byte)).isASCIIAlphanumeric || "-_.".utf8.contains(byte)
@@ -39,11 +39,11 @@ package struct Machine: Record {
 
   // MARK: Certificates
 
-  /// Servers refuse the certificates with this URI once the machine is expelled.
+  /// The URI in the machine's certificates. Once the machine is expelled, servers reject certificates with this URI.
   package var uri: String { "urn:proconsul:machine:\(id)" }
   private var clientURI: String { "urn:proconsul:client:\(scope.partition):\(node)" }
 
-  /// - Parameter address: at which others reach the machine; "" if it is not known.
+  /// - Parameter address: the address at which other agents reach the machine; "" if it is not known.
   package func certificateNames(datacenter: String, domain: String, address: String) -> AlternativeNames {
     var names = isServer ? AlternativeNames.server(node, datacenter: datacenter, domain: domain) : .loopback
     let own = "\(node).node.\(datacenter).\(domain)"
@@ -53,7 +53,7 @@ package struct Machine: Record {
     return names
   }
 
-  /// Whether one of these CAs has certified this very client agent. The certificate may have expired.
+  /// Whether one of these CAs has certified this same client agent. The certificate may have expired.
   func isCertified(by authorities: [String], in pem: String) -> Bool {
     guard !isServer, let leaf = try? SignedCertificate(pem: pem), leaf.names.uris == [uri, clientURI] else {
       return false

@@ -4,7 +4,7 @@ import ProconsulAuthorization
 import ProconsulKernel
 package import ProconsulStore
 
-/// The ACL tokens of a machine. Their accessors follow from its id, so no record has to link to them.
+/// The ACL tokens of a machine. Their accessors are derived from the machine's ID, so no record has to link to them.
 package enum MachineToken: String, CaseIterable, Sendable {
   case agent, dns
 

@@ -3,9 +3,9 @@ import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulStore
 
-// What agents and servers ask of the leader. None of it needs an ACL token, since a machine may have none.
+// The requests that agents and servers send to the leader. None needs an ACL token, since a machine may not have one.
 
-/// `EnrolledDatacenter.revision`, which tells an agent that waits for it when to ask for a new grant; "" without enrollment.
+/// Reads `EnrolledDatacenter.revision`; "" without enrollment. Agents watch it to learn when to request a new grant.
 package struct EnrollmentRevision: PlainQuery, IndexedQuery {
   package static let method = "Enrollment.Revision"
 
@@ -30,7 +30,8 @@ package struct RevisionAcknowledge: DescribedWrite {
 
   private var node = ""
   private var partition = ""
-  /// Only the machine and the servers know all of it, and it is of no use for renewing a certificate.
+  /// Authenticates the machine. Only the machine and the servers know the whole hash, and it cannot be used to renew a
+  /// certificate.
   private var secretHash = ""
   private var revision = ""
 
@@ -59,7 +60,7 @@ package struct RevisionAcknowledge: DescribedWrite {
   }
 }
 
-/// A server passes an applicant on to the leader. The answer has only a refusal, if any.
+/// Forwards an applicant from a server to the leader. The response contains only the refusal, if there is one.
 struct MachineAdmit: DescribedWrite {
   static let method = "Enrollment.Admit"
   static var authorizesItself: Bool { true }
@@ -68,7 +69,7 @@ struct MachineAdmit: DescribedWrite {
   var serverSecret = Secret()
 
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<EnrollmentAnswer> {
-    // Checked here, too, so that strangers cannot fill the leader's queue.
+    // Also checked here, so that unauthenticated callers cannot fill the leader's queue.
     guard context.state.enrolledDatacenter?.serverSecret == serverSecret else { throw .onlyServersAdmit }
     return try context.byEnrollmentLeader { leader in
       var answer = EnrollmentAnswer()

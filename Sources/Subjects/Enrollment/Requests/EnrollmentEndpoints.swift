@@ -105,7 +105,8 @@ enum EnrollmentEndpoints {
     }
   }
 
-  /// These routes are about the whole datacenter, so `Partition` is an ordinary field. A misspelled limit is refused.
+  /// Decodes the body. These routes apply to the whole datacenter, so `Partition` is an ordinary field. Unknown fields,
+  /// such as a misspelled limit, are rejected.
   private static func body<Order: Record>(of request: Request) throws(HTTPError) -> Order {
     try request.decode(request.json(), DecodingContext(.api, refusesUnknown: true))
   }

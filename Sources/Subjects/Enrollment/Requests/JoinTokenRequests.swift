@@ -4,22 +4,22 @@ import ProconsulAuthorization
 import ProconsulKernel
 import ProconsulStore
 
-/// What an operator asks for.
+/// An operator's request for a join token.
 package struct JoinTokenOrder: Record {
   package var description = ""
   package var isServer = false
   package var node = ""
   package var partition = ""
-  /// 0 for any number.
+  /// The maximum number of uses; 0 for unlimited.
   package var usesMax = 0
-  /// Zero for `defaultLifetime`.
+  /// How long the token is valid; zero for `defaultLifetime`.
   package var lifetime = GoDuration.zero
-  /// Hosts, with or without a port; empty for the present addresses of the servers.
+  /// Hosts, with or without a port; empty for the current addresses of the servers.
   package var addresses: [String] = []
 
   package init() {}
 
-  /// A token for servers gives full control, so it lasts only as long as setting them up takes.
+  /// A token for servers gives full control, so it lasts only long enough to set them up.
   var defaultLifetime: GoDuration { .hours(isServer ? 1 : 24) }
 
   var problem: String? {
@@ -54,7 +54,7 @@ package struct JoinTokenOrder: Record {
   }
 }
 
-/// The only time that the string of a token is shown.
+/// The response to creating a join token. This is the only time that the token's string is shown.
 package struct CreatedJoinToken: Record {
   package var text = Secret()
   package var record = JoinTokenRecord()
@@ -89,7 +89,7 @@ struct JoinTokenCreate: DescribedWrite {
     var edit = EnrollmentEdit(state)
     let stored = state.joinTokens
     let forgotten = stored.filter { now.since($0.expiresAt) > JoinTokenRecord.memory }
-    // At the limit, the tokens that no longer work give way.
+    // At the limit, tokens that no longer work are removed to make room.
     let isFull = stored.count - forgotten.count >= JoinTokenRecord.countMax
     let removed = isFull ? stored.filter { $0.status(at: now) != .valid } : forgotten
     guard stored.count - removed.count < JoinTokenRecord.countMax else {
@@ -124,7 +124,7 @@ struct JoinTokenCreate: DescribedWrite {
   static let arguments = describe("JoinTokenCreateRequest") { $0.field("Order", \.write.order) }
 }
 
-/// Machines that have joined with the token stay enrolled. Returns false if there is no such token.
+/// Revokes a join token. Machines that have joined with it stay enrolled. Returns false if there is no such token.
 struct JoinTokenRevoke: DescribedWrite {
   static let method = "Enrollment.JoinTokenRevoke"
 
@@ -148,7 +148,7 @@ struct JoinTokenRevoke: DescribedWrite {
   static let arguments = describe("JoinTokenRevokeRequest") { $0.field("JoinTokenID", \.write.id) }
 }
 
-/// The oldest first.
+/// Lists the join tokens, oldest first.
 struct JoinTokenList: PlainQuery, IndexedQuery, SinglePermissionQuery {
   static let method = "Enrollment.JoinTokenList"
 

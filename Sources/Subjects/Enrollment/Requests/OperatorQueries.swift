@@ -6,12 +6,12 @@ import ProconsulStore
 package struct EnrollmentStatus: Record {
   package var isEnabled = false
   package var stage = EnrollmentStage.adopting
-  /// The agent CAs that agents trust, in PEM, the signing one first.
+  /// The agent CAs that agents trust, in PEM, the signing CA first.
   package var authorities: [String] = []
-  /// The change in progress, followed by those that wait.
+  /// The change in progress, followed by the queued changes.
   package var changes: [KeyChange] = []
   package var stepsTaken = 0
-  /// The live agents that have not followed the last step yet. Only the leader knows them.
+  /// The live agents that have not completed the latest step yet. Only the leader knows them.
   package var waitingFor: [String] = []
 
   package init() {}
@@ -64,9 +64,9 @@ package struct ListedMachine: Record {
   package var node = ""
   package var partition = ""
   package var isServer = false
-  /// `alive`, `failed`, or `absent` if it has left or was reaped.
+  /// `alive`, `failed`, or `absent` if the machine has left or was reaped.
   package var status = ""
-  /// Nil for a member that is not enrolled.
+  /// When the machine enrolled; nil for a member that is not enrolled.
   package var enrolledAt: Timestamp?
   package var joinTokenID = ""
 
@@ -82,7 +82,7 @@ package struct ListedMachine: Record {
   }
 }
 
-/// By partition and name.
+/// Lists the machines, ordered by partition and name.
 struct MachineList: PlainQuery, IndexedQuery, SinglePermissionQuery {
   static let method = "Enrollment.MachineList"
 

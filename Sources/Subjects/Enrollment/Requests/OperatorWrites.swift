@@ -4,7 +4,7 @@ import ProconsulCertificates
 import ProconsulKernel
 import ProconsulStore
 
-/// Lets a running datacenter begin to adopt enrollment. Returns false if it has enrollment already.
+/// Starts adopting enrollment in a running datacenter. Returns false if the datacenter already has enrollment.
 struct EnrollmentEnable: DescribedWrite {
   static let method = "Enrollment.Enable"
 
@@ -17,7 +17,7 @@ struct EnrollmentEnable: DescribedWrite {
           named: leader.datacenter, .adopting, leader.host.setup, now: WallClock.seconds)
         enrolled.restoredAt = state.restoredAt
         var edit = EnrollmentEdit(state)
-        // The archive of another datacenter may have left its enrollment here.
+        // A restored archive of another datacenter may have left that datacenter's enrollment here.
         edit.removeAll()
         edit.publish(enrolled)
         try await leader.commit(edit)
@@ -95,12 +95,12 @@ package struct ExpulsionOrder: Record {
   }
 }
 
-/// What follows from expelling machines.
+/// The consequences of expelling machines.
 package struct Expulsion: Record {
   /// The changes that the leader now carries out.
   package var changes: [KeyChange] = []
   package var hasServers = false
-  /// The ids of the tokens with which the machines joined, if those could enroll them again.
+  /// The IDs of the join tokens that the machines used, if those tokens could enroll them again.
   package var validJoinTokens: [String] = []
 
   package init() {}

@@ -4,11 +4,12 @@ import ProconsulBaseSubjects
 package import ProconsulKernel
 import ProconsulStore
 
-/// Writes and deletes enrollment records together, or changes nothing if any of them was changed since it was read.
+/// Atomically writes and deletes enrollment records. It changes nothing if any of the records was modified after it was
+/// read.
 struct EnrollmentChange: Record, RecordCommand {
   struct Entry: Record {
     var key = ""
-    /// Empty to delete the record.
+    /// The record's new value; empty to delete the record.
     var value = Secret()
     /// The `ModifyIndex` that the record must have; 0 if it must not exist.
     var expectedIndex: UInt64 = 0
@@ -47,14 +48,14 @@ struct EnrollmentChange: Record, RecordCommand {
   static let schema = Schema<EnrollmentChange>("EnrollmentChange") { $0.field("Entries", \.entries) }
 }
 
-/// Collects an `EnrollmentChange` to one version of the state.
+/// Builds an `EnrollmentChange` against one version of the state.
 struct EnrollmentEdit {
   let state: StateSnapshot
   private(set) var change = EnrollmentChange()
 
   init(_ state: StateSnapshot) { self.state = state }
 
-  /// Gives the record a new revision.
+  /// Stores the datacenter's record with a new revision.
   mutating func publish(_ enrolled: EnrolledDatacenter) {
     var enrolled = enrolled
     enrolled.revision = Identifier.random()

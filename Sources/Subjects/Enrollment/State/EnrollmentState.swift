@@ -17,10 +17,10 @@ enum EnrollmentKey {
 }
 
 extension StateSnapshot {
-  /// Nil unless enrollment was enabled.
+  /// The datacenter's enrollment record; nil unless enrollment was enabled.
   package var enrolledDatacenter: EnrolledDatacenter? { record(EnrollmentKey.datacenter) }
 
-  /// Every agent asks for it, so it has an entry of its own.
+  /// The current revision. Every agent queries it, so it is stored in its own entry.
   var enrollmentRevision: String { systemMetadata(EnrollmentKey.revision)?.value.value.revealed ?? "" }
 
   package func machine(_ node: String, in scope: Scope) -> Machine? { record(EnrollmentKey.machine(node, in: scope)) }
@@ -40,7 +40,7 @@ extension StateSnapshot {
     id.isEmpty ? nil : record(EnrollmentKey.joinTokens + id).map(revokedWithItsPartition)
   }
 
-  /// "" for the default partition; nil if there is no such partition, or it is being deleted.
+  /// The partition's ID; "" for the default partition, and nil if the partition does not exist or is being deleted.
   func partitionID(of scope: Scope) -> String? {
     if scope.isDefault { return "" }
     return tables.isWritable(scope) ? tables.partition(of: scope)?.id : nil
@@ -72,7 +72,7 @@ extension StateSnapshot {
 }
 
 extension WatchPoint {
-  /// The record of the datacenter. All its agents watch it, so a join must not wake them.
+  /// Fires when the datacenter's record changes. All agents watch it, so a join must not fire it.
   package static let enrolledDatacenter = WatchPoint.part(
     WatchTopic { old, new, _, _ in
       StateSnapshot(tables: old, appliedIndex: 0).enrollmentIndex

@@ -9,7 +9,7 @@ import ProconsulStore
 final class Establishment {
   /// How long addresses are tried again. A gateway needs a moment to learn of the peering.
   private static let retryTime = TimeAmount.seconds(4)
-  /// It ends after this long even if some addresses are untried, since the caller's request would time out.
+  /// The overall timeout. It applies even if some addresses are untried, since the caller's request would time out.
   private static let timeout = TimeAmount.seconds(30)
   private static let pause = TimeAmount.milliseconds(150)
 

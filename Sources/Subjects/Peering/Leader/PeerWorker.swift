@@ -127,7 +127,7 @@ final class PeerWorker {
       let addresses = DialPlan.addresses(of: peering, in: context.current)
       let delay = plan.failed(status, addresses: addresses.count)
       reconcile(after: delay)
-      // Meeting followers on the way to the leader is no failure, unless it continues.
+      // Reaching followers while looking for the leader is not a failure, unless it persists.
       if status.code == .failedPrecondition, !wasOpen, delay < Self.retryDelay { return }
     }
     let reason = (address.isEmpty ? "" : "\(address): ") + status.message.excerpt

@@ -8,8 +8,8 @@ package import ProconsulGRPC
 import ProconsulKernel
 import ProconsulStore
 
-/// Runs a `PeerWorker` for each peering of one partition while this server leads. That of the default partition accepts all
-/// streams that dialers open, and passes on those of the others.
+/// Runs a `PeerWorker` for each peering of one partition while this server leads. The default partition's manager
+/// accepts all streams that dialers open, and hands those of other partitions to their managers.
 package final class PeeringManager: LeaderTask, Sendable {
   private static let metricsInterval = TimeAmount.seconds(5)
   /// How long a dialer may take to send its first message.
@@ -17,13 +17,13 @@ package final class PeeringManager: LeaderTask, Sendable {
   /// The first message holds two UUIDs and a few names.
   private static let openBytesMax = 4096
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var isLeading = false
     /// By the id of the peering.
     var workers: [String: PeerWorker] = [:]
     var watch: StateWatch?
-    /// Those that have gauges.
+    /// The peerings that have gauges.
     var peerings: [Peering] = []
     var metricsTimer: RepeatedTask?
   }
@@ -31,9 +31,9 @@ package final class PeeringManager: LeaderTask, Sendable {
   let settings: PeeringSettings
   private let context: PeeringContext
   private let box: NIOLoopBoundBox<Confined>
-  /// That of the default partition, in all others.
+  /// The default partition's manager; nil in that manager itself.
   private let parent: PeeringManager?
-  /// Those of the other partitions, while they run.
+  /// The running managers of the other partitions.
   private let children = Mutex<[Scope: PeeringManager]>([:])
   private var confined: Confined { box.value }
 
@@ -112,7 +112,7 @@ package final class PeeringManager: LeaderTask, Sendable {
     (parent ?? self).publishMetrics()
   }
 
-  /// Those of all partitions, since they share the names of their gauges.
+  /// Publishes the metrics of all partitions together, since they share the names of their gauges.
   private func publishMetrics() {
     confined.metricsTimer.take()?.cancel()
     let all = ([self] + children.withLock { Array($0.values) }).map {

@@ -15,7 +15,7 @@ extension ServerError {
   static let peeringDisabled = ServerError.invalid(
     "peering must be enabled to use this endpoint: set peering.enabled on the servers")
 
-  /// For the field of a message. Agents with tenancy name a partition in the metadata of the call.
+  /// Validates the partition field of a message. Agents with tenancy name the partition in the call's metadata instead.
   static func refusal(ofPartition name: String) -> ServerError? {
     name.isEmpty || name == "default" ? nil : .invalid("Partitions are not supported; remove Partition")
   }

@@ -227,7 +227,7 @@ extension WriteContext {
     {
       throw refusal
     }
-    // Otherwise it would be the manager of the default partition.
+    // Without this check, a missing partition would get the default partition's manager.
     do throws(NamespaceRefusal) {
       try state.tables.requireWritable(state.scope)
     } catch {

@@ -77,7 +77,7 @@ package enum ResolvedExportedServicesContent: FilteredContent {
 }
 
 extension StateSnapshot {
-  /// The service itself, or those in the catalog for a wildcard.
+  /// The service itself or, for a wildcard, the matching services in the catalog.
   func services(matching pattern: ServiceName) -> QueryResult<[ServiceName]> {
     guard pattern.name == anyService else { return QueryResult(index: 0, value: [pattern], watch: []) }
     var result = read(inEach: pattern.scope.isAllNamespaces ? scopes : [pattern.scope]) { state in

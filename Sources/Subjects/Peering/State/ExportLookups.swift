@@ -22,7 +22,7 @@ extension StateSnapshot {
       watch: [.configEntries(.exportedServices), .configEntries(.samenessGroup)])
   }
 
-  /// Those of the datacenter.
+  /// The CA roots of the datacenter.
   var roots: QueryResult<CARoots> { read(in: .default, ConnectCARoots().evaluate) }
 
   func exportedNames(to peer: String) -> QueryResult<ExportedNames> {
@@ -127,7 +127,8 @@ extension StateSnapshot {
     return result
   }
 
-  /// The local gateways through which this cluster's servers dial; none unless they should. They know only the default partition's peerings.
+  /// The local mesh gateways through which this cluster's servers dial peers; empty unless they are configured to.
+  /// These gateways know only the default partition's peerings.
   var gatewaysToPeers: [String] {
     scope.isDefault && peersThroughGateways.value ? meshGateways().value.map { $0.address(in: "lan") } : []
   }

@@ -49,6 +49,6 @@ extension IndexName {
 }
 
 extension StateSnapshot {
-  /// The default namespace of the partition that has a peering. Dialers know only its id.
+  /// The default namespace of the partition that owns a peering. Dialers know only the peering's ID.
   func scope(ofPeering id: String) -> Scope? { tables.partitions.first { tables.in($0).peering(id: id) != nil } }
 }

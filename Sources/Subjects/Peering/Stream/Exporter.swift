@@ -28,9 +28,9 @@ struct Exporter {
   private let peer: String
   private let datacenter: String
   private var names = ExportedNames()
-  /// The services that the peer gets, for reports.
+  /// The names of the services that are exported to the peer, for reports.
   private(set) var labels: [String] = []
-  /// Whether some are left out, because the peer would take them for those of its only namespace.
+  /// Whether some services are withheld, because the peer would mistake them for services of its only namespace.
   private(set) var withholdsNamespaces = false
   var peerAcceptsNamespaces = false
   /// The exported resources, with a hash of what was last sent.
@@ -61,7 +61,8 @@ struct Exporter {
     if resources[resource] != nil, queued.insert(resource).inserted { queue.append(resource) }
   }
 
-  /// A peer of Proconsul 0.3 knows named ports by other field numbers, and is recognised by how it refuses them.
+  /// A peer that runs Proconsul 0.3 uses other field numbers for named ports, and is recognised by the error with which
+  /// it rejects ours.
   mutating func refused(because reason: String) {
     guard !usesFormerNumbers, reason.hasPrefix("it does not decode: mismatch(number: 1,") else { return }
     usesFormerNumbers = true

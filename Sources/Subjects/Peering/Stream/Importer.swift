@@ -49,7 +49,7 @@ struct Importer {
   private(set) var listed: [String] = []
   /// By the folded names of the services that have instances.
   private var usage: [ServiceName: Usage] = [:]
-  /// How many of those services each namespace has.
+  /// The number of imported services in each namespace.
   private var serviceCounts: [Scope: Int] = [:]
   private let acceptsNamespaces: Bool
   private var total = Usage()
@@ -71,7 +71,8 @@ struct Importer {
     }
   }
 
-  /// Whether the state lacks all that was imported into some namespace. No batch may be on its way.
+  /// Whether some namespace has lost everything that was imported into it. Call this only while no batch is being
+  /// committed.
   func hasLostNamespace(in state: StateSnapshot) -> Bool {
     serviceCounts.keys.contains {
       !$0.isDefaultNamespace && state.tables.in($0).services.rows.identity(prefix: .of(peer, closed: true)) == nil

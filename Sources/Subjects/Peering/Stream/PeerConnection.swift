@@ -23,7 +23,7 @@ final class PeerConnection: Sendable {
     var isClosed = false
   }
 
-  /// What only the event loop may touch.
+  /// The state that only the event loop may access.
   private final class Confined {
     var unsent = 0
     var onChange: (() -> Void)?

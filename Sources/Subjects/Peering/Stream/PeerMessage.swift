@@ -43,10 +43,10 @@ struct PeerMessage: ProtobufMessage, Sendable, Equatable {
     var id = ""
     var resource: Packed?
     var operation = 0
-    /// Of a service; "" for the default.
+    /// The service's namespace; "" for the default.
     var namespace = ""
 
-    /// For reports.
+    /// The resource's name in reports.
     var label: String { namespace.isEmpty ? id : "\(namespace)/\(id)" }
 
     static let layout = ProtobufLayout<Self> {
@@ -148,7 +148,7 @@ struct InstanceList: ProtobufMessage, Equatable {
 /// The resources that list services or server addresses.
 struct NameList: ProtobufMessage, Equatable {
   var names: [String] = []
-  /// The services of other namespaces than the default, as `NAMESPACE/NAME`.
+  /// The services of non-default namespaces, as `NAMESPACE/NAME`.
   var qualifiedNames: [String] = []
 
   static let layout = ProtobufLayout<Self> {

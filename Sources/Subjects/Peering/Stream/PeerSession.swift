@@ -16,7 +16,7 @@ final class PeerSession {
     case failed(GRPCStatus)
     case deletedByPeer
 
-    /// What the peer is told.
+    /// The status that is sent to the peer.
     var status: GRPCStatus {
       switch self {
       case .closed(let status), .failed(let status): status
@@ -26,9 +26,9 @@ final class PeerSession {
   }
 
   private enum Phase {
-    /// Receives and sends.
+    /// The session receives and sends.
     case open
-    /// Sends, while a received batch is being committed.
+    /// The session only sends, while a received batch is being committed.
     case committing
     /// The stream is closed, but commands are still on their way to the log.
     case draining(Ending)
@@ -217,7 +217,7 @@ final class PeerSession {
 
   // MARK: Importing
 
-  /// Imports go with a local namespace of their name, and a peer sends them again only on a new stream.
+  /// Imports are deleted with the local namespace of the same name, and a peer sends them again only on a new stream.
   private func watchRemovals() {
     guard context.hasTenancy, canSend else { return }
     let state = context.current
@@ -319,7 +319,7 @@ final class PeerSession {
     return refusal
   }
 
-  /// Commits a batch, then removes the nodes that it has left empty, and then answers the peer.
+  /// Commits a batch, removes the nodes that it left empty, and then responds to the peer.
   private func write(_ batch: Importer.Batch, answers: [PeerMessage.Request]) {
     assert(canReceive, "one batch is committed at a time")
     phase = .committing

@@ -56,7 +56,7 @@ package struct PeeringSettings: Sendable {
   package var loop: (any EventLoop)?
   /// Whether the server has a gRPC port with TLS.
   package var acceptsTLS = true
-  /// `tenancy.enabled`
+  /// The setting `tenancy.enabled`.
   package var hasTenancy = false
   package var locality: Locality?
 

@@ -46,7 +46,7 @@ final class StreamReports: Sendable {
     return peering
   }
 
-  /// Sets the gauges of the peerings of all partitions, and removes those of all others.
+  /// Sets the gauges for the peerings of all partitions, and removes the gauges of peerings that no longer exist.
   static func publishMetrics(of partitions: [(reports: StreamReports, peerings: [Peering])], now: UInt64) {
     let peerings = partitions.flatMap(\.peerings)
     let all = Dictionary(partitions.flatMap { $0.reports.reports.withLock { $0 } }) { first, _ in first }

@@ -2,7 +2,8 @@ import NIOCore
 import ProconsulKernel
 import ProconsulServer
 
-/// A call of another agent. If this server has to forward it, the request and the response keep their bytes.
+/// A call from another agent. If this server has to forward it, the bytes of the request and the response are passed on
+/// unchanged.
 ///
 /// Unchecked: see `RoutedCall`.
 class ReceivedCall: RoutedCall, @unchecked Sendable {
@@ -18,7 +19,7 @@ class ReceivedCall: RoutedCall, @unchecked Sendable {
     super.init(requirements, backend, on: loop)
   }
 
-  /// What the next attempt on another server sends.
+  /// The argument for the next attempt on another server.
   var forwardedArgument: RPCArgument { argument }
 
   override func send(to address: String, attempt: Int) -> (any PendingQuery)? {
@@ -51,7 +52,7 @@ class ReceivedCall: RoutedCall, @unchecked Sendable {
   }
 }
 
-/// A received call that is no query.
+/// A received call that is not a query.
 ///
 /// Unchecked: see `RoutedCall`.
 final class ReceivedOperation: ReceivedCall, @unchecked Sendable {

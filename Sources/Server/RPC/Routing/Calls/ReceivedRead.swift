@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulRPCFraming
 import ProconsulServer
 
-/// A query of another agent.
+/// A query from another agent.
 ///
 /// Unchecked: see `RoutedCall`.
 final class ReceivedRead<Query: ReadQuery>: ReceivedCall, @unchecked Sendable {

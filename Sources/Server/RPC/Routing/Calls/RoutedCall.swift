@@ -3,12 +3,12 @@ import ProconsulKernel
 import ProconsulServer
 import ProconsulTelemetry
 
-/// A request being routed to a server that can execute it. Held and retried while there is no leader, until it succeeds or
-/// times out.
+/// A request being routed to a server that can execute it. Held and retried while there is no leader, until it succeeds
+/// or times out.
 ///
 /// A subclass holds the request and its completion, so a call is one allocation and routing needs no generic types.
 ///
-/// Unchecked: its mutable state is used on its loop only.
+/// `@unchecked Sendable` because its mutable state is used only on its event loop.
 class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
   /// How often a held request checks for a leader. A check costs one lock.
   private static var pollInterval: TimeAmount { .milliseconds(5) }
@@ -19,7 +19,8 @@ class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
   final let backend: ClusterBackend
   final let loop: any EventLoop
   private var isOver = false
-  /// The end of retries. The time of a first attempt on this server does not count, unless the request is a blocking query.
+  /// When retries stop. The duration of a first attempt on this server does not count, unless the request is a blocking
+  /// query.
   private var deadline = NIODeadline.distantFuture
   /// Backoff before a failed server is tried again; doubles up to the hold timeout.
   private var pause: TimeAmount
@@ -60,7 +61,7 @@ class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
 
   /// Ends the call after a successful attempt.
   ///
-  /// - Returns: false if the attempt had been given up, so that its result must be dropped.
+  /// - Returns: false if the attempt was abandoned, so its result must be dropped.
   final func finishes(with attempt: Int) -> Bool {
     loop.assertInEventLoop()
     guard !isOver, attempt == self.attempt else { return false }

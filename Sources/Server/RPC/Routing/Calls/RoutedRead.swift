@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulRPCFraming
 import ProconsulServer
 
-/// A read of this agent.
+/// A read that originates on this agent.
 ///
 /// Unchecked: see `RoutedCall`.
 final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
@@ -24,7 +24,7 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
 
   private let options: QueryOptions
   private var completion: Completion?
-  /// What the latest attempt has told its server about the reply that this agent holds.
+  /// What the latest attempt told its server about the reply that this agent holds.
   private var offer: ReplyDecoder.Offer?
   private let query: Query
 
@@ -65,7 +65,7 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
 
   private func makeArgument() -> RPCArgument {
     let includesConsul = backend.servers.includesConsul
-    // Consul's servers are sent the fields that they know, and all of them.
+    // Consul's servers receive every field that they know, and no others.
     let isForProconsul = backend.isOwn(options.datacenter) && !includesConsul
     offer = isForProconsul ? options.held.map { ReplyDecoder.Offer($0) } : nil
     var sent = RPCQueryOptions(options)
@@ -78,7 +78,8 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
     sent.knowsNamespaces = backend.hasTenancy && !includesConsul
     if let digest = offer?.held?.digest {
       sent.heldDigest = digest
-      // Whether a server sends the token on to another datacenter depends on its state.
+      // Only client agents reuse the request: whether a server sends the token on to another datacenter depends on its
+      // state.
       if let held = options.held, options.minIndex == 0, backend.server == nil {
         return repeatedRequest(with: sent, in: held).in(options.scope)
       }
@@ -86,7 +87,7 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
     return encodeRequest(with: sent, isForProconsul: isForProconsul).in(options.scope)
   }
 
-  /// A request for a confirmation has the same bytes until the result changes.
+  /// A request to confirm a held reply has the same bytes until the result changes, so its encoding is reused.
   @inline(never)
   private func repeatedRequest(with sent: RPCQueryOptions, in held: HeldReply) -> RPCArgument {
     if let last = held.lastRequest as? EncodedRequest, last.options == sent, last.query.isKnownToEqual(query) {
@@ -114,7 +115,8 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
     completion(backend.replies.answer(to: Query.self, body, offer, on: loop))
   }
 
-  /// Not inlined, like `received`: each generic type in a function costs a lookup at its start, also on paths that do not use it.
+  /// Not inlined, like `received`: each generic type in a function costs a metadata lookup on entry, even on paths that
+  /// do not use the type.
   @inline(never)
   private func decodeOffLoop(_ body: ByteBuffer, _ completion: @escaping Completion) {
     LongReplies.work(

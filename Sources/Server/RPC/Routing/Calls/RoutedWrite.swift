@@ -4,7 +4,7 @@ import ProconsulKernel
 import ProconsulRPCFraming
 import ProconsulServer
 
-/// A write of this agent.
+/// A write that originates on this agent.
 ///
 /// Unchecked: see `RoutedCall`.
 final class RoutedWrite<Request: WriteRequest>: RoutedCall, @unchecked Sendable {
@@ -12,7 +12,7 @@ final class RoutedWrite<Request: WriteRequest>: RoutedCall, @unchecked Sendable 
 
   private let scope: Scope
   private let token: String
-  /// No caller holds a write, so its completion cannot form a reference cycle.
+  /// No caller keeps a reference to a write, so its completion cannot form a reference cycle.
   private let completion: Completion
   private let request: Request
 

@@ -14,14 +14,15 @@ extension ClusterBackend: ServerSurvey {
   }
 }
 
-/// Asks the agent's server, the next one if that fails, and all others if it is slow. Each of them may cost a handshake.
+/// Queries the agent's current server, then the next server if that fails, and all others if it is slow. Each query may
+/// cost a TLS handshake.
 private final class SurveyRound {
   private let backend: ClusterBackend
   private let loop: any EventLoop
   private var completion: (@Sendable (ClusterIdentity?) -> Void)?
   private var unasked: ArraySlice<String>
   private var pending = 0
-  /// The server that has answered, if it has a leader.
+  /// The server that responded, if it has a leader.
   private var current: String?
 
   init(_ backend: ClusterBackend, on loop: any EventLoop, _ completion: @escaping @Sendable (ClusterIdentity?) -> Void)
@@ -57,7 +58,7 @@ private final class SurveyRound {
       if case .failure(.timeout) = result, let current, address == backend.servers.first {
         backend.monitor.perform([.leave(address, .silent, to: current)], in: "", on: loop)
       }
-      // A server that refuses the call, as with a rate limit, is there.
+      // A server that rejects the call, for example because of a rate limit, is still reachable.
       if case .failure(.remote(let error)) = result, error.meaning != .shuttingDown {
         completion.take()?(ClusterIdentity(id: "", isAccepted: false))
       }

@@ -1,21 +1,21 @@
 import NIOCore
 
-/// Spreads the probes that would open a connection. A pure core.
+/// Spreads out the probes that would have to open a connection. It performs no I/O.
 ///
-/// A handshake costs as much as dozens of probes. When a server fails, thousands of clients turn to the others, and their
-/// handshakes would delay the few that have something to write.
+/// A handshake costs as much as dozens of probes. When a server fails, thousands of clients turn to the other servers,
+/// and their handshakes would delay the few clients that have something to write.
 struct FirstProbes: Sendable {
-  /// The handshakes per second that the probes of all clients cost a server.
+  /// The maximum number of handshakes per second that the probes of all clients together cause on a server.
   private static let rateMax = 50
-  /// Gossip notices a failed server in about this time.
+  /// The longest delay of a probe. Gossip notices a failed server in about this time.
   private static let delayMax = TimeAmount.seconds(20)
 
-  /// By the address of a server without a connection.
+  /// When each server without a connection is due for its probe, keyed by address.
   private var dueAt: [String: NIODeadline] = [:]
 
-  /// Of the servers in use that have no connection, those that are not probed in this round.
+  /// The servers in use that have no connection and are not probed in this round.
   ///
-  /// - Parameter interval: the time until the next round. A delay below it is not worth a round.
+  /// - Parameter interval: the time until the next round. A shorter delay is not worth postponing a probe by a round.
   mutating func postponed(
     among unconnected: Set<String>, clientsPerServer: Int, interval: TimeAmount, now: NIODeadline,
     using random: inout some RandomNumberGenerator

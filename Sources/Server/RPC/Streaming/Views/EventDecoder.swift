@@ -3,8 +3,8 @@ import Synchronization
 
 /// Decodes the events of streams, and remembers the latest ones.
 ///
-/// An agent has a stream for each token that watches a service, so a change arrives many times with the same bytes. Their views
-/// then also share its rows, and the responses that are encoded from those rows.
+/// An agent has a stream for each token that watches a service, so a change arrives many times with the same bytes. The
+/// views of those streams then share the event's rows, and the responses that are encoded from those rows.
 package final class EventDecoder: Sendable {
   private final class DecodedEvent: Sendable {
     let message: ByteBuffer
@@ -12,7 +12,7 @@ package final class EventDecoder: Sendable {
 
     init(_ message: ByteBuffer) throws {
       event = try StreamEvent(message)
-      // A slice would keep the whole buffer of its connection.
+      // Copy the bytes, because a slice would retain the connection's whole buffer.
       self.message = message.withUnsafeReadableBytes { ByteBuffer(bytes: $0) }
     }
   }
@@ -20,7 +20,7 @@ package final class EventDecoder: Sendable {
   private static let slotCount = 16
   private static let rememberedBytesMax = 16 << 10
 
-  /// An event's place follows from its length.
+  /// The latest events. An event's slot is derived from its length.
   private let slots = Mutex([DecodedEvent?](repeating: nil, count: slotCount))
 
   package init() {}

@@ -11,7 +11,7 @@ package final class HealthStreams: EventStreams {
     var standbyCheck: Scheduled<Void>?
   }
 
-  /// How long streaming is not tried again after a server has turned out not to support it.
+  /// How long the agent waits before it tries streaming again, after a server turned out not to support it.
   private static let refusalTime = TimeAmount.minutes(1)
   package static let usualStandbyDelay = TimeAmount.seconds(10)...(.seconds(60))
 
@@ -26,8 +26,8 @@ package final class HealthStreams: EventStreams {
   private let isRefused = Atomic(false)
   private let state = Mutex(State())
 
-  /// - Parameter standbyDelay: the time until a connection to a second server is opened. Agents that start together must not all do so
-  ///   at once.
+  /// - Parameter standbyDelay: the time until a connection to a second server is opened. Agents that start together
+  ///   must not all connect at the same moment.
   package init(
     _ backend: ClusterBackend, events: EventDecoder = EventDecoder(),
     standbyDelay: ClosedRange<TimeAmount> = usualStandbyDelay
@@ -55,8 +55,8 @@ package final class HealthStreams: EventStreams {
     }
   }
 
-  /// Keeps a connection to a second server for as long as there are streams. Otherwise all agents of a server that fails would have
-  /// to shake hands with the others before they learn of any change.
+  /// Keeps a connection to a second server while there are streams. Otherwise, when a server fails, all its agents
+  /// would have to complete a handshake with another server before they learn of any change.
   func keepStandby() {
     state.withLock { state in
       guard state.standbyCheck == nil, !state.isOver else { return }
@@ -81,7 +81,7 @@ package final class HealthStreams: EventStreams {
     }
   }
 
-  /// A server other than the one that has failed, to which a connection is open.
+  /// A server with an open connection, other than the failed server.
   func standby(besides failed: String) -> String? {
     servers.addresses.first { $0 != failed && connections.isOpen(to: $0) }
   }

@@ -13,14 +13,15 @@ struct HealthView: Sendable {
   private(set) var index: UInt64 = 0
   /// See `ReadPosition`.
   private var accessIndex: UInt64 = 0
-  /// That of the current stream. It holds for `instances` only once the stream has replaced or changed them.
+  /// The access index of the current stream. It applies to `instances` only once the stream has replaced or changed
+  /// them.
   private var accessIndexOfStream: UInt64 = 0
   /// Whether ACLs have hidden instances.
   private(set) var isFiltered = false
   /// The received part of an incomplete snapshot; nil while single events arrive.
   private var incoming: [ServiceInstance]? = []
 
-  /// The index that the first server has to have reached.
+  /// The index that the first server to be used must have reached.
   private let notBefore: UInt64
 
   init(notBefore: UInt64 = 0) { self.notBefore = notBefore }
@@ -38,7 +39,7 @@ struct HealthView: Sendable {
 
   /// Prepares for a new subscription from `resumeIndex`.
   ///
-  /// - Returns: the metadata of its request.
+  /// - Returns: the metadata of the subscription request.
   @discardableResult
   mutating func subscribed() -> HPACKHeaders {
     incoming = resumeIndex == 0 ? [] : nil
@@ -48,7 +49,7 @@ struct HealthView: Sendable {
     return metadata
   }
 
-  /// - Parameter metadata: that of the response.
+  /// - Parameter metadata: the metadata of the response.
   mutating func streamBegan(_ metadata: HPACKHeaders) {
     accessIndexOfStream = SubscribeService.accessIndex(in: metadata) ?? 0
   }

@@ -7,15 +7,16 @@ import ProconsulGRPC
 import ProconsulKernel
 import Synchronization
 
-/// The subscription to one service. Its view outlasts each stream, so that the next one brings only what has changed since.
+/// The subscription to one service. Its view outlasts each stream, so that the next stream delivers only the changes
+/// since.
 final class ServiceSubscription: EventStream {
   fileprivate struct State {
     var view: HealthView
     var failures = 0
-    /// The stream that may change the view. A server that was left may still answer an earlier one.
+    /// The only stream that may change the view. A previous server may still send events on an earlier stream.
     var current: ObjectIdentifier?
     var call: GRPCClientCall?
-    /// Where the next stream goes, instead of to the first server.
+    /// The server that the next stream uses instead of the first server.
     var standby: String?
   }
 
@@ -69,7 +70,7 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
     server = ServerUsers.Server(address: address)
   }
 
-  /// Nil once the stream has ended.
+  /// Runs `body` on the subscription's state; returns nil once the stream has ended.
   private func ifCurrent<Value: Sendable>(_ body: (inout ServiceSubscription.State) -> Value?) -> Value? {
     subscription.state.withLock { $0.current == ObjectIdentifier(self) ? body(&$0) : nil }
   }
@@ -146,12 +147,13 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
     case .permissionDenied, .unauthenticated:
       return report(.failed(RemoteError(status.message).meaning, retryIn: pause))
     case .unavailable, .unknown, .internal, .deadlineExceeded:
-      // Only after the first failure: the standby may be the server that keeps failing.
+      // Use the standby only after the first failure, because it may be the server that keeps failing.
       guard failures == 1, let standby = streams.standby(besides: server.address) else {
         streams.servers.failed(server.address)
         break
       }
-      // Calls follow the streams, or the agent would need connections for both at two servers.
+      // Move calls to the same server as the streams. Otherwise the agent would need both kinds of connection to two
+      // servers.
       streams.servers.replace(server.address, by: standby)
       subscription.state.withLock { $0.standby = standby }
       // Subscribing on an open connection costs the server little.
@@ -165,7 +167,7 @@ private final class SubscribeCall: GRPCResponses, ServerUser, PendingQuery {
 
   func cancel() { _ = close() }
 
-  /// - Returns: false if it was closed already.
+  /// - Returns: false if the subscription was already closed.
   private func close() -> Bool {
     let call: GRPCClientCall?? = ifCurrent { state in
       state.current = nil

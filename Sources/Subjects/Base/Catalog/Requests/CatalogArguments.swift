@@ -29,7 +29,7 @@ package protocol NodeQuery: ReadQuery where Request == NodeSpecificRequest {
   init(node: String)
 }
 
-/// A query about what only local nodes have.
+/// A query about data that only local nodes have.
 package protocol LocalNodeQuery: NodeQuery {}
 
 extension LocalNodeQuery {

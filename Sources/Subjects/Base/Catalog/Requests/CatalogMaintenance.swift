@@ -3,8 +3,8 @@ import ProconsulAuthorization
 package import ProconsulKernel
 package import ProconsulStore
 
-/// Begins or ends the maintenance of a node or an instance in the catalog, whether its agent runs or not. The result is false if
-/// there is no such node or instance.
+/// Starts or ends maintenance of a node or an instance in the catalog, whether or not its agent is running. The result
+/// is false if there is no such node or instance.
 package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
   package static let method = "Catalog.Maintenance"
   package static var authorizesItself: Bool { true }
@@ -13,7 +13,7 @@ package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
   package var datacenter = ""
   package var token = ""
   package var node = ""
-  /// "" for the whole node.
+  /// The instance's ID; "" for the whole node.
   package var serviceID = ""
   package var isEnabled = false
   package var reason = ""
@@ -44,7 +44,7 @@ package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
     check.type = "maintenance"
     check.notes = reason
     check.output = reason
-    // A registration would create the node again if it were removed meanwhile; this fails instead.
+    // Use a transaction, which fails if the node was removed meanwhile. A registration would recreate the node.
     var request = TxnRequest()
     request.datacenter = context.datacenter
     request.token = try context.author(.maintenance).logged
@@ -86,7 +86,8 @@ extension HealthCheck {
 }
 
 extension NodeService {
-  /// A proxy that names no instance is taken for the sidecar of the one that has its local port, or the default ID.
+  /// A proxy that names no instance counts as the sidecar of the instance that has the proxy's local service port, or
+  /// the default ID.
   fileprivate func isSidecar(of instance: NodeService) -> Bool {
     guard kind == ServiceKind.connectProxy, !id.isSameName(as: instance.id) else { return false }
     let proxy = proxy.value
@@ -102,7 +103,7 @@ extension StateSnapshot {
     check(CheckID.centralMaintenance(of: serviceID), node: node)?.value
   }
 
-  /// The sidecars of an instance, except those that an operator has put into maintenance themselves.
+  /// The sidecars of an instance, except those that an operator has put into maintenance directly.
   fileprivate func sidecarsFollowing(_ service: NodeService, node: String) -> [NodeService] {
     (nodeServices(node).value?.services ?? []).map(\.value).filter { other in
       other.isSidecar(of: service)
@@ -110,14 +111,14 @@ extension StateSnapshot {
     }
   }
 
-  /// The check for a sidecar that is registered during the maintenance of its instance.
+  /// The maintenance check for a sidecar that is registered while its instance is in maintenance.
   func maintenance(inheritedBy service: NodeService, node: String) -> HealthCheck? {
     guard let check = maintenance(behind: service, node: node), centralMaintenance(of: service.id, node: node) == nil
     else { return nil }
     return check.inherited(by: service)
   }
 
-  /// The maintenance of the instance behind a sidecar.
+  /// The maintenance check of the instance behind a sidecar.
   fileprivate func maintenance(behind sidecar: NodeService, node: String) -> HealthCheck? {
     guard sidecar.kind == ServiceKind.connectProxy else { return nil }
     let named = sidecar.proxy.value.destinationServiceID
@@ -128,7 +129,7 @@ extension StateSnapshot {
     return instance.flatMap { centralMaintenance(of: $0.value.id, node: node) }
   }
 
-  /// Whether a node of this partition is in central maintenance, or an instance on it in any namespace.
+  /// Whether a node of this partition, or an instance on it in any namespace, is in central maintenance.
   package func hasCentralMaintenance(on node: String) -> Bool {
     let key = NodeKey(node)
     return tables.scopes(on: key).contains { scope in

@@ -35,7 +35,7 @@ extension ServiceInstance: Guarded {
     return reader.allows(.serviceRead(service.value.service), at: service.value.peerName)
   }
 
-  /// Most lists are of one service, whose name is then checked once.
+  /// Most lists contain a single service, whose name is then checked only once.
   package static func areVisible(_ list: [ServiceInstance], to reader: Reader) -> Bool {
     guard let first = list.first else { return true }
     guard first.isVisible(to: reader) else { return false }

@@ -94,7 +94,7 @@ package struct CatalogDeregister: NamespacedWrite {
     if request.serviceID.isEmpty,
       context.state.check(request.checkID, node: request.node)?.value.isCentralMaintenance == true
     {
-      // Agents remove the checks that they do not know. A denial is the one answer that does not fail their whole sync.
+      // Agents remove checks that they do not know. A denial is the only error that does not fail their whole sync.
       throw .permissionDenied(
         "this check represents central maintenance: end the maintenance with consul catalog maint -disable")
     }

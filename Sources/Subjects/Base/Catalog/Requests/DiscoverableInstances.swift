@@ -16,7 +16,7 @@ extension [ServiceInstance] {
     return (isDegraded ? serving : healthy, isDegraded)
   }
 
-  /// What discovery names of each service, in a list that is ordered by service.
+  /// The instances that service discovery returns for each service, in a list that is ordered by service.
   var passingOfEachService: [ServiceInstance] {
     var result: [ServiceInstance] = []
     var rest = self[...]

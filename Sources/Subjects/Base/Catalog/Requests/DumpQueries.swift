@@ -30,7 +30,7 @@ package struct NodeDetailsList: KeptQuery, PlainQuery, NamespacedQuery {
     return isFiltered
   }
 
-  /// All parts list the same local nodes first, as far as the reader sees them there.
+  /// Each part lists the same local nodes first, to the extent that the reader sees them in that namespace.
   package static func joined(_ parts: [[NodeDetails]]) -> [NodeDetails]? {
     var nodes: [NodeDetails] = []
     var places: [ObjectIdentifier: Int] = [:]
@@ -262,7 +262,7 @@ package struct IndexedNodesWithGateways: RPCReply {
 }
 
 extension NodeDetails {
-  /// Adds what another namespace has on the same node.
+  /// Adds the data that another namespace has on the same node.
   fileprivate mutating func add(_ other: NodeDetails) {
     services += other.services
     checks += other.checks.filter { !$0.value.serviceID.isEmpty }

@@ -26,7 +26,8 @@ extension CatalogDeregister: NodeWrite {
   package static let fencedSchema = Fenced<Self>.describe()
 }
 
-/// A write with the epoch of its agent (`WriteFences`). Without an epoch, it is the same on the wire as `Write`.
+/// A write that carries its agent's epoch (`WriteFences`). Without an epoch, its wire format is the same as that of
+/// `Write`.
 package struct Fenced<Write: NodeWrite>: RPCWriteRequest, NamespacedWrite {
   package static var epochField: String { "SyncEpoch" }
   package static var method: String { Write.method }
@@ -81,7 +82,7 @@ package struct Fenced<Write: NodeWrite>: RPCWriteRequest, NamespacedWrite {
 
 /// The response to a fenced write.
 package struct SyncReceipt: Record {
-  /// 0 if the write was carried out.
+  /// The epoch with which to retry; 0 if the write was carried out.
   package var retryWithEpoch: UInt64 = 0
 
   package init() {}

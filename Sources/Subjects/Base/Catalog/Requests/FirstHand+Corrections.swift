@@ -1,9 +1,11 @@
 package import Model
 package import ProconsulKernel
 
-/// Corrects what the servers last said by the agent's own registrations and by gossip. Each function returns nil if nothing changes.
+/// Corrects the servers' last response with the agent's own registrations and with gossip. Each function returns nil if
+/// nothing changes.
 extension FirstHand {
-  /// - Parameter matches: whether the query selects an instance. One that the query has found in another way, such as a gateway, stays.
+  /// - Parameter matches: whether the query selects an instance. An instance that the query found in another way, such
+  ///   as a gateway, is kept.
   func correct(_ kept: [ServiceInstance], hasChecks: Bool = true, matches: (ServiceInstance) -> Bool)
     -> [ServiceInstance]?
   {
@@ -25,7 +27,8 @@ extension FirstHand {
         ServiceInstance(node: node, service: $0, checks: hasChecks ? checks(of: $0, kept: nodeChecks) : [])
       }
     }
-    // An agent that is cut off sees all others as failed, so gossip never takes the last healthy instance of a service.
+    // An isolated agent sees all other agents as failed, so gossip is never allowed to remove the last healthy instance
+    // of a service.
     let gossiped = instances.map {
       ServiceInstance(node: $0.node, service: $0.service, checks: $0.checks.map(correct(byGossip:)))
     }
@@ -48,14 +51,15 @@ extension FirstHand {
     return corrected == kept ? nil : corrected
   }
 
-  /// - Parameter kept: the agent's own node; nil if the catalog was not asked for it, or lacks it.
+  /// - Parameter kept: the agent's own node; nil if the catalog was not queried for the node, or does not have it.
   func correct(own kept: NodeServices?) -> NodeServices? {
     guard kept != nil || isVisible(node.value) else { return nil }
     let services = (kept?.services ?? []).compactMap(current) + newServices(besides: kept?.services ?? []) { _ in true }
     return services == kept?.services ? nil : NodeServices(node: kept?.node ?? node, services: services)
   }
 
-  /// The agent's services that the answer lacks, as far as the tokens of the registration and of the read are known to permit them.
+  /// The agent's services that the response lacks, limited to those that the tokens of the registration and of the read
+  /// are known to permit.
   func newServices(besides known: [Row<NodeService>], where matches: (Row<NodeService>) -> Bool) -> [Row<NodeService>] {
     let known = Set(known.map(\.value.foldedID))
     return services.filter { id, own in
@@ -95,7 +99,7 @@ extension FirstHand {
     return Row(check)
   }
 
-  /// Nil for a service that the agent no longer has under this name.
+  /// The agent's current version of a service; nil if the agent no longer has it under this name.
   private func current(_ kept: Row<NodeService>) -> Row<NodeService>? {
     guard let own = services[kept.value.foldedID] else { return nil }
     var service = own.service.value
@@ -113,7 +117,7 @@ extension FirstHand {
     return updated + own.filter { check in !updated.contains { $0.value.checkID == check.value.checkID } }
   }
 
-  /// Nil for a check that the agent no longer has.
+  /// The agent's current version of a check; nil if the agent no longer has it.
   private func current(_ kept: Row<HealthCheck>) -> Row<HealthCheck>? {
     guard isOwn(kept.value), !kept.value.belongsToServers else { return kept }
     let own = checks[kept.value.owner]?.first { $0.value.checkID == kept.value.checkID }
@@ -155,7 +159,7 @@ extension HealthCheck {
 }
 
 extension Row<HealthCheck> {
-  /// Another output alone is no correction: it would wake blocking queries with each run of a check.
+  /// A change of the output alone is not a correction, because it would wake blocking queries each time a check runs.
   fileprivate func with(status: String, output: String) -> Row<HealthCheck> {
     guard status != value.status else { return self }
     var check = value

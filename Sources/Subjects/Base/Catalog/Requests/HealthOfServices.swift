@@ -6,14 +6,14 @@ package import ProconsulStore
 package struct HealthOfServices: KeptQuery, DescribedQuery, NamespacedQuery {
   package typealias Reply = [ServiceInstance]
   package static let method = "Health.ManyServices"
-  /// Each name is watched by itself.
+  /// The maximum number of service names in a query. Each name needs its own watch.
   package static let namesMax = 1000
 
   /// Empty for all.
   package var names: [String] = []
   package var peer = ""
   package var peerOfCatalog: String { peer }
-  /// A server applies it before it sends the result to another agent.
+  /// The filter expression. A server applies it before sending the result to another agent.
   package var filter = ""
 
   package init() {}

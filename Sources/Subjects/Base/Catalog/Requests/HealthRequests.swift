@@ -37,7 +37,7 @@ package struct HealthServiceNodes: CacheableQuery, NamespacedQuery {
     self.selection = selection
   }
 
-  /// Whether a subscription to the service has all that the answer takes.
+  /// Whether a subscription to the service provides all the data that this query needs.
   package var canBeStreamed: Bool {
     selection.near.isEmpty && !service.isEmpty && !ingress && !mergesConfiguration && !apiGateway && importer == nil
       && portName.isEmpty

@@ -2,13 +2,13 @@ package import Model
 package import ProconsulAuthorization
 package import ProconsulKernel
 
-// How a client agent answers reads of the catalog from streams, and in an outage.
+// How a client agent answers catalog reads from streams, and during an outage.
 
 extension HealthServiceNodes {
   package var streamedService: StreamedService? { canBeStreamed ? (service, connect, peer) : nil }
   package var blankReply: [ServiceInstance]? { [] }
 
-  /// Each read hashes its query, and the other fields seldom differ.
+  /// Hashes only some fields, because each read hashes its query and the other fields seldom differ.
   package func hash(into hasher: inout Hasher) {
     hasher.combine(service)
     if !tags.isEmpty { hasher.combine(tags) }
@@ -94,7 +94,7 @@ extension ServiceDump {
 }
 
 extension CatalogServices {
-  /// Names and tags are only added, since other nodes may still have the ones that this agent has dropped.
+  /// Names and tags are only added, never removed, since other nodes may still have those that this agent has dropped.
   package func corrected(_ reply: [ServiceSummary], by facts: FirstHand) -> [ServiceSummary]? {
     guard peer.isEmpty, filter.isEmpty, facts.node.value.meta.contains(all: nodeMeta) else { return nil }
     let kept = Dictionary(reply.map { ($0.name, $0.tags) }) { $1 }
@@ -141,7 +141,7 @@ extension HealthChecksInState {
 }
 
 extension NodeSelection {
-  /// The servers have selected the checks of other nodes already.
+  /// Filters only this agent's checks; the servers have already filtered the checks of other nodes.
   fileprivate func admits(_ check: HealthCheck, peer: String, _ facts: FirstHand) -> Bool {
     !facts.isOwn(node: check.node, peer: check.peerName)
       || (peer.isEmpty && facts.node.value.meta.contains(all: nodeMeta))

@@ -283,6 +283,6 @@ enum Catalog {
 }
 
 extension Request {
-  /// The body of a catalog write takes precedence over `?dc`.
+  /// The datacenter in the body of a catalog write takes precedence over `?dc`.
   fileprivate func datacenter(unless inBody: String) -> String { inBody.isEmpty ? datacenter : inBody }
 }

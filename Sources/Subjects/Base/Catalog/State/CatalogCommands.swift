@@ -63,6 +63,6 @@ extension HealthCheck {
   /// What a server must support to apply a command with this check.
   var features: [LogFeature] { (followsSession ? [.sessionCheck] : []) + storedFeatures }
 
-  /// The same for a snapshot.
+  /// What a server must support to restore a snapshot with this check.
   var storedFeatures: [LogFeature] { definition.value.options.hasExpectations ? [.expectedResponse] : [] }
 }

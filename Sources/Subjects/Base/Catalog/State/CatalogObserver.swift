@@ -9,7 +9,8 @@ package enum RowChange: Sendable {
   case configEntry(ConfigEntryKind, name: String, existed: Bool, exists: Bool)
 }
 
-/// Sees each change of the catalog or of a config entry within its transaction. No replicated table may depend on what it does.
+/// Observes each change of the catalog or of a config entry within its transaction. No replicated table may depend on
+/// what the observer does.
 package struct CatalogObserver: Sendable {
   fileprivate let observe: @Sendable (_ transaction: inout StateTransaction, RowChange) -> Void
 
@@ -19,7 +20,7 @@ package struct CatalogObserver: Sendable {
 }
 
 extension Tables {
-  /// Snapshots do not contain it.
+  /// The observer is local to this server; snapshots do not contain it.
   package var catalogObserver: CatalogObserver? {
     get { self[shared: Schemas.catalogObserver] }
     set { self[shared: Schemas.catalogObserver] = newValue }

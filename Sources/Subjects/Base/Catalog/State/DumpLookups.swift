@@ -16,7 +16,7 @@ extension StateSnapshot {
     followingNodes(dump(peer, tables.nodes.rows.values(prefix: .of(peer, closed: true)).map { details($0) }))
   }
 
-  /// The same for the local nodes on which this namespace has instances.
+  /// The details of the local nodes on which this namespace has instances.
   func detailsOfUsedNodes() -> QueryResult<[NodeDetails]> {
     let names = Set(tables.services.rows.values(prefix: .of("", closed: true)).map(\.nodeName))
     return dump("", names.sorted(by: bytewiseLess).compactMap { tables.nodes[.of("", $0)] }.map { details($0) })

@@ -1,10 +1,10 @@
 package import Model
 package import ProconsulStore
 
-/// Says that a namespace other than the default has instances or sessions on a node.
+/// Records that a non-default namespace has instances or sessions on a node.
 ///
-/// Nodes and their own checks are stored once, in the default namespace, and read from all. These rows lead from a change of a
-/// node to the namespaces that it affects. Snapshots do not contain them.
+/// Nodes and their own checks are stored once, in the default namespace, and read from all namespaces. These rows map a
+/// change of a node to the namespaces that it affects. Snapshots do not contain them.
 private final class NodePresence: Sendable {
   let node: NodeKey
   let scope: Scope
@@ -20,12 +20,13 @@ extension Schemas {
 }
 
 extension IndexName {
-  /// The last change of any node or check of a node. The other rows would also tell a namespace of the default's services.
+  /// The index of the last change to any node or node check. The other index rows would also reveal changes of the
+  /// default namespace's services.
   static let sharedNodes = "shared-nodes"
 }
 
 extension Tables {
-  /// Whether this namespace has anything on the node. The default has the node itself.
+  /// Whether this namespace has anything on the node. For the default namespace, the node itself counts.
   package func isPresent(on node: NodeKey) -> Bool {
     scope.isDefaultNamespace || self[ofPartition: Schemas.nodePresences][node.bytes(of: scope.namespace)] != nil
   }
@@ -37,7 +38,7 @@ extension Tables {
 }
 
 extension StateTransaction {
-  /// Repeats an operation of the default namespace in each other that has something on the node.
+  /// Repeats an operation of the default namespace in each other namespace that has something on the node.
   mutating func inNamespaces(on node: NodeKey, _ operation: (inout StateTransaction) -> Void) {
     guard tables.hasNamespaces, scope.isDefaultNamespace else { return }
     for presence in Array(tables[Schemas.nodePresences].rows.values(prefix: node.prefix)) {
@@ -45,7 +46,7 @@ extension StateTransaction {
     }
   }
 
-  /// The same for a change of the node or of one of its own checks.
+  /// Like `inNamespaces`, for a change of the node or of one of its own checks.
   mutating func share(_ change: RowChange, of node: NodeKey, _ operation: (inout StateTransaction) -> Void = { _ in }) {
     guard tables.hasNamespaces else { return }
     bumpIndex(IndexName.sharedNodes)
@@ -55,7 +56,7 @@ extension StateTransaction {
     }
   }
 
-  /// Call it after an instance or a session on the node was stored or removed.
+  /// Call this after an instance or a session on the node was stored or removed.
   mutating func updatePresence(on node: NodeKey) {
     if scope.isDefaultNamespace { return }
     let isPresent =
@@ -71,7 +72,7 @@ extension StateTransaction {
     report(.node(old: entry.node, new: nil))
   }
 
-  /// Call it before an instance is reported, so that the namespace's feed has the node first.
+  /// Call this before an instance is reported, so that the namespace's change feed lists the node first.
   mutating func beginPresence(on node: NodeKey) {
     guard !tables.isPresent(on: node), let entry = nodeEntry(node) else { return }
     tables[ofPartition: Schemas.nodePresences].put(NodePresence(node, scope), owner: owner)
@@ -86,7 +87,7 @@ extension StateTransaction {
 }
 
 extension StateSnapshot {
-  /// A result of this namespace that also depends on all nodes and their checks.
+  /// Makes a result of this namespace also depend on all nodes and their checks.
   func followingNodes<Value>(_ result: QueryResult<Value>) -> QueryResult<Value> {
     if scope.isDefaultNamespace { return result }
     return QueryResult(
@@ -94,7 +95,7 @@ extension StateSnapshot {
       watch: result.watch + [.index(IndexName.sharedNodes).in(scope.defaultNamespace)])
   }
 
-  /// Adds checks of nodes to those of this namespace, in the order of nodes and ids.
+  /// Adds node checks to this namespace's checks, ordered by node and ID.
   ///
   /// - Parameter lookup: finds checks in one namespace.
   func withNodeChecks(_ lookup: (StateSnapshot) -> QueryResult<[Row<HealthCheck>]>) -> QueryResult<[Row<HealthCheck>]> {

@@ -55,7 +55,8 @@ extension StateTransaction {
     updatePresence(on: node)
   }
 
-  /// A partition answers for what it imports, but a team has no say in what a peer exports under the name of its namespace.
+  /// Whether instances on the node count as this namespace's usage. A partition is responsible for what it imports, but
+  /// a namespace has no control over what a peer exports under its name.
   private func countsInstances(on node: NodeKey) -> Bool { scope.isDefaultNamespace || node.peer.isEmpty }
 
   private mutating func serviceChanged(_ entry: ServiceEntry) {

@@ -13,6 +13,6 @@ extension ServerContext {
     components[DefaultIntention.self] = DefaultIntention(allows: allowsByDefault)
   }
 
-  /// False if nothing says otherwise.
+  /// Whether a connection that no intention matches is allowed; false unless configured otherwise.
   var allowsByDefault: Bool { components[DefaultIntention.self]?.allows ?? false }
 }

@@ -206,7 +206,7 @@ enum Intentions {
 
   // MARK: Names
 
-  /// The intention in the body. An end that names no namespace is in that of the request.
+  /// The intention in the body. A source or destination without a namespace is in the request's namespace.
   private static func intention(in request: borrowing Request) throws(HTTPError) -> Intention {
     var intention = try request.decode(Intention.self)
     guard request.acceptsNamespaces else { return intention }
@@ -309,7 +309,7 @@ enum Intentions {
     }
   }
 
-  /// Notes an allowed connection if a denial in audit mode would cut it.
+  /// Records an allowed connection if a denial in audit mode would block it.
   private static func audit(
     _ call: AuditedCall, _ decision: IntentionDecision, _ options: QueryOptions, _ exchange: Exchange
   ) {
@@ -331,6 +331,6 @@ enum Intentions {
 }
 
 extension ServiceName {
-  /// The namespace that has the intentions with this destination.
+  /// The namespace that stores the intentions with this destination.
   fileprivate var storingScope: Scope { scope.isAllNamespaces ? scope.defaultNamespace : scope }
 }

@@ -8,7 +8,7 @@ package struct IntentionQueryRequest: RPCReadRequest {
   var match: IntentionQueryMatch?
   var check: IntentionQueryCheck?
   var exact: IntentionQueryExact?
-  /// Whether the namespaces in `check` and `exact` count.
+  /// Whether the namespaces in `check` and `exact` are significant.
   var namesNamespaces = false
   package var options = RPCQueryOptions()
 

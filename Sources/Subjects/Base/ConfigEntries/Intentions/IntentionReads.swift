@@ -51,7 +51,8 @@ package struct IndexedIntentions: RPCReply, GuardedReply {
 }
 
 extension Intention: Guarded {
-  /// Read access to either the source or the destination is enough, but a namespace learns nothing of another's services.
+  /// Read access to either the source or the destination is enough, but a namespace learns nothing about another
+  /// namespace's services.
   package func isVisible(to reader: Reader) -> Bool {
     let scope = destination.scope
     let reader = scope.isAllNamespaces && scope.isInSamePartition(as: reader.scope) ? reader : reader.in(scope)
@@ -191,7 +192,7 @@ package struct IntentionCheck: NamespacedQuery {
   package static let method = "Intention.Check"
   package static var needsMesh: Bool { true }
   package var source: ServiceName
-  /// In the namespace of the query.
+  /// The destination service, in the namespace of the query.
   package var destination: String
   private var allowsByDefault = true
 

@@ -66,7 +66,7 @@ package struct IntentionApply: NamespacedWrite {
 
   package typealias Response = String
 
-  /// The request with namespaces that are valid, and that agree with the one that it was sent to.
+  /// The request with validated namespaces, which agree with the namespace that it was sent to.
   private func placed(in context: WriteContext) throws(ServerError) -> IntentionApply {
     var write = self
     if !intention.namesNamespaces {

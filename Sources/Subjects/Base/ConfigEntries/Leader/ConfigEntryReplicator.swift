@@ -9,7 +9,7 @@ import ProconsulStore
 final class ConfigEntryReplicator: LeaderTask {
   private let secondary: SecondaryDatacenter
   private let datacenter: String
-  /// The state of the namespace that it replicates.
+  /// Returns the state of the namespace that is being replicated.
   private let current: @Sendable () -> StateSnapshot
   private let loop: any EventLoop
   /// Whether requests without a token see nothing (default policy `deny`).
@@ -89,9 +89,10 @@ final class ConfigEntryReplicator: LeaderTask {
     }
   }
 
-  /// The primary may have changed entries together that cannot change one at a time.
+  /// Applies the changes atomically, because the primary may have changed entries together that cannot change one at a
+  /// time.
   ///
-  /// - Returns: whether the changes were made.
+  /// - Returns: whether the changes were applied.
   private func applyTogether(_ changes: [ConfigEntryRequest]) async throws(ServerError) -> Bool {
     let state = current()
     let concernsOtherNamespaces = state.tables.hasNamespaces && changes.first?.entry.kind == .proxyDefaults

@@ -92,7 +92,8 @@ package struct ConfigEntryListAll: DescribedQuery, NamespacedQuery {
     return state.configEntries(wanted.filter { state.scope.isDefaultNamespace || $0.traits.isNamespaced })
   }
 
-  /// An outsider would find nothing, and a secondary datacenter would then delete its copies.
+  /// An outsider is denied rather than given an empty list, because a secondary datacenter would then delete its
+  /// copies.
   package func permission(_ reader: Reader) -> Permission? { reader.isOutsider ? .serviceReadAll : nil }
 
   package static let arguments = describe("structs.ConfigEntryListAllRequest") { $0.field("Kinds", \.query.kinds) }

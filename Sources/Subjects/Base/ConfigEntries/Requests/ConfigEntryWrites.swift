@@ -46,12 +46,12 @@ package struct ConfigEntryApply: NamespacedWrite {
 }
 
 extension ConfigEntry {
-  /// The entry as the namespace of a write would store it.
+  /// The entry as it would be stored in the write's namespace.
   package func checked(_ context: WriteContext) throws(ServerError) -> ConfigEntry {
     let isForAll = scope.isAllNamespaces && context.state.scope.isDefaultNamespace
     let checked = try self.checked(
       in: !context.hasTenancy ? nil : isForAll ? context.state.scope.allNamespaces : context.state.scope)
-    // Its services would get no virtual IPs.
+    // The services of a namespace that does not exist would get no virtual IPs.
     if checked.kind == .terminatingGateway,
       let missing = checked.otherScopes.sorted().first(where: {
         !$0.isAllNamespaces && !context.state.tables.isWritable($0)

@@ -15,7 +15,7 @@ package struct DiscoveryChainGet: CacheableQuery, DescribedQuery, NamespacedQuer
   package var evaluateIn = ""
   package var overrides = DiscoveryChainOverrides()
   private var datacenter = ""
-  // Consul's agents send these. The namespace is that of the call.
+  // Consul's agents send these fields. The namespace of the call is used instead.
   private var namespace = ""
   private var partition = ""
 

@@ -23,7 +23,7 @@ package struct WatchedEntries: ConfigEntrySource {
   }
 
   package var points: [WatchPoint] { Array(lookups.points) }
-  /// The last change of a config entry in the namespaces that were looked at.
+  /// The index of the last change to a config entry in the namespaces that were read.
   package var index: UInt64 { lookups.index }
   package var scope: Scope { state.scope }
   package var scopes: [Scope] { state.scopes }

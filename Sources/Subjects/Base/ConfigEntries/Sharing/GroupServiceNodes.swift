@@ -19,7 +19,7 @@ package struct GroupServiceNodes: CacheableQuery, NamespacedQuery {
     self.needsDefault = needsDefault
   }
 
-  /// Nil if there is no such group.
+  /// The value is nil if there is no such group.
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ServiceInstance]?> { find(in: state, for: nil).result }
 
   package func evaluate(_ state: StateSnapshot, for reader: Reader) -> LimitedResult<[ServiceInstance]?> {
@@ -31,7 +31,8 @@ package struct GroupServiceNodes: CacheableQuery, NamespacedQuery {
     guard let entry = result.follow(state.configEntry(.samenessGroup, group))?.as(SamenessGroup.self),
       entry.defaultForFailover || !needsDefault
     else { return LimitedResult(result) }
-    // If none is healthy, the caller learns why from the first member that has any.
+    // If no member has a healthy instance, return the instances of the first member that has any, so that the caller
+    // sees why.
     var first: [ServiceInstance] = []
     for member in entry.orderedMembers {
       guard let answer = state.instances(instances, at: member, for: reader) else { continue }
@@ -100,7 +101,8 @@ package struct GroupServiceRequest: RPCReadRequest {
 }
 
 extension StateSnapshot {
-  /// What a query about this namespace finds at a member of a sameness group; nil if the reader may not ask.
+  /// The result of a query about this namespace at a member of a sameness group; nil if the reader is not allowed to
+  /// query that member.
   func instances(_ query: HealthServiceNodes, at member: SamenessGroupMember, for reader: Reader?) -> QueryResult<
     [ServiceInstance]
   >? {

@@ -4,7 +4,8 @@ package import ProconsulKernel
 package import ProconsulMeshRules
 package import ProconsulStore
 
-/// Writes and deletes config entries of any namespaces: all of them or none. The rules between entries apply to the final state only.
+/// Atomically writes and deletes config entries in any namespaces. The rules between entries apply only to the final
+/// state.
 ///
 /// Its result is the log index, `false` if an entry is not as expected, or a list of `RuleViolation`.
 package struct ConfigEntryBatch: Record, RecordCommand {
@@ -17,7 +18,8 @@ package struct ConfigEntryBatch: Record, RecordCommand {
     /// The namespace whose table holds the entry.
     fileprivate var scope = Scope.default
     fileprivate var request = ConfigEntryRequest()
-    /// Replaces the comparison of indexes for an entry with a status, whose index changes whenever the leader writes that status.
+    /// Compared instead of the index for an entry with a status, because that entry's index changes whenever the leader
+    /// writes the status.
     private var expectedHash: UInt64?
 
     package init() {}
@@ -58,7 +60,7 @@ package struct ConfigEntryBatch: Record, RecordCommand {
 
   private var datacenter = ""
   private var token = ""
-  /// Each is about another entry.
+  /// The operations, each on a different entry.
   private(set) var operations: [Operation] = []
 
   package init() {}
@@ -95,7 +97,7 @@ package struct ConfigEntryBatch: Record, RecordCommand {
         for case (let position, .delete, let old?) in steps {
           transaction.within(operations[position].scope) { $0.erase(old, named: old.record.key, among: steps.count) }
         }
-        // A secondary datacenter copies each namespace by itself, so two namespaces must not wait for each other.
+        // A secondary datacenter replicates each namespace separately, so two namespaces must not wait for each other.
         var violations = EntryGraph.violations(
           of: steps.map(\.change), from: before, to: transaction.tables, datacenter: datacenter,
           includesOtherNamespaces: !isReplicated)
@@ -128,7 +130,7 @@ package struct ConfigEntryBatch: Record, RecordCommand {
     operations.count > Self.operationsMax ? "one change can have at most \(Self.operationsMax) config entries" : nil
   }
 
-  /// An undo must get through while a flood of ordinary writes uses up the rate of a namespace.
+  /// An undo must get through even while a flood of ordinary writes uses up a namespace's write rate.
   package func rateClass(in state: StateSnapshot) -> RateClass {
     CommandAuthor(logged: token)?.cause == ChangeCause.rollback.rawValue ? .permissions : .ordinary
   }

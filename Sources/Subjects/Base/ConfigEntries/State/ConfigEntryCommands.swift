@@ -77,7 +77,7 @@ extension IntentionRequest: RecordCommand {
 extension StateSnapshot {
   /// The result of a command if it would leave the config entries as they are.
   fileprivate func resultIfEntriesStay(_ command: Command) -> CommandResult? {
-    // The trial could not tell a refusal by the namespace from a result.
+    // The trial below could not distinguish a rejection by the namespace from a result.
     guard scope.isDefault else { return nil }
     var trial = StateTransaction(self, recordsChanges: false)
     let result = trial.apply(command, index: .max)

@@ -14,7 +14,7 @@ extension LogFeature {
 
   /// Consul would drop the field, and earlier releases stop at it.
   static let auditedDenials = LogFeature(name: "a denial in audit mode", consul: nil, own: ReleaseNumber(0, 4))
-  /// The community edition knows the kind, but refuses it.
+  /// Consul's community edition knows this kind, but rejects it.
   static let samenessGroups = LogFeature(name: "a sameness group", consul: nil, own: ReleaseNumber(0, 4))
 
   static func entry(_ kind: ConfigEntryKind) -> LogFeature {

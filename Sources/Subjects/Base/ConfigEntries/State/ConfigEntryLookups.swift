@@ -24,7 +24,7 @@ extension Tables: ConfigEntrySource {
   /// The names of the services whose service-defaults have a `Destination`.
   var destinations: [String] { entries(ServiceDefaults.self, mentioning: [""], as: .destination).map(\.name) }
 
-  /// The entries of all namespaces that may have intentions with a service of this one as their source.
+  /// The entries, in all namespaces, that may have intentions whose source is a service of this namespace.
   func intentionEntries(from source: String) -> [ServiceIntentions] {
     entries(ServiceIntentions.self, mentioning: [source, anyService], as: .source).filter { $0.scope == scope }
       + linkedEntries(ServiceIntentions.self)

@@ -42,7 +42,7 @@ extension StateTransaction {
     write(entry)
   }
 
-  /// The entry as this command stores it; nil if the stored entry stays as it is.
+  /// The entry as this command stores it; nil if the stored entry remains unchanged.
   func stamped(_ entry: ConfigEntry, withStatus: Bool = false) -> ConfigEntry? {
     let old = tables.configEntry(entry.kind, entry.record.key)
     var entry = entry
@@ -85,7 +85,7 @@ extension StateTransaction {
 
   /// Deletes a stored entry without checking the rules between entries.
   ///
-  /// - Parameter name: as the command spells it.
+  /// - Parameter name: the entry's name as the command spells it.
   mutating func erase(_ entry: ConfigEntry, named name: String, among count: Int = 1) {
     let links = linkedServices(before: entry.kind, name)
     remove(entry)
@@ -216,7 +216,7 @@ extension Tables {
     return .write(try written.validated())
   }
 
-  /// The entry of exactly this destination, which is in this namespace or in all.
+  /// The entry for exactly this destination, which is either in this namespace or in all namespaces.
   func intentions(to destination: ServiceName) -> ServiceIntentions? {
     entry(
       ServiceIntentions.self,

@@ -7,7 +7,8 @@ extension Tables {
     _modify { yield &self[Schemas.configEntries] }
   }
 
-  /// The table with the entry of this kind and key, which is that of the default namespace if the entry holds in all.
+  /// The table that holds the entry with this kind and key. An entry that applies to all namespaces is in the default
+  /// namespace's table.
   func configEntries(holding kind: ConfigEntryKind, _ key: String = "") -> Table<ConfigEntryRow> {
     scope.isDefaultNamespace || !kind.isShared(key) ? configEntries : self[ofPartition: Schemas.configEntries]
   }

@@ -3,10 +3,10 @@ import ProconsulKernel
 import Model
 import ProconsulStore
 
-/// Says that intentions, a gateway or a route in one namespace name services of another. These rows lead from a namespace to the
-/// entries of others that concern it. Snapshots do not contain them.
+/// Records that intentions, a gateway or a route in one namespace refer to services of another namespace. These rows
+/// map a namespace to the entries elsewhere that affect it. Snapshots do not contain them.
 private final class EntryLink: Sendable {
-  /// May be all namespaces of a partition, or one that does not exist.
+  /// The namespace that is referred to. It may be all namespaces of a partition, or a namespace that does not exist.
   let target: Scope
   let entry: ConfigEntry
 
@@ -27,12 +27,12 @@ extension Schemas {
 }
 
 extension IndexName {
-  /// The last change of an entry of another namespace that concerns this one.
+  /// The index of the last change to an entry of another namespace that affects this namespace.
   fileprivate static let linkedEntries = "linked-config-entries"
 }
 
 extension Tables {
-  /// The entries of other namespaces that name this one, or all.
+  /// The entries of other namespaces that refer to this namespace, or to all namespaces.
   func linkedEntries<Kind: ConfigEntryRecord>(_ kind: Kind.Type) -> [Kind] {
     guard hasNamespaces else { return [] }
     let links = self[shared: Schemas.entryLinks].rows
@@ -42,7 +42,7 @@ extension Tables {
       .compactMap { $0.entry.as(kind) }
   }
 
-  /// What `linkedEntries` depends on. Its changes count in `configEntryIndex`.
+  /// The watch points of `linkedEntries`. Changes to those entries count in `configEntryIndex`.
   var linkWatch: [WatchPoint] { hasNamespaces ? [.index(IndexName.linkedEntries)] : [] }
 }
 
@@ -50,7 +50,7 @@ extension ConfigEntry {
   fileprivate var linkedScopes: Set<Scope> {
     let kinds: [ConfigEntryKind] = [.serviceIntentions, .ingressGateway, .terminatingGateway, .httpRoute, .tcpRoute]
     guard kinds.contains(kind) else { return [] }
-    // Every namespace of its own partition reads the entry for all of them anyway.
+    // An entry for all namespaces needs no links within its partition, since every namespace there reads it anyway.
     return scope.isAllNamespaces ? otherScopes.filter { !$0.isInSamePartition(as: scope) } : otherScopes
   }
 }
@@ -67,7 +67,7 @@ extension StateTransaction {
     }
   }
 
-  /// Tells the other namespaces that a change concerns.
+  /// Notifies the other namespaces that a change affects.
   mutating func announceChange(from old: ConfigEntry?, to new: ConfigEntry?) {
     guard tables.hasNamespaces, let entry = new ?? old else { return }
     let key = entry.record.key
@@ -99,7 +99,7 @@ extension StateTransaction {
     }
   }
 
-  /// Removes the entries of a namespace that is being deleted, whatever depends on them.
+  /// Removes the entries of a namespace that is being deleted, regardless of what depends on them.
   mutating func removeConfigEntries(limit: inout Int) {
     while limit > 0, let entry = tables.configEntries.rows.first?.entry {
       remove(entry)

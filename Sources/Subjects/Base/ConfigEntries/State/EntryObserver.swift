@@ -1,7 +1,8 @@
 package import Model
 package import ProconsulStore
 
-/// Sees both versions of each config entry that a command changes. No replicated table may depend on what it does.
+/// Observes the old and new version of each config entry that a command changes. No replicated table may depend on what
+/// the observer does.
 package struct EntryObserver: Sendable {
   /// `count` is the number of entries that the command changes.
   package typealias Observe =
@@ -13,7 +14,7 @@ package struct EntryObserver: Sendable {
 }
 
 extension Tables {
-  /// Snapshots do not contain it.
+  /// The observer is local to this server; snapshots do not contain it.
   package var entryObserver: EntryObserver? {
     get { self[shared: Schemas.entryObserver] }
     set { self[shared: Schemas.entryObserver] = newValue }

@@ -48,7 +48,7 @@ extension Tables {
     _ fill: (inout GatewayService, Service) -> Void
   ) -> [GatewayService] {
     var taken = Set(services.map { $0.target(from: scope).folded })
-    // A wildcard in one namespace comes before that for all.
+    // A wildcard for one namespace takes precedence over the wildcard for all namespaces.
     let ordered = services.filter { $0.namespace != anyService } + services.filter { $0.namespace == anyService }
     return ordered.flatMap { service in
       let target = service.target(from: scope)
@@ -72,12 +72,12 @@ extension Tables {
     }
   }
 
-  /// The namespaces that references lead into.
+  /// The namespaces that the references in `named` point to.
   fileprivate func scopes(in named: Set<Scope>) -> [Scope] {
     named.contains(where: \.isAllNamespaces) ? scopes : named.sorted()
   }
 
-  /// The gateways of a kind, in any namespace, that expose a service of this one.
+  /// The gateways of a kind, in any namespace, that expose a service of this namespace.
   package func gateways(_ kind: ConfigEntryKind, leadingTo name: String) -> [ServiceName] {
     let service = ServiceName(name, in: scope)
     switch kind {
@@ -112,7 +112,7 @@ extension Tables {
     }
   }
 
-  /// The API gateways of other namespaces that may have a route into this one.
+  /// The API gateways of other namespaces that may have a route into this namespace.
   fileprivate var apiGatewaysElsewhere: [ServiceName] {
     guard hasNamespaces else { return [] }
     let http = (entries(HTTPRoute.self) + linkedEntries(HTTPRoute.self)).flatMap { route in
@@ -287,7 +287,7 @@ extension StateSnapshot {
       watch: [checks ? .index(IndexName.service(name)) : .instances(name)])
   }
 
-  /// A result that depends on the entries of these gateways, and so on the namespaces that they lead into.
+  /// A result that depends on the entries of these gateways, and so on the namespaces that they route to.
   private func following<Value>(_ value: Value, of gateways: [ConfigEntry]) -> QueryResult<Value> {
     let named = Set(gateways.flatMap(\.otherScopes) + [scope])
     let ingress = gateways.compactMap { $0.as(IngressGateway.self) }
@@ -299,11 +299,11 @@ extension StateSnapshot {
     return result.map { _ in value }
   }
 
-  /// A result that depends on the gateways' config entries, as far as one namespace goes.
+  /// A result that depends on the gateways' config entries, within one namespace.
   ///
   /// - Parameters:
-  ///   - catalog: whether it also depends on the catalog and on service-defaults.
-  ///   - ingress: the ingress gateways in it. Their wildcards depend on the protocols of all services.
+  ///   - catalog: whether the result also depends on the catalog and on service-defaults.
+  ///   - ingress: the ingress gateways in the result. Their wildcards depend on the protocols of all services.
   private func following<Value>(_ value: Value, catalog: Bool, _ ingress: [IngressGateway]) -> QueryResult<Value> {
     var watch = linkIndexNames(catalog: catalog).map { WatchPoint.index($0) }
     if catalog { watch.append(.mentions(of: "", as: .destination)) }

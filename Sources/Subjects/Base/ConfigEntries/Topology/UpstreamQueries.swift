@@ -60,7 +60,7 @@ extension UpstreamQuery {
     return result
   }
 
-  /// Those that other partitions export to that of the source.
+  /// Adds the upstreams that other partitions export to the source's partition.
   private func addImports(of source: ServiceName, to result: inout QueryResult<[ServiceName]>, _ state: StateSnapshot) {
     result.followExports(in: state)
     let scopes = state.partitions(exportingTo: source.partition).flatMap { state.in($0).scopes }
@@ -77,7 +77,7 @@ extension UpstreamQuery {
     result.value += names
   }
 
-  /// Those in one namespace.
+  /// The upstreams in one namespace.
   ///
   /// - Parameter widest: the source's intentions for all namespaces.
   private func upstreams(

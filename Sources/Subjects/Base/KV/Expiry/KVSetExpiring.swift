@@ -43,7 +43,7 @@ extension KVEntry {
 extension StateSnapshot {
   /// The keys with a TTL.
   var expiringKeys: RadixTree<Row<KVEntry>> { tables.expiringKeys }
-  /// Those that no session holds, the earliest to expire first. Deleting the others would take their locks away.
+  /// The keys with a TTL that no session holds, earliest expiry first. Deleting a locked key would release its lock.
   var keysToExpire: some Sequence<Row<KVEntry>> { expiringKeys.values(prefix: [0]) }
 }
 
