@@ -48,6 +48,7 @@ final class ReportHorizon: LeaderTask {
     state.withLock { state in
       state.samples.append(applied)
       if state.samples.count > Self.ticksPerReport { state.index = max(state.index, state.samples.removeFirst()) }
+      assert(state.samples.count <= Self.ticksPerReport, "only the samples of one reporting period are kept")
     }
   }
 }

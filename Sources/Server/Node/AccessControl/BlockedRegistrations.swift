@@ -32,6 +32,7 @@ package final class BlockedRegistrations: Sendable {
     entries.withLock { entries in
       entries = entries.filter(\.value.isRecent)
       if entries.count < Self.countMax || entries[key] != nil { entries[key] = Entry(request: request, scope: scope) }
+      assert(entries.count <= Self.countMax, "callers cannot grow the table beyond its limit")
     }
   }
 

@@ -42,6 +42,7 @@ struct Roster: Sendable {
   private mutating func replace(_ name: String, by member: ClusterMember?) -> Bool {
     var others = claimants(of: name)
     count -= others.count
+    assert(count >= 0, "the count includes all claimants of a name")
     // The last place belongs to the member whose status has changed last.
     var place = others.count
     if let known = others.firstIndex(where: { $0.name == name }) {

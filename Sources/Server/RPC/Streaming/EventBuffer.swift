@@ -39,6 +39,7 @@ struct EventBuffer: Sendable {
       base = first.index
       bytes -= first.frame.readableBytes
       events.removeFirst()
+      assert(bytes >= 0 && (bytes == 0 || !events.isEmpty), "bytes counts the buffered events")
     }
   }
 
