@@ -78,7 +78,7 @@ extension LocalAgent {
   private func replaceNamespace(_ old: String, by new: String, _ completion: @escaping @Sendable (Bool) -> Void) {
     perform(on: loop) { [logger] result in
       guard case .failure(let error) = result else { return completion(true) }
-      logger.error("cannot store a change of the namespace", metadata: ["error": "\(error)"])
+      logger.error("cannot store the new id of the namespace", metadata: ["error": "\(error)"])
       completion(false)
     } _: { [self] () throws(LocalAgentError) in
       guard core.withLock({ $0.namespace.id == old && !$0.isStopped }) else { return [] }

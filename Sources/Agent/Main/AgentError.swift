@@ -39,7 +39,7 @@ package enum AgentError: Error, Equatable, CustomStringConvertible {
     case "acl-tokens.json":
       "Correct it, or delete it and set the agent's tokens again with `consul acl set-agent-token`"
     case "enrollment.json":
-      "Replace it with a good copy, or delete it and follow \"Lost files\" on the page Enrollment of the manual"
+      "Replace it with a good copy, or delete it and follow \"Lost files\" on the Enrollment page of the manual"
     case "peers.json": "Correct it as described in peers.info beside it, or delete it to start without recovery"
     default: "Correct it, or replace it with a good copy"
     }

@@ -40,7 +40,8 @@ struct KubernetesSecret: Sendable {
       try await api.apply(
         path, ["apiVersion": "v1", "kind": "Secret", "metadata": ["name": .string(name), "labels": ["app": "consul"]]])
     } catch ClientError.unexpectedStatus(403, _) {
-      throw ObjectProblem("the Secret \(api.namespace)/\(name) does not exist, and this pod may not create it")
+      throw ObjectProblem(
+        "the Secret \(api.namespace)/\(name) does not exist, and this pod is not allowed to create it")
     }
   }
 

@@ -56,7 +56,7 @@ struct ManagedObjects: Sendable {
       let present = unwanted.removeValue(forKey: object.key)
       if present?.json.includes(whole) == true { continue }
       if present == nil, let other = try await api.get(path(of: object)), other.labels[Self.label] != purpose {
-        problems[object.key] = "the \(kind.name) \(object.key) belongs to somebody else"
+        problems[object.key] = "the \(kind.name) \(object.key) is not managed by this controller"
         continue
       }
       var typed = whole

@@ -96,7 +96,7 @@ struct CatalogPlan {
       return
     }
     guard virtualIPs[name, default: []].count < Self.virtualIPMax else {
-      problems[owner] = "service \(name.label) already has \(Self.virtualIPMax) others"
+      problems[owner] = "service \(name.label) already has \(Self.virtualIPMax) other cluster IPs"
       return
     }
     virtualIPs[name, default: []].append(address)

@@ -76,7 +76,7 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     var body = Self.withoutEmptyScopes(resource.spec)
     let identifying = ["kind", "name"] + (placement.hasTenancy ? Self.scopes : [])
     if let member = body.object?.first(where: { identifying.contains($0.key.lowercased()) }) {
-      throw ObjectProblem("spec.\(member.key): the resource's kind and name say that; remove it")
+      throw ObjectProblem("spec.\(member.key): this field is derived from the resource's kind and name; remove it")
     }
     if let only = entryKind.onlyName, resource.name != only {
       throw ObjectProblem("metadata.name: a \(rawValue) must have the name \(only.goQuoted)")

@@ -191,7 +191,7 @@ package struct KubernetesController: Sendable {
 
   /// Pods read the servers' CAs from an annotation, so they follow a renewal while they run.
   private func publishAuthorities(to pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
-    await RetryLoop("give pods the servers' CA", logger).run(pause: Self.resyncInterval, wake: wake) {
+    await RetryLoop("publish the servers' CA to pods", logger).run(pause: Self.resyncInterval, wake: wake) {
       let authorities = try settings.injection.current().authorities
       for pod in pods.values ?? [] where !authorities.isEmpty && !["", authorities].contains(pod.authorities) {
         try await api.annotate(pod, [ProxyContainer.authorityAnnotation: authorities])

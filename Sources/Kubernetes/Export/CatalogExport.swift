@@ -55,7 +55,9 @@ struct CatalogExport {
     for (name, claimants) in Dictionary(grouping: exported, by: { Self.label(prefix + $0) }) {
       // A Service keeps its meaning when a service with a similar name appears.
       let owner = claimants.first { $0 == former[name]?.annotations[Self.annotation] } ?? claimants.min() ?? name
-      for other in claimants where other != owner { problems[other] = "the Service \(name) stands for \(owner)" }
+      for other in claimants where other != owner {
+        problems[other] = "the Service \(name) already represents \(owner)"
+      }
       guard name.isServiceName else {
         problems[owner] = "a Service's name has at most 63 letters, digits and dashes, and begins with a letter"
         continue
@@ -82,7 +84,7 @@ struct CatalogExport {
         ($0.isHealthy ? 0 : 1, $0.address) < ($1.isHealthy ? 0 : 1, $1.address)
       }
       guard let host = hosts.first else {
-        problems[service] = "no instance has a port, and an address other than loopback"
+        problems[service] = "no instance has both a port and an address other than loopback"
         return
       }
       services.append(

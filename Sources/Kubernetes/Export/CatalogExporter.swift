@@ -21,8 +21,8 @@ struct CatalogExporter: Sendable {
       tasks.addTask { await services.cache.follow(logger: logger) }
       tasks.addTask { await slices.cache.follow(logger: logger) }
       tasks.addTask { await follow(catalog) }
-      var problems = ProblemLog("make a Service for a service of the catalog", logger)
-      await RetryLoop("make Services for the catalog", logger).run(pause: .seconds(30), wake: changes) {
+      var problems = ProblemLog("create a Service for a catalog service", logger)
+      await RetryLoop("create Services for the catalog", logger).run(pause: .seconds(30), wake: changes) {
         // While the servers are away, everything stays.
         guard let instances = catalog.value, let present = services.cache.values else { return }
         let export = CatalogExport(instances, prefix: prefix, namespace: api.namespace, present: present)

@@ -76,14 +76,17 @@ struct PlannedGateway {
 
   private func nameProblem(_ ownership: ServiceOwnership, _ takenNames: [String: String]) -> String? {
     if !ownership.namespaces.isEmpty, !ownership.namespaces.contains(object.namespace) {
-      return "the namespace \(object.namespace) is not among the mesh's"
+      return "the namespace \(object.namespace) is not among the mesh's namespaces"
     }
     // `*` only turns sidecars off, and Gateways are useful without them.
     if ownership.placement.deniedNamespaces.contains(object.namespace) {
       return "the namespace \(object.namespace) is excluded from the mesh"
     }
     if !object.name.isServiceName || definition.name == "consul" {
-      return "its Service gets the same name, which must begin with a letter, have no dots, and not be consul"
+      return """
+        the Gateway's name is also used for its Service, so it must begin with a letter, have no dots, and not be \
+        consul
+        """
     }
     return takenNames[definition.name].map { "\($0) already has the name \(definition.name) in the catalog" }
   }

@@ -74,7 +74,8 @@ struct PeeringWriter: Sendable {
   private func maintain(_ resource: KubernetesObject, as role: Role, _ peering: Dynamic?) async throws -> Condition {
     if let peering, !isOwn(peering) {
       return .failed(
-        "Synced", "ExternallyManagedConfigError", "the peering was not made from this cluster, and stays as it is")
+        "Synced", "ExternallyManagedConfigError",
+        "the peering was not created from this cluster, so it is left unchanged")
     }
     do {
       let place = try TokenPlace(resource)

@@ -19,8 +19,10 @@ struct SecretsInUse: Sendable {
   func requireUnused(_ name: String) throws(ObjectProblem) {
     guard contains(name) else { return }
     throw ObjectProblem(
-      "the Secret \(name) is missing or empty, but this server's data depends on it. Restore it; or, to get a new value, run "
-        + "`truncate -s 0 \(path)` in the companion of every server")
+      """
+      the Secret \(name) is missing or empty, but this server's data depends on it. Restore it. To generate a new \
+      value instead, run `truncate -s 0 \(path)` in the companion of every server
+      """)
   }
 
   func record(_ names: [String], with write: ServerCompanion.FileWriter) throws {

@@ -36,7 +36,10 @@ struct ServerSecrets: Sendable {
   func requireCreatable(_ name: String, key: String) throws {
     if settings.isSecondary {
       throw ObjectProblem(
-        "the Secret \(name) has no key \(key); copy it from the primary datacenter, or turn off here what is off there")
+        """
+        the Secret \(name) has no key \(key); copy it from the primary datacenter, or disable here the features that \
+        are disabled there
+        """)
     }
     if settings.isOfNode { throw ObjectProblem("the servers have not filled the Secret \(name) yet") }
     try inUse.requireUnused(name)

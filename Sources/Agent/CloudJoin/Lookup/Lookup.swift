@@ -122,7 +122,7 @@ final class Lookup: Sendable {
   /// The access token in the response of an OAuth 2.0 token endpoint (RFC 6749, section 5.1).
   func accessToken(in response: Dynamic, named name: String = "access_token") throws -> Secret {
     guard let token = response[name]?.text else {
-      throw DiscoveryError("the token service sent no \(name)")
+      throw DiscoveryError("the response of the token service has no \(name)")
     }
     return Secret(token)
   }
@@ -143,7 +143,9 @@ final class Lookup: Sendable {
       all += items
       guard all.count <= 100_000 else { break }
       guard let next, !next.isEmpty else { return all }
-      guard next != cursor else { throw DiscoveryError("the API names a page as its own successor") }
+      guard next != cursor else {
+        throw DiscoveryError("the API returned a page that links to itself as the next page")
+      }
       cursor = next
     }
     throw DiscoveryError("the list has more than \(Self.pageMax) pages or 100000 items: narrow the query")

@@ -36,7 +36,11 @@ struct AzureProvider: Provider {
     let first = "\(endpoint)/subscriptions/\(FormEncoding.escape(subscription))/\(target)"
     return try await lookup.pages { link in
       if let link, !isAtEndpoint(link) {
-        throw DiscoveryError("the next page is not at \(endpoint), and no other host is sent the token: check endpoint")
+        throw DiscoveryError(
+          """
+          the link to the next page is not at \(endpoint), and the token is not sent to any other host: check \
+          endpoint
+          """)
       }
       let page = try await lookup.json(lookup.get(link ?? first, token: token))
       let configurations = page.list("value").filter(isWanted).flatMap {

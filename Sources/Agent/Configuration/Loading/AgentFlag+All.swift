@@ -9,10 +9,16 @@ extension AgentFlag {
       "Address at which other datacenters reach this agent. Defaults to the -advertise address."),
     AgentFlag(
       "age-identity-file", .string, "enrollment.restore_identity_file",
-      "File with the private key for the snapshot of -restore, if that snapshot is encrypted."),
+      """
+      File with the private key that decrypts the snapshot given to -restore. Only needed if the snapshot is \
+      encrypted.
+      """),
     AgentFlag(
       "allow-write-http-from", .strings, "http_config.allow_write_http_from",
-      "Network, in CIDR notation, whose clients may send write requests to the HTTP API; by default all may. May be given several times."
+      """
+      Network, in CIDR notation, whose clients are allowed to send write requests to the HTTP API. By default all \
+      clients are. May be given several times.
+      """
     ),
     AgentFlag(
       "alt-domain", .string, "alt_domain",
@@ -100,18 +106,28 @@ extension AgentFlag {
       "Port of the HTTP API over TLS. Disabled by default."),
     AgentFlag(
       "init", .bool, "enrollment.init",
-      "With -server and an empty data directory: create a datacenter with TLS, encrypted gossip and ACLs, and write its management token to the file management-token there. Later starts use the existing data."
+      """
+      Create a datacenter with TLS, encrypted gossip and ACLs, and write its management token to the file \
+      management-token in the data directory. Needs -server and an empty data directory. Later starts use the \
+      existing data.
+      """
     ),
     AgentFlag(
       "join", .strings, "retry_join",
       "Deprecated: use -retry-join, which does the same."),
     AgentFlag(
       "join-token", .string, "enrollment.join_token",
-      "Token from \"consul operator join-token create\", with which this machine gets its certificate, gossip key and ACL tokens. Only the first start needs it. Defaults to CONSUL_JOIN_TOKEN."
+      """
+      Token from "consul operator join-token create". This machine uses it to get its certificate, gossip key and \
+      ACL tokens. Only the first start needs it. Defaults to CONSUL_JOIN_TOKEN.
+      """
     ),
     AgentFlag(
       "join-token-file", .string, "enrollment.join_token_file",
-      "File that contains the join token, which other users of the machine then cannot see among its processes. Defaults to CONSUL_JOIN_TOKEN_FILE."
+      """
+      File that contains the join token. Unlike -join-token, it keeps the token out of the process list, where other \
+      users of the machine can see it. Defaults to CONSUL_JOIN_TOKEN_FILE.
+      """
     ),
     AgentFlag(
       "join-wan", .strings, "retry_join_wan",
@@ -127,13 +143,13 @@ extension AgentFlag {
       "Least severe level to log: trace, debug, info, warn or error. Defaults to info."),
     AgentFlag(
       "log-rotate-bytes", .int, "log_rotate_bytes",
-      "Start a new log file after this many bytes. By default size does not matter."),
+      "Start a new log file after this many bytes. By default there is no size limit."),
     AgentFlag(
       "log-rotate-duration", .string, "log_rotate_duration",
       "Start a new log file after this time. Defaults to 24h."),
     AgentFlag(
       "log-rotate-max-files", .int, "log_rotate_max_files",
-      "How many rotated log files are kept: 0, the default, keeps all, and -1 none."),
+      "Number of rotated log files to keep. 0, the default, keeps all files, and -1 keeps none."),
     AgentFlag(
       "max-query-time", .string, "max_query_time",
       "Upper limit for the wait parameter of blocking queries. Defaults to 10m."
@@ -166,7 +182,7 @@ extension AgentFlag {
       "Raft protocol version; only 3 is supported."),
     AgentFlag(
       "read-replica", .bool, "read_replica",
-      "The server receives the log and answers stale reads, but never votes."
+      "Run this server as a read replica, which receives the Raft log and answers stale reads, but never votes."
     ),
     AgentFlag(
       "recursor", .strings, "recursors",
@@ -176,7 +192,7 @@ extension AgentFlag {
       "On start, contact the members known from the last run, even if the agent left the cluster gracefully."),
     AgentFlag(
       "restore", .string, "enrollment.restore_from",
-      "With -init: recover a datacenter from this snapshot, or from the newest snapshot in this directory."),
+      "Recover a datacenter from this snapshot, or from the newest snapshot in this directory. Needs -init."),
     AgentFlag(
       "retry-interval", .string, "retry_interval",
       "Pause after a failed attempt of -retry-join. Defaults to 30s."),
@@ -202,7 +218,10 @@ extension AgentFlag {
       "Network segments are not supported: the agent refuses to start if one is named."),
     AgentFlag(
       "serf-lan-allowed-cidrs", .strings, "serf_lan_allowed_cidrs",
-      "Network, in CIDR notation, from which LAN gossip is accepted; by default from all. May be given several times."),
+      """
+      Network, in CIDR notation, from which LAN gossip is accepted. By default all networks are accepted. May be \
+      given several times.
+      """),
     AgentFlag(
       "serf-lan-bind", .string, "serf_lan",
       "Address on which LAN gossip listens, if it differs from -bind."),
@@ -211,7 +230,10 @@ extension AgentFlag {
       "UDP and TCP port of gossip within the datacenter. Defaults to 8301."),
     AgentFlag(
       "serf-wan-allowed-cidrs", .strings, "serf_wan_allowed_cidrs",
-      "Network, in CIDR notation, from which WAN gossip is accepted; by default from all. May be given several times."),
+      """
+      Network, in CIDR notation, from which WAN gossip is accepted. By default all networks are accepted. May be \
+      given several times.
+      """),
     AgentFlag(
       "serf-wan-bind", .string, "serf_wan",
       "Address on which WAN gossip listens, if it differs from -bind."),

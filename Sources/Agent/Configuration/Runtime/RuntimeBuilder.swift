@@ -131,7 +131,7 @@ struct RuntimeBuilder {
     // The servers tell an enrolled agent its partition, and whether there are namespaces. It is validated again then.
     if enrollment.isInUse, !knowsServerSettings { return }
     guard scope.isDefaultPartition || scope.isInSamePartition(as: self.scope) else {
-      throw .invalid("\(definition): it names another partition than that of the agent; remove partition")
+      throw .invalid("\(definition): it names a partition other than the agent's; remove partition")
     }
     guard reader.values.hasTenancy || reader.bool("auto_config.enabled") else {
       throw .invalid("\(definition): a namespace needs tenancy.enabled")

@@ -43,7 +43,7 @@ extension SettingTable {
       "Sends no anonymous signature with the update check."),
     Setting(
       "disable_coordinates", .bool, default: false, debug: "DisableCoordinates",
-      "Disables network coordinates, so that `near` and `consul rtt` do not work."),
+      "Disables network coordinates. `near` and `consul rtt` then do not work."),
     Setting(
       "enable_debug", .bool, default: false, inert: .unsupported("there are no profiling endpoints"),
       debug: "EnableDebug",
@@ -52,7 +52,7 @@ extension SettingTable {
       "translate_wan_addrs", .bool, default: false, debug: "TranslateWANAddrs",
       "Returns WAN addresses for nodes in other datacenters."),
     Setting(
-      "session_ttl_min", .duration, default: "0s", debug: "SessionTTLMin", "Minimum session TTL; 0 is 10 seconds."
+      "session_ttl_min", .duration, default: "0s", debug: "SessionTTLMin", "Minimum session TTL. 0 means 10 seconds."
     ),
     Setting(
       "default_query_time", .duration, default: "300s", debug: "DefaultQueryTime",
@@ -62,7 +62,7 @@ extension SettingTable {
     ),
     Setting(
       "discovery_max_stale", .duration, default: "0s", reload: .http, debug: "DiscoveryMaxStale",
-      "If above 0, any server whose data is at most this old may answer discovery requests."),
+      "If above 0, any server is allowed to answer discovery requests, as long as its data is no older than this."),
     Setting(
       "use_streaming_backend", .bool, default: true, debug: "UseStreamingBackend",
       "Clients use event streams instead of blocking queries to the servers."),
@@ -94,26 +94,38 @@ extension SettingTable {
       "Maximum burst of refreshes of one cache entry."),
     Setting(
       "last_good_answers.enabled", .bool, default: true, reload: .lastGoodAnswers,
-      "While no server answers, a client agent answers discovery reads from what it last knew."),
+      """
+      While no server is reachable, a client agent serves discovery reads from the last good answers that it \
+      received.
+      """),
     Setting(
       "last_good_answers.default_reads", .bool, default: true, reload: .lastGoodAnswers,
-      "Reads in the default consistency mode get the last good answer, too. With false, they fail while no server answers."
+      """
+      Also serves last good answers to reads in the default consistency mode. If false, those reads fail while no \
+      server is reachable.
+      """
     ),
     Setting(
       "last_good_answers.key_prefixes", .strings, reload: .lastGoodAnswers,
-      "Prefixes of keys that are kept on disk, and also for reads in the default mode; up to 64."),
+      """
+      Up to 64 key prefixes. The keys under them are kept on disk, and are also served to reads in the default \
+      consistency mode.
+      """),
     Setting(
       "last_good_answers.max_age", .duration, default: "72h", reload: .lastGoodAnswers,
-      "Answers that no server has confirmed for this long are dropped."),
+      "An answer is dropped once no server has confirmed it for this long."),
     Setting(
       "last_good_answers.max_bytes", .int, default: 33_554_432, reload: .lastGoodAnswers,
-      "Size of the kept answers, in memory and on disk; beyond it the oldest are dropped."),
+      "Maximum total size of the answers, in memory and on disk. Above this size, the oldest answers are dropped."),
     Setting(
       "last_good_answers.persist", .bool, default: true, reload: .lastGoodAnswers,
-      "Keeps the answers in the data directory, for a restart."),
+      "Stores the answers in the data directory, so that they survive a restart."),
     Setting(
       "last_good_answers.services", .strings, reload: .lastGoodAnswers,
-      "Services that are kept for the DNS token and the default token, whether anybody asks for them or not; up to 1024. With namespaces, `shop/web` is the service `web` of `shop`."
+      """
+      Up to 1024 services whose answers the agent keeps even if no client has queried them. It reads them with the \
+      DNS token and the default token. With namespaces, `shop/web` is the service `web` in the namespace `shop`.
+      """
     ),
   ]
 
@@ -146,12 +158,15 @@ extension SettingTable {
       "advertise_addr_wan_ipv6", .string, "IPv6 address to advertise to other datacenters in addition to an IPv4 one."),
     Setting(
       "advertise_reconnect_timeout", .duration, default: "0s", debug: "AdvertiseReconnectTimeout",
-      "On clients: how long other members keep this agent after it has failed."),
+      "On client agents: how long the other members keep this agent in their member lists after it has failed."),
     Setting("serf_lan", .string, "Address of LAN gossip, instead of bind_addr."),
     Setting("serf_wan", .string, "Address of WAN gossip, instead of bind_addr."),
-    Setting("serf_lan_allowed_cidrs", .strings, default: [], "Networks allowed for LAN gossip; empty: all."),
     Setting(
-      "serf_wan_allowed_cidrs", .strings, default: [], "Networks allowed for WAN gossip; empty: all."),
+      "serf_lan_allowed_cidrs", .strings, default: [],
+      "Networks from which LAN gossip is accepted. An empty list allows all networks."),
+    Setting(
+      "serf_wan_allowed_cidrs", .strings, default: [],
+      "Networks from which WAN gossip is accepted. An empty list allows all networks."),
   ]
 
   static let ports: [Setting] = [
@@ -185,24 +200,27 @@ extension SettingTable {
   static let cluster: [Setting] = [
     Setting(
       "retry_join", .strings, default: [], debug: "RetryJoinLAN",
-      "Agents to join at start, retried until one answers: addresses, names, templates, `provider=…` or `exec=…`."),
+      """
+      Agents to join at start. The agent retries until one of them responds. Each entry is an address, a host name, \
+      a template, `provider=…` or `exec=…`.
+      """),
     Setting(
       "retry_interval", .duration, default: "30s", debug: "RetryJoinIntervalLAN", "Interval between join attempts."),
     Setting(
       "retry_max", .int, default: 0, debug: "RetryJoinMaxAttemptsLAN",
-      "Maximum number of join attempts before the agent exits with an error; 0: unlimited."),
+      "Maximum number of join attempts before the agent exits with an error. 0 means no limit."),
     Setting(
       "retry_join_wan", .strings, default: [], debug: "RetryJoinWAN",
-      "Servers of other datacenters to join at start, in the forms of `retry_join`."),
+      "Servers of other datacenters to join at start. Entries have the same forms as in `retry_join`."),
     Setting(
       "retry_interval_wan", .duration, default: "30s", debug: "RetryJoinIntervalWAN",
       "Interval between attempts to join other datacenters."),
     Setting(
       "retry_max_wan", .int, default: 0, debug: "RetryJoinMaxAttemptsWAN",
-      "Maximum number of attempts to join other datacenters before the agent exits with an error; 0: unlimited."),
+      "Maximum number of attempts to join other datacenters before the agent exits with an error. 0 means no limit."),
     Setting(
       "primary_gateways", .strings, default: [], debug: "PrimaryGateways",
-      "Mesh gateways of the primary datacenter, for servers in secondary ones."),
+      "Mesh gateways of the primary datacenter. Set it on the servers of secondary datacenters."),
     Setting(
       "primary_gateways_interval", .duration, default: "30s", debug: "PrimaryGatewaysInterval",
       "Interval between the queries of `primary_gateways` while the primary datacenter cannot be reached."),
@@ -216,22 +234,22 @@ extension SettingTable {
       "Initial state of feature gates, by name."),
     Setting(
       "reconnect_timeout", .duration, default: "0s", debug: "ReconnectTimeoutLAN",
-      "Time until a failed node is removed (at least 8 hours); 0 is 72 hours."),
+      "Time after which a failed node is removed, at least 8 hours. 0 means 72 hours."),
     Setting(
       "reconnect_timeout_wan", .duration, default: "0s", debug: "ReconnectTimeoutWAN",
-      "The same for servers in other datacenters."),
+      "Like `reconnect_timeout`, but for the servers of other datacenters."),
     Setting(
       "server_rejoin_age_max", .duration, default: "168h", debug: "ServerRejoinAgeMax",
-      "A server that was offline for longer refuses to start with its old data; at least 6 hours."),
+      "A server that has been offline for longer than this refuses to start with its old data. At least 6 hours."),
     Setting(
       "autopilot.cleanup_dead_servers", .bool, default: true, debug: "AutopilotCleanupDeadServers",
       "Removes dead servers when a new one joins."),
     Setting(
       "autopilot.last_contact_threshold", .duration, default: "200ms", debug: "AutopilotLastContactThreshold",
-      "A server without contact to the leader for longer is unhealthy."),
+      "A server is unhealthy if it has had no contact with the leader for longer than this."),
     Setting(
       "autopilot.max_trailing_logs", .int, default: 250, debug: "AutopilotMaxTrailingLogs",
-      "A server that trails the leader by more log entries is unhealthy."),
+      "A server is unhealthy if it trails the leader by more than this number of log entries."),
     Setting(
       "autopilot.min_quorum", .int, default: 0, debug: "AutopilotMinQuorum",
       "Minimum number of servers to keep when removing dead ones."),
@@ -240,16 +258,19 @@ extension SettingTable {
       "How long a new server must be healthy before it becomes a voter."),
     Setting(
       "autopilot.redundancy_zone_tag", .string, default: "", debug: "AutopilotRedundancyZoneTag",
-      "Node metadata key with a server's redundancy zone; one server per zone is a voter."),
+      "Node metadata key that holds a server's redundancy zone. One server per zone is a voter."),
     Setting(
       "autopilot.disable_upgrade_migration", .bool, default: false,
       debug: "AutopilotDisableUpgradeMigration", "Promotes new servers regardless of their version."),
     Setting(
       "autopilot.upgrade_version_tag", .string, default: "", debug: "AutopilotUpgradeVersionTag",
-      "Node metadata key with a server's version. If it is set, a complete set of newer servers takes over the votes."),
+      """
+      Node metadata key that holds a server's version. If it is set, newer servers replace the voters once there is \
+      a complete set of them.
+      """),
     Setting(
       "read_replica", .bool, default: false, debug: "ReadReplica",
-      "The server receives the log and answers stale reads, but never votes."),
+      "Makes the server a read replica, which receives the Raft log and answers stale reads, but never votes."),
   ]
 
   static let node: [Setting] = [
@@ -276,13 +297,13 @@ extension SettingTable {
       "Log file, or log directory if it ends with a slash. Archived files have a timestamp in their name."),
     Setting(
       "log_rotate_bytes", .int, default: 0, debug: "Logging.LogRotateBytes",
-      "Size in bytes after which the log file is rotated; 0: never."),
+      "Size in bytes after which the log file is rotated. 0 means no size limit."),
     Setting(
       "log_rotate_duration", .duration, default: "0s", debug: "Logging.LogRotateDuration",
-      "Time after which the log file is rotated; 0 is 24 hours."),
+      "Time after which the log file is rotated. 0 means 24 hours."),
     Setting(
       "log_rotate_max_files", .int, default: 0, debug: "Logging.LogRotateMaxFiles",
-      "Number of archived log files to keep; 0: all, -1: none."),
+      "Number of archived log files to keep. 0 keeps all files, and -1 keeps none."),
     Setting("enable_syslog", .bool, default: false, debug: "Logging.EnableSyslog", "Also logs to syslog."),
     Setting(
       "syslog_facility", .string, default: "LOCAL0", debug: "Logging.SyslogFacility", "Facility of syslog messages."),

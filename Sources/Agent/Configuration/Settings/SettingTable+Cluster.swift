@@ -9,7 +9,10 @@ extension SettingTable {
       "CA provider of a new cluster: consul, vault or aws-pca."),
     Setting(
       "connect.ca_config", .object,
-      "Options of the CA provider of a new cluster, and the files that may be sent to Vault."),
+      """
+      Options for the CA provider of a new cluster. Also names the credential files that this server is allowed to \
+      send to Vault.
+      """),
     Setting(
       "connect.enable_mesh_gateway_wan_federation", .bool, default: false,
       debug: "ConnectMeshGatewayWANFederationEnabled",
@@ -20,11 +23,17 @@ extension SettingTable {
       "Supports AWS Lambda functions as services."),
     Setting(
       "connect.virtual_ip_cidr_v4", .string, default: "",
-      "Network from which servers assign new virtual IPv4 addresses; 240.0.0.0/4 in a datacenter where it was never set."
+      """
+      Network from which servers assign new virtual IPv4 addresses. A datacenter in which it was never set uses \
+      240.0.0.0/4.
+      """
     ),
     Setting(
       "connect.virtual_ip_cidr_v6", .string, default: "",
-      "Network from which servers assign new virtual IPv6 addresses; 2000::/3 in a datacenter where it was never set."),
+      """
+      Network from which servers assign new virtual IPv6 addresses. A datacenter in which it was never set uses \
+      2000::/3.
+      """),
     Setting(
       "connect.proxy.allow_managed_root", .bool, default: false, traits: [.ours],
       "Runs built-in proxies even if the agent runs as root."),
@@ -42,12 +51,13 @@ extension SettingTable {
       "OTLP collector for the spans of this agent and its proxies. Takes precedence over Zipkin."),
     Setting(
       "tracing.otlp.protocol", .string, default: "http/protobuf", traits: [.ours],
-      "OTLP protocol: http/protobuf or grpc. With http/json, protobuf is sent as well."),
+      "OTLP protocol: http/protobuf or grpc. http/json is accepted, but also sends protobuf."),
     Setting(
-      "tracing.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers of OTLP requests. Every proxy gets them."),
+      "tracing.otlp.headers", .stringMap, traits: [.ours, .secret],
+      "Headers to add to OTLP requests. Every proxy receives these headers."),
     Setting(
       "tracing.ca_file", .string, default: "/etc/ssl/certs/ca-certificates.crt", traits: [.ours],
-      "CA certificates for a collector with HTTPS, on the machine of the proxy."),
+      "File with the CA certificates that verify an HTTPS collector. The path refers to the proxy's machine."),
     Setting(
       "tracing.sample_ratio", .double, default: 1, traits: [.ours],
       "Fraction of requests to trace, 0 to 1."),
@@ -56,15 +66,18 @@ extension SettingTable {
       "Service name in the agent's spans and OTLP metrics."),
     Setting(
       "tracing.agent", .bool, default: true, traits: [.ours],
-      "Traces the agent's own requests (HTTP, RPC, Raft) if there is a collector; false leaves it to proxies."),
+      """
+      Traces the agent's own requests (HTTP, RPC, Raft) if a collector is configured. If false, only proxies send \
+      spans.
+      """),
     Setting("audit.enabled", .bool, default: false, traits: [.ours], "Writes an audit log to the sinks."),
     Setting("audit.sink", .namedBlocks(auditSink), traits: [.ours], "Audit log sinks by name."),
     Setting(
       "audit.rpc_enabled", .bool, default: false, traits: [.ours],
-      "Also audits the calls of other agents to this server."),
+      "Also audits the RPCs that other agents send to this server."),
     Setting(
       "audit.include_values", .bool, default: false, traits: [.ours],
-      "Also logs written values: those of keys and events, and the rules of policies."),
+      "Also logs the values of keys, the payloads of events and the rules of policies when they are written."),
   ]
 
   static let raft: [Setting] = [
@@ -81,7 +94,7 @@ extension SettingTable {
       "Number of log entries to keep after a snapshot."),
     Setting(
       "state_comparison_interval", .duration, default: "5m", traits: [.ours],
-      "How often the leader compares the states of the servers; 0s compares them only on request."),
+      "How often the leader checks that all servers have the same state. With 0s, it checks only on request."),
     Setting(
       "raft_prevote_disabled", .bool, default: false, debug: "RaftPreVoteDisabled",
       "Disables pre-votes before elections."),
@@ -175,7 +188,7 @@ extension SettingTable {
       "Omits tenancy labels from usage metrics."),
     Setting(
       "telemetry.prometheus_retention_time", .duration, default: "0s", debug: "Telemetry.PrometheusOpts.Expiration",
-      "How long metrics are kept for Prometheus; 0 disables the Prometheus endpoint."),
+      "How long metrics are kept for Prometheus. 0 disables the Prometheus endpoint."),
     Setting(
       "telemetry.prefix_filter", .strings, default: [], reload: .telemetry,
       "Prefixes of metrics to allow (+prefix) and block (-prefix)."),
@@ -196,23 +209,23 @@ extension SettingTable {
     Setting(
       "telemetry.otlp.protocol", .string, default: "http/protobuf", traits: [.ours],
       "OTLP protocol: http/protobuf or grpc."),
-    Setting("telemetry.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers of OTLP requests."),
+    Setting("telemetry.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers to add to OTLP requests."),
     Setting("telemetry.otlp.interval", .duration, default: "10s", traits: [.ours], "Time between two exports."),
     Setting(
       "telemetry.otlp.ca_file", .string, default: "/etc/ssl/certs/ca-certificates.crt", traits: [.ours],
-      "CA certificates for a collector with HTTPS."),
+      "File with the CA certificates that verify an HTTPS collector."),
     Setting(
       "telemetry.certificate.enabled", .bool, default: true,
       "Logs certificates that expire soon, and reports the expiry of each leaf certificate to Prometheus and OTLP."),
     Setting(
       "telemetry.certificate.critical_threshold_days", .int, default: 7,
-      "A certificate that expires within so many days is logged as an error, every hour."),
+      "A certificate that expires within this number of days is logged as an error every hour."),
     Setting(
       "telemetry.certificate.warning_threshold_days", .int, default: 30,
-      "A certificate that expires within so many days is logged as a warning, every day."),
+      "A certificate that expires within this number of days is logged as a warning every day."),
     Setting(
       "telemetry.certificate.info_threshold_days", .int, default: 90,
-      "A certificate that expires within so many days is mentioned in the log, every day."),
+      "A certificate that expires within this number of days is logged at the info level every day."),
     Setting(
       "telemetry.certificate.exclude_auto_renewable", .bool, default: false,
       "Does not log the mesh's intermediate certificate, which the leader renews."),
@@ -221,13 +234,13 @@ extension SettingTable {
       inert: .unnecessary("expiry times are always in memory"), "How long expiry times are cached."),
     Setting(
       "telemetry.slow_request_threshold", .duration, default: "1s", traits: [.ours],
-      "Logs HTTP requests that take longer, other than blocking queries; 0s logs none."),
+      "Logs HTTP requests that take longer than this, except blocking queries. 0s disables this logging."),
     Setting(
       "telemetry.dogstatsd_addr", .string, default: "", reload: .telemetry, debug: "Telemetry.DogstatsdAddr",
       "DogStatsD server (UDP), in the same forms as statsd_address."),
     Setting(
       "telemetry.dogstatsd_tags", .strings, default: [], reload: .telemetry, debug: "Telemetry.DogstatsdTags",
-      "Tags to add to all metrics, name:value."),
+      "Tags to add to all metrics, each in the form name:value."),
     Setting(
       "telemetry.retry_failed_connection", .bool, default: true,
       inert: .unnecessary("the agent always starts and retries"), debug: "Telemetry.RetryFailedConfiguration",

@@ -11,11 +11,14 @@ extension SettingTable {
     Setting("build_date", .string, inert: .ownBuild, "Build time for the agent to report."),
     Setting(
       "ae_interval", .duration, default: "1m", debug: "AEInterval",
-      "Anti-entropy interval: how often an agent syncs its services and checks with the catalog; longer in clusters of more than 128 nodes."
+      """
+      Anti-entropy interval: how often an agent syncs its services and checks with the catalog. Clusters of more \
+      than 128 nodes use a longer interval.
+      """
     ),
     Setting(
       "check_deregister_interval_min", .duration, default: "1m", debug: "CheckDeregisterIntervalMin",
-      "Minimum of deregister_critical_service_after in checks."),
+      "Smallest value that a check can use for deregister_critical_service_after."),
     Setting(
       "check_reap_interval", .duration, default: "30s",
       inert: .unnecessary("services are deregistered as soon as their timeout expires"),

@@ -4,8 +4,10 @@ extension SettingTable {
   static let enrollment: [Setting] = [
     Setting(
       "enrollment.init", .bool, default: false, traits: [.ours],
-      "A server with an empty data directory creates a datacenter with TLS, encrypted gossip and ACLs. Later starts use the "
-        + "existing data."),
+      """
+      Makes a server with an empty data directory create a datacenter with TLS, encrypted gossip and ACLs. Later \
+      starts use the existing data.
+      """),
     Setting(
       "enrollment.join_token", .string, default: "", traits: [.ours, .secret],
       "The join token with which the agent enrolls at its first start. Defaults to `CONSUL_JOIN_TOKEN`."),
@@ -14,22 +16,33 @@ extension SettingTable {
       "A file that contains the join token. Defaults to `CONSUL_JOIN_TOKEN_FILE`."),
     Setting(
       "enrollment.restore_from", .string, default: "", traits: [.ours],
-      "With `enrollment.init`: the snapshot from which the datacenter is recovered, or a directory whose newest snapshot is used."
+      """
+      The snapshot from which to recover the datacenter, or a directory whose newest snapshot is used. Needs \
+      `enrollment.init`.
+      """
     ),
     Setting(
       "enrollment.restore_identity_file", .string, default: "", traits: [.ours],
-      "A file with the age key for that snapshot, if the snapshot is encrypted."),
+      """
+      A file with the age key that decrypts the snapshot in `enrollment.restore_from`. Only needed if the snapshot \
+      is encrypted.
+      """),
     Setting(
       "enrollment.certificate_ttl", .duration, default: "168h", traits: [.ours],
-      "On servers: the lifetime of the certificates of enrolled agents, from 10s to 8760h. Agents renew them after half of it."
+      """
+      On servers: the lifetime of the certificates issued to enrolled agents, from 10s to 8760h. An agent renews its \
+      certificate after half of this time.
+      """
     ),
   ]
 
   static let localSnapshots: [Setting] = [
     Setting(
       "local_snapshots.interval", .duration, default: "0s", traits: [.ours],
-      "How often a server saves a snapshot on its own disk; 0s: never. On a server that was started with `-init` or a join "
-        + "token, the default is 1h."),
+      """
+      How often a server saves a snapshot on its own disk. 0s disables local snapshots. The default is 1h on a \
+      server that was started with `-init` or a join token.
+      """),
     Setting("local_snapshots.retain", .int, default: 24, traits: [.ours], "How many local snapshots a server keeps."),
     Setting(
       "local_snapshots.path", .string, default: "", traits: [.ours],

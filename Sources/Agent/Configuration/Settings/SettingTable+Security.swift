@@ -8,31 +8,42 @@ extension SettingTable {
       "acl.default_policy", .string, default: "allow", "Default policy if no rule of a token matches: allow or deny."),
     Setting(
       "default_intention_policy", .string, default: "",
-      "Default policy if no intention matches: allow or deny; empty: the same as "
-        + "acl.default_policy, or allow without ACLs."),
+      """
+      Default policy if no intention matches: allow or deny. If empty, acl.default_policy applies, or allow if ACLs \
+      are disabled.
+      """),
     Setting(
       "acl.down_policy", .string, default: "extend-cache",
       "Policy if tokens cannot be resolved: allow, deny, extend-cache or async-cache."),
     Setting("acl.token_ttl", .duration, default: "30s", "How long resolved tokens are cached."),
     Setting("acl.policy_ttl", .duration, default: "30s", "How long resolved policies are cached."),
-    Setting("acl.role_ttl", .duration, default: "0s", "How long resolved roles are cached; 0: the same as policies."),
+    Setting(
+      "acl.role_ttl", .duration, default: "0s",
+      "How long resolved roles are cached. With 0, they are cached as long as policies."),
     Setting(
       "tenancy.enabled", .bool, default: false,
-      "Enables namespaces and admin partitions. Set it on every agent, the servers first."),
+      "Enables namespaces and admin partitions. Set it on every agent, starting with the servers."),
     Setting(
       "tenancy.claim_enterprise", .bool, default: false,
-      "Adds `+ent` to the version in `/v1/agent/self`. Nomad places jobs with a `partition` only beside such an agent."),
+      """
+      Adds `+ent` to the version in `/v1/agent/self`. Nomad places a job that sets `partition` only on nodes whose \
+      agent reports this suffix.
+      """),
     Setting(
       "acl.enable_key_list_policy", .bool, default: false, debug: "ACLEnableKeyListPolicy",
       "Requires `list` permission on the prefix for recursive key reads."),
     Setting(
       "acl.dry_run", .bool, default: false,
-      "Allows requests that ACLs would deny, and lists them at `GET /v1/acl/dry-run`, to find the permissions a "
-        + "cluster needs before setting `default_policy` to `deny`. The ACL endpoints stay protected."),
+      """
+      Allows requests that ACLs would deny, and lists them at `GET /v1/acl/dry-run`. Use it to find the permissions \
+      that a cluster needs before you set `default_policy` to `deny`. The ACL endpoints stay protected.
+      """),
     Setting(
       "acl.enable_token_replication", .bool, default: false, debug: "ACLTokenReplication",
-      "In a secondary datacenter: replicates the primary's global tokens, so that they work while it is unreachable, and allows "
-        + "local tokens. Policies and roles are always replicated."),
+      """
+      In a secondary datacenter: replicates the global tokens, so that they work while the primary datacenter is \
+      unreachable. Also enables local tokens. Policies and roles are always replicated.
+      """),
     Setting(
       "acl.enable_token_persistence", .bool, default: false, debug: "ACLTokens.EnablePersistence",
       "Persists tokens set over HTTP across restarts."),
@@ -53,12 +64,14 @@ extension SettingTable {
     Setting(
       "acl.tokens.replication", .string, default: "", traits: [.secret], reload: .tokens,
       debug: "ACLTokens.ACLReplicationToken",
-      "Token that servers in a secondary datacenter use to replicate policies, roles and tokens: it needs acl = "
-        + "\"read\", or \"write\" if tokens are replicated."),
+      """
+      Token that servers in a secondary datacenter use to replicate policies, roles and tokens. It needs acl = \
+      "read", or "write" if tokens are replicated.
+      """),
     Setting(
       "acl.tokens.config_file_service_registration", .string, default: "", traits: [.secret], reload: .tokens,
       debug: "ACLTokens.ACLConfigFileRegistrationToken",
-      "Token for services and checks from configuration files without a token."),
+      "Token that registers the services and checks in configuration files that have no token of their own."),
     Setting(
       "acl.tokens.dns", .string, default: "", traits: [.secret], reload: .tokens, debug: "ACLTokens.ACLDNSToken",
       "Token for DNS queries. Defaults to the default token."),
@@ -138,7 +151,10 @@ extension SettingTable {
         "Outgoing connections for \(description) use TLS and verify the server's certificate."),
       Setting(
         "\(block).verify_server_hostname", .bool, reload: .tls, debug: shown("VerifyServerHostname"),
-        "Servers must present a certificate for server.<datacenter>.<domain>; for tls.defaults and tls.internal_rpc."),
+        """
+        Requires servers to present a certificate for server.<datacenter>.<domain>. Valid in tls.defaults and \
+        tls.internal_rpc.
+        """),
     ]
   }
 
@@ -166,7 +182,7 @@ extension SettingTable {
       "File with the intro token."),
     Setting(
       "auto_config.server_addresses", .strings, default: [], debug: "AutoConfig.ServerAddresses",
-      "Servers to request the configuration from, in the forms of `retry_join`."),
+      "Servers to request the configuration from. Entries have the same forms as in `retry_join`."),
     Setting(
       "auto_config.dns_sans", .strings, default: [], debug: "AutoConfig.DNSSANs",
       "DNS names to request in the certificate."),
@@ -219,12 +235,15 @@ extension SettingTable {
       debug: "AutoConfig.Authorizer.AuthMethod.Config.JWTValidationPubKeys", "Public keys of the issuer (PEM)."),
     Setting(
       "auto_config.authorization.static.expiration_leeway", .duration, default: "0s",
-      "Tolerance for the expiry time; 0 is 150 seconds, negative none."),
+      "Tolerance for the JWT's expiry time. 0 means 150 seconds, and a negative value means no tolerance."),
     Setting(
       "auto_config.authorization.static.not_before_leeway", .duration, default: "0s",
-      "Tolerance for the start time; 0 is 150 seconds, negative none."),
+      "Tolerance for the JWT's not-before time. 0 means 150 seconds, and a negative value means no tolerance."),
     Setting(
       "auto_config.authorization.static.clock_skew_leeway", .duration, default: "0s",
-      "Tolerance for all times; 0 is 60 seconds, negative none."),
+      """
+      Tolerance for clock skew in all of the JWT's times. 0 means 60 seconds, and a negative value means no \
+      tolerance.
+      """),
   ]
 }

@@ -14,7 +14,10 @@ extension SettingTable {
       "HTTP and gRPC checks present the agent's certificate."),
     Setting(
       "check_update_interval", .duration, default: "5m", debug: "CheckUpdateInterval",
-      "How often changed check output is synced if the status is unchanged; 0 syncs every change."),
+      """
+      How often a check's changed output is synced to the catalog while its status stays the same. 0 syncs every \
+      change.
+      """),
     Setting(
       "check_output_max_size", .int, default: 4096, debug: "CheckOutputMaxSize",
       "Maximum size of check output, in bytes."),
@@ -26,10 +29,13 @@ extension SettingTable {
       "Merges proxy-defaults and service-defaults into registered proxies and gateways."),
     Setting(
       "external_checks.enabled", .bool, default: false, traits: [.ours],
-      "Runs the checks of nodes with the metadata `external-node=true`, shared with the other agents that do."),
+      """
+      Runs the checks of nodes with the metadata `external-node=true`. All agents with this option divide the checks \
+      among themselves.
+      """),
     Setting(
       "external_checks.token", .string, default: "", traits: [.ours, .secret],
-      "Token that reads and updates those checks; by default the agent's token."),
+      "Token that reads and updates the checks of external nodes. Defaults to the agent's token."),
     Setting(
       "external_checks.ping_interval", .duration, default: "10s", traits: [.ours],
       "How often nodes with the metadata `external-probe=true` are pinged."),
@@ -38,14 +44,20 @@ extension SettingTable {
   static let limits: [Setting] = [
     Setting(
       "limits.http_max_conns_per_client", .int, default: 200, reload: .http, debug: "HTTPMaxConnsPerClient",
-      "Maximum open HTTP and HTTPS connections per client address. With HTTP/2, it may have 50 times as many requests."),
+      """
+      Maximum number of open HTTP and HTTPS connections per client address. With HTTP/2, an address can have 50 \
+      times this number of open requests.
+      """),
     Setting(
       "limits.http_max_request_body_size", .int, default: 8_388_608,
-      "Maximum size of a request body, in bytes; 0 is the default. Keys, transactions and snapshots have their own limits."
+      """
+      Maximum size of a request body, in bytes. 0 selects the default. Keys, transactions and snapshots have their \
+      own limits.
+      """
     ),
     Setting(
       "limits.grpc_max_conns_per_client", .int, default: 2000,
-      "Maximum open gRPC connections per client address; 0: unlimited. Each Envoy has one."),
+      "Maximum number of open gRPC connections per client address. 0 means no limit. Each Envoy uses one connection."),
     Setting(
       "limits.https_handshake_timeout", .duration, default: "5s", debug: "HTTPSHandshakeTimeout",
       "Timeout for TLS handshakes of the HTTPS listener."),
@@ -60,7 +72,7 @@ extension SettingTable {
       "Maximum open RPC connections to a server per address."),
     Setting(
       "limits.rpc_rate", .double, default: -1, reload: .calls,
-      "Maximum RPC requests per second of a client agent; -1: unlimited."),
+      "Maximum number of RPC requests per second that a client agent sends. -1 means no limit."),
     Setting(
       "limits.rpc_max_burst", .int, default: 1000, reload: .calls, debug: "RPCMaxBurst",
       "Maximum burst of RPC requests of a client agent."),
@@ -72,28 +84,31 @@ extension SettingTable {
       "Maximum size of a transaction body, in bytes; the larger of this and kv_max_value_size applies."),
     Setting(
       "limits.txn_max_operations", .int, default: 128, traits: [.ours],
-      "Maximum operations in a transaction that this agent's API accepts, up to 10000."),
+      "Maximum number of operations in a transaction that this agent's API accepts, up to 10000."),
     Setting(
       "limits.request_limits.mode", .string, default: "disabled", reload: .requestLimits,
       "Mode of the request limits: disabled, permissive (log only) or enforcing (reject)."),
     Setting(
       "limits.request_limits.read_rate", .double, default: -1, reload: .requestLimits,
-      "Maximum reads per second on a server; -1: unlimited."),
+      "Maximum number of reads per second on a server. -1 means no limit."),
     Setting(
       "limits.request_limits.write_rate", .double, default: -1, reload: .requestLimits,
-      "Maximum writes per second on a server; -1: unlimited."),
+      "Maximum number of writes per second on a server. -1 means no limit."),
     Setting(
       "limits.overload.enabled", .bool, default: true, traits: [.ours],
-      "Refuses requests with 429 when the agent cannot keep up."),
+      "Rejects requests with status 429 when the agent cannot keep up."),
     Setting(
       "limits.overload.max_delay", .duration, default: "1s", traits: [.ours],
-      "How long reads and writes may queue before some are refused."),
+      "How long reads and writes can wait in the queue before the agent starts to reject some of them."),
     Setting(
       "limits.overload.max_watches", .int, default: 0, traits: [.ours],
-      "Maximum blocking queries; 0: one per 16 KiB of memory."),
+      "Maximum number of concurrent blocking queries. 0 allows one per 16 KiB of memory."),
     Setting(
       "limits.overload.max_proxies", .int, default: 0, traits: [.ours],
-      "Maximum connected Envoys, and as many gRPC clients without a proxy; 0: one per 256 KiB of memory."),
+      """
+      Maximum number of connected Envoys. The same limit applies separately to proxyless gRPC clients. 0 allows one \
+      per 256 KiB of memory.
+      """),
     Setting(
       "xds.update_max_per_second", .double, default: 250, reload: .proxies, debug: "XDSUpdateRateLimit",
       "Maximum configuration updates per second, for all proxies together."),
@@ -130,16 +145,16 @@ extension SettingTable {
       "Allows any server to answer, not only the leader."),
     Setting(
       "dns_config.max_stale", .duration, default: "87600h", reload: .dns, debug: "DNSMaxStale",
-      "Maximum age of stale answers; older ones are fetched from the leader."),
+      "Maximum age of a stale response. If a server's data is older, the agent queries the leader instead."),
     Setting(
       "dns_config.prefer_namespace", .bool, default: false, reload: .dns,
-      "With namespaces, reads a lone label after `service` as a namespace instead of a datacenter."),
+      "With namespaces, treats a single label after `service` as a namespace instead of a datacenter."),
     Setting(
       "dns_config.node_ttl", .duration, default: "0s", reload: .dns, debug: "DNSNodeTTL",
       "TTL of node lookups."),
     Setting(
       "dns_config.service_ttl", .durationMap, reload: .dns,
-      "TTL of service lookups by name; `*` is any service, `web-*` a prefix."),
+      "TTL of service lookups, by service name. `*` matches any service, and `web-*` matches a prefix."),
     Setting(
       "dns_config.enable_truncate", .bool, default: false, reload: .dns, debug: "DNSEnableTruncate",
       "Sets the truncated flag if records were omitted from a UDP answer."),
@@ -148,10 +163,13 @@ extension SettingTable {
       "Omits instances with checks in warning state."),
     Setting(
       "dns_config.order_by_weight", .bool, default: false, reload: .dns,
-      "Puts an instance first in proportion to its weight, instead of equally often."),
+      """
+      Makes an instance's chance of being listed first proportional to its weight. By default all instances have the \
+      same chance.
+      """),
     Setting(
       "dns_config.prefer_local_zone", .bool, default: false, reload: .dns,
-      "Puts the instances in the asker's zone first, then those in its region (`locality`)."),
+      "Lists the instances in the client's zone first, followed by those in the client's region (see `locality`)."),
     Setting(
       "dns_config.recursor_strategy", .string, default: "sequential", reload: .dns,
       debug: "DNSRecursorStrategy", "Order of the recursors: sequential or random."),
@@ -166,7 +184,7 @@ extension SettingTable {
       "Maximum number of records in a UDP answer to clients without EDNS."),
     Setting(
       "dns_config.a_record_limit", .int, default: 0, reload: .dns, debug: "DNSARecordLimit",
-      "Maximum number of addresses in an answer; 0: unlimited."),
+      "Maximum number of addresses in a response. 0 means no limit."),
     Setting(
       "dns_config.enable_additional_node_meta_txt", .bool, default: true, reload: .dns,
       debug: "DNSNodeMetaTXT", "Adds node metadata as TXT records."),
@@ -187,7 +205,7 @@ extension SettingTable {
       "Answers from the agent's cache."),
     Setting(
       "dns_config.cache_max_age", .duration, default: "0s", reload: .dns, debug: "DNSCacheMaxAge",
-      "Maximum age of cached answers; 0: unlimited."),
+      "Maximum age of cached responses. 0 means no limit."),
   ]
 
   static let http: [Setting] = [
@@ -199,27 +217,30 @@ extension SettingTable {
       "Headers to add to every response."),
     Setting(
       "http_config.allow_write_http_from", .strings, default: [], reload: .http, debug: "AllowWriteHTTPFrom",
-      "Networks that may use the agent's write endpoints; empty: all."),
+      "Networks that are allowed to use the agent's write endpoints. An empty list allows all networks."),
     Setting("http_config.use_cache", .bool, default: true, debug: "HTTPUseCache", "Supports `?cached` in requests."),
     Setting(
       "http_config.max_header_bytes", .int, default: 0, debug: "HTTPMaxHeaderBytes",
-      "Maximum size of request headers, in bytes; 0 is 1 MiB."),
+      "Maximum size of request headers, in bytes. 0 means 1 MiB."),
     Setting(
       "http_config.read_header_timeout", .duration, default: "10s",
-      "Time that a client has to send the headers of a request; 0: unlimited."),
+      "Time that a client has to send the headers of a request. 0 means no limit."),
     Setting(
       "http_config.read_timeout", .duration, default: "0s",
-      "Time that a client has to send the body of a request, and at most for its headers; 0: unlimited."),
+      "Time that a client has to send the body of a request. It also caps the time for the headers. 0 means no limit."),
     Setting(
       "http_config.write_timeout", .duration, default: "0s",
-      "Time that a client has to receive a response; 0: unlimited. Waiting blocking queries and log streams are exempt."
+      """
+      Time that a client has to receive a response. 0 means no limit. Waiting blocking queries and log streams are \
+      exempt.
+      """
     ),
     Setting(
       "http_config.idle_timeout", .duration, default: "0s",
-      "Time after which a connection without requests is closed; 0: never."),
+      "Time after which an idle connection is closed. 0 keeps idle connections open."),
     Setting(
       "disable_http_unprintable_char_filter", .bool, default: false, debug: "DisableHTTPUnprintableCharFilter",
-      "Accepts unprintable characters in paths, for deleting old keys."),
+      "Accepts unprintable characters in paths, so that you can delete old keys that contain them."),
     Setting(
       "disable_kv_key_validation", .bool, default: false, debug: "DisableKVKeyValidation",
       "Accepts keys with `..` in their path, and keys with leading or trailing spaces."),
@@ -235,7 +256,7 @@ extension SettingTable {
     Setting(
       "ui_config.metrics_provider", .string, default: "",
       debug: "UIConfig.MetricsProvider",
-      "With `prometheus`, the topology shows traffic."),
+      "Set it to `prometheus` to show traffic in the topology view."),
     Setting(
       "ui_config.metrics_provider_files", .strings, default: [], inert: .noProviderScripts,
       debug: "UIConfig.MetricsProviderFiles",
@@ -258,7 +279,7 @@ extension SettingTable {
     Setting(
       "ui_config.dashboard_url_templates", .stringMap,
       debug: "UIConfig.DashboardURLTemplates",
-      "Dashboard URL templates by kind; `service` is the one for services."),
+      "URL templates for links to dashboards, by kind. The key `service` holds the template for services."),
   ]
 
   private static let namedValue: [Setting] = [

@@ -7,10 +7,11 @@ extension Validation {
       throw .invalid("enrollment.certificate_ttl must be between 10s and 8760h")
     }
     if !enrollment.backup.isEmpty, !enrollment.createsDatacenter {
-      throw .invalid("-restore makes the first server of a recovered datacenter: add -server -init")
+      throw .invalid("-restore creates the first server of a recovered datacenter: add -server -init")
     }
     if !enrollment.backupIdentityFile.isEmpty, enrollment.backup.isEmpty {
-      throw .invalid("-age-identity-file is the key for the snapshot of -restore: add -restore, or remove it")
+      throw .invalid(
+        "-age-identity-file only decrypts the snapshot given to -restore: add -restore, or remove -age-identity-file")
     }
     guard enrollment.createsDatacenter || enrollment.hasJoinToken else { return }
     let option = enrollment.createsDatacenter ? "-init" : "a join token"
@@ -28,7 +29,7 @@ extension Validation {
   }
 
   private static func checkFirstServer(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
-    guard configuration.isServer else { throw .invalid("-init makes the first server of a datacenter: add -server") }
+    guard configuration.isServer else { throw .invalid("-init creates the first server of a datacenter: add -server") }
     if configuration.enrollment.hasJoinToken {
       throw .invalid("-init creates a datacenter, and a join token joins an existing one: remove one of them")
     }

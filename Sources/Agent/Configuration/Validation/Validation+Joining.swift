@@ -37,8 +37,10 @@ extension SettingValues {
       guard plain.count < entries.count else { continue }
       values[path] = .array(plain.map(Dynamic.string))
       warnings.append(
-        "auto_config: ignoring entries of \(path) that are not plain addresses: provider= and exec= count only in this "
-          + "agent's own files and flags")
+        """
+        auto_config: ignoring entries of \(path) that are not plain addresses: provider= and exec= are accepted only \
+        in this agent's own files and flags
+        """)
     }
     return (values, warnings)
   }

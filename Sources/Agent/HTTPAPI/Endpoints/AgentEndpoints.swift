@@ -62,7 +62,8 @@ extension Endpoints {
       Route(
         .post, .handler, in: .namespace, ProxySnapshots.read,
         doc: .init(
-          "Returns the configuration for an unregistered proxy that the body describes.", suffix: ":id/snapshot",
+          "Returns the configuration for an unregistered proxy, which the request body describes.",
+          suffix: ":id/snapshot",
           needs: "service:write", parameters: ["hash", "changes", "report"], isAddition: true))),
     Endpoint(
       "/v1/agent/monitor", [],
@@ -184,7 +185,10 @@ enum Agent {
   private static func requireKnownPool(of request: borrowing Request, _ api: API) throws(HTTPError) {
     if request.scope == api.ownScope || api.control.isServer { return }
     throw .badRequest(
-      "A client agent knows only the members of its own partition, \(api.ownScope.partition.goQuoted); ask a server")
+      """
+      A client agent knows only the members of its own partition, \(api.ownScope.partition.goQuoted); send the \
+      request to a server
+      """)
   }
 
   static func join(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

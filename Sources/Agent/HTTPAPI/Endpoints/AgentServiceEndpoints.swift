@@ -19,7 +19,8 @@ extension Endpoints {
       Route(
         .get, .handler, in: .namespace, AgentServices.one,
         doc: .init(
-          "Shows a local instance; with `hash`, blocks until it changes.", suffix: ":id", needs: "service:read",
+          "Shows a local instance. With `hash`, blocks until the instance changes.", suffix: ":id",
+          needs: "service:read",
           parameters: ["hash"]))),
     Endpoint(
       "/v1/agent/service/register", [],

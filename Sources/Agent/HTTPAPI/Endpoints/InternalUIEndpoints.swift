@@ -61,7 +61,10 @@ extension Endpoints {
       Route(
         .get, .requires { _, _ in .operatorRead }, in: .namespaceOrAll, InternalUI.overview,
         doc: .init(
-          "Counts checks by status for each node, service and check name, as far as the token may read them.",
+          """
+          Counts checks by status for each node, service and check name. Only counts checks that the token is \
+          allowed to read.
+          """,
           needs: "operator:read"))),
     Endpoint(
       "/v1/internal/ui/exported-services", .metaOnFailure,

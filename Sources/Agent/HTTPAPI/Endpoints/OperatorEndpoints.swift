@@ -69,7 +69,7 @@ extension Endpoints {
       Route(
         .get, keyringRead, in: .datacenter, KeyringEndpoints.list,
         doc: .init(
-          "Lists the gossip encryption keys and how many members have each.", needs: "keyring:read",
+          "Lists the gossip encryption keys, and how many members have each key.", needs: "keyring:read",
           parameters: ["relay-factor", "local-only"])),
       Route(
         .post, keyringWrite, in: .datacenter, KeyringEndpoints.install,

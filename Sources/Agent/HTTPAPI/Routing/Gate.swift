@@ -259,7 +259,10 @@ final class Gate: Sendable {
     if path.hasPrefix("/v1/agent/"), level != .partition, !isOfCatalog {
       if let other = named.partition, other != api.ownScope.partition {
         throw .badRequest(
-          "This agent is in partition \(api.ownScope.partition.goQuoted); ask one in \(other.goQuoted), or name none")
+          """
+          This agent is in partition \(api.ownScope.partition.goQuoted); send the request to an agent in \
+          \(other.goQuoted), or omit the partition
+          """)
       }
       named.partition = api.ownScope.partition
     }
@@ -275,7 +278,7 @@ final class Gate: Sendable {
     let ownScope = permissions?.authorizer.ownScope ?? .default
     let scope = Scope(namespace: named.namespace, partition: named.partition, token: ownScope, agent: api.ownScope)
     if scope.isAllNamespaces, level != .namespaceOrAll {
-      throw .badRequest("This route is about one namespace; name it instead of *")
+      throw .badRequest("This route works on one namespace at a time; name a namespace instead of *")
     }
     admitted.request.options.scope = scope
     if let permissions, !scope.isAllNamespaces {

@@ -29,7 +29,8 @@ enum DraftChecks {
     let sample = question.request
     let length = sample.headers.reduce(sample.path.utf8.count) { $0 + $1.value.utf8.count }
     guard length <= 2048, question.permissions.count <= 1024 else {
-      throw .badRequest("At most 1024 permissions can be tested, against 2048 bytes of path and headers")
+      throw .badRequest(
+        "The test accepts at most 1024 permissions, and a request with at most 2048 bytes of path and headers")
     }
     answer(exchange) { PermissionMatch(position: sample.firstMatch(among: question.permissions)) }
   }

@@ -14,7 +14,7 @@ extension Endpoints {
       Route(
         .get, .servers, in: .namespaceOrAll, InterfaceViews.problems,
         doc: .init(
-          "Lists the checks that do not pass, since when, and the instances that they affect.",
+          "Lists the checks that are not passing, since when they have been failing, and the affected instances.",
           needs: "node:read, service:read", isAddition: true))),
     Endpoint(
       "/v1/internal/ui/catalog-doctor", [],
@@ -41,13 +41,14 @@ extension Endpoints {
       Route(
         .post, .open, in: .datacenter, DraftChecks.parse,
         doc: .init(
-          "Parses the body as `hcl`, `rules` or a `config-entry`, and stores nothing.", suffix: ":syntax",
+          "Parses the body as `hcl`, `rules` or a `config-entry` to validate it, without storing it.",
+          suffix: ":syntax",
           isAddition: true))),
     Endpoint(
       "/v1/internal/ui/match-permissions", [],
       Route(
         .post, .open, in: .datacenter, DraftChecks.matchPermissions,
-        doc: .init("Finds the first of the body's intention permissions that applies to a request.", isAddition: true))),
+        doc: .init("Finds the first intention permission in the body that matches a given request.", isAddition: true))),
     Endpoint(
       "/v1/internal/ui/tap/", [],
       Route(

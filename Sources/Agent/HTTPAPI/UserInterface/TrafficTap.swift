@@ -81,7 +81,7 @@ package struct TrafficTap: Sendable {
         let host = service.address.isEmpty ? sidecar.node.value.address : service.address
         let reason =
           place < Self.sidecarsMax
-          ? await read(host, service.port, identity, send) : "only \(Self.sidecarsMax) sidecars are tapped at once"
+          ? await read(host, service.port, identity, send) : "only \(Self.sidecarsMax) sidecars are tapped at a time"
         if !Task.isCancelled { send(TapFailure(proxy: service.id, error: reason).json) }
       }
     }

@@ -152,7 +152,10 @@ package final class ExternalChecks: Sendable {
           environment: environment)
       case .unsupported(let kind):
         environment.logger.warning(
-          "external nodes have no \(kind.rawValue) checks, so this one keeps its status until something else writes it",
+          """
+          external nodes have no \(kind.rawValue) checks, so this check keeps its status until something else \
+          updates it
+          """,
           metadata: ["check": "\(name)"])
         return Running(results: .init(check), runner: .leftToOthers)
       }

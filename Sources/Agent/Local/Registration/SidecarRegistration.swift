@@ -20,7 +20,7 @@ package struct SidecarRegistration: Sendable, Equatable {
   {
     guard let definition = parent.connect.value.sidecarService?.value ?? managed?.sidecar else { return nil }
     guard definition.scope.isDefaultNamespace || definition.scope.namespace == parent.scope.namespace else {
-      throw .sidecarInvalid("a sidecar is in the namespace of its service")
+      throw .sidecarInvalid("a sidecar must be in the namespace of its service")
     }
     isManaged = managed != nil
     var sidecar = NodeService(Self.complete(definition, for: parent, isDualStack: isDualStack))

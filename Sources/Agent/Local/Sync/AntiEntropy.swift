@@ -243,7 +243,7 @@ final class AntiEntropy: Sendable {
       denied(action, reason: MatchedPhrase.aclNotFound)
     case .failure(.rejected(let text))
     where NamespaceRefusal.isDescription(text) && !text.hasPrefix(MatchedPhrase.overWriteRate):
-      logger.warning("the namespace refuses a change", metadata: ["action": "\(action)", "reason": "\(text)"])
+      logger.warning("the namespace rejects a change", metadata: ["action": "\(action)", "reason": "\(text)"])
       if case .registerService(let id, _) = action { host.changeState { $0.withService(id) { $0.refusal = text } } }
       signal(.denied)
     case .failure(let error):

@@ -52,7 +52,7 @@ final class FencedWriter: Sendable {
       case .success(let receipt):
         replace(sent, by: receipt.retryWithEpoch)
         guard attempt < Self.attemptsMax else {
-          return completion(.failure(.rejected("the leader keeps refusing the epoch of this agent's writes")))
+          return completion(.failure(.rejected("the leader keeps rejecting the epoch of this agent's writes")))
         }
         self.write(write, in: scope, token: token, attempt: attempt + 1, on: loop, completion)
       // During an upgrade, the server that forwards the write may not know the field.

@@ -116,7 +116,10 @@ final class LocalSnapshots: Sendable {
     logger.error("cannot save a local snapshot, will retry", metadata: ["error": "\(error)"])
     let finding = Diagnosis.Finding(
       "backups", .warning, "\(server.settings.member.name) cannot save its snapshots: \(error).",
-      remedy: "Check that \(folder.folder) exists there, that the agent may write to it, and that its disk has room.")
+      remedy: """
+        Check that \(folder.folder) exists on that server, that the agent is allowed to write to it, and that the \
+        disk has free space.
+        """)
     findings.set([finding], for: "backups")
   }
 }

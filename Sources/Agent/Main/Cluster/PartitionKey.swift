@@ -106,7 +106,8 @@ final class PartitionKey: Sendable {
       }
       return nil
     } catch {
-      return known.withLock { $0 } == nil ? "the servers gave no gossip key for partition \(partition): \(error)" : nil
+      return known.withLock { $0 } == nil
+        ? "cannot get the gossip key for partition \(partition) from the servers: \(error)" : nil
     }
   }
 
@@ -116,7 +117,7 @@ final class PartitionKey: Sendable {
       try await NIOThreadPool.singleton.runIfActive { try SmallFile.replace(path, with: Model.Base64.encode(key)) }
     } catch {
       LogOutput.logger("agent.gossip").warning(
-        "cannot store the gossip key of the partition, so the next start needs a server",
+        "cannot store the gossip key of the partition, so the agent needs a reachable server at its next start",
         metadata: ["error": "\(error)"])
     }
   }

@@ -97,7 +97,8 @@ final class PartitionPools: Sendable {
         announce(announcedSize.withLock { $0 }, to: [pool])
       } catch {
         logger.error(
-          "cannot start the gossip of a partition", metadata: ["partition": "\(partition.name)", "error": "\(error)"])
+          "cannot start the gossip pool of a partition",
+          metadata: ["partition": "\(partition.name)", "error": "\(error)"])
         isComplete = false
       }
     }

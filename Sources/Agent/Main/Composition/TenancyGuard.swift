@@ -20,8 +20,10 @@ struct TenancyGuard: Sendable {
     isInPartition = !configuration.scope.isDefault
     guard !isEnabled, let path, try SmallFile.read(path) != nil else { return }
     throw .configuration(
-      "this agent has used namespaces or partitions, but tenancy.enabled is not set: set it again. "
-        + "To run without them on purpose, delete \(path)")
+      """
+      this agent has used namespaces or partitions, but tenancy.enabled is not set: set it again. If you intend to \
+      run without them, delete \(path)
+      """)
   }
 
   /// Keeps the file true until the task is cancelled, and once more then.
@@ -51,7 +53,8 @@ struct TenancyGuard: Sendable {
     guard let path else { return }
     guard isInUse else { return SmallFile.remove(path) }
     do { try SmallFile.replace(path, with: "This agent needs tenancy.enabled.\n") } catch {
-      logger.warning("cannot note that this agent uses namespaces", metadata: ["error": "\(error)"])
+      logger.warning(
+        "cannot record in the data directory that this agent uses namespaces", metadata: ["error": "\(error)"])
     }
   }
 }

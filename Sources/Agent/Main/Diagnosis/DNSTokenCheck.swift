@@ -48,15 +48,15 @@ final class DNSTokenCheck: Sendable {
       if !resolver.knows(token) {
         await withCheckedContinuation { continuation in resolver.find(token) { continuation.resume() } }
       }
-      let holder = token.isEmpty ? "it has no token, and the anonymous one" : "its token"
+      let holder = token.isEmpty ? "it has no token, and the anonymous token" : "its token"
       do throws(AccessControlError) {
         let own = try resolver.authorizer(for: token)
         let permissions = own.in(own.ownScope.isDefault ? scope : own.ownScope)
         // Whoever may read any service may read some intention.
         let readsServices = [.intentionRead("*"), .serviceRead("consul")].contains(where: permissions.wouldAllow)
-        if !readsServices { return "\(holder) may read no service" }
+        if !readsServices { return "\(holder) is not allowed to read any service" }
         return permissions.reachesPartition || permissions.wouldAllow(.nodeRead(node))
-          ? nil : "\(holder) may read no node"
+          ? nil : "\(holder) is not allowed to read any node"
       } catch {
         return error == .unavailable ? nil : "\(holder) does not exist"
       }

@@ -24,6 +24,6 @@ extension Examination {
       "certificates", .critical,
       "The CA of the mesh cannot sign. \(agent.name) reports: \(vitals.authorityProblem). Issued certificates work until "
         + "they expire, but new proxies get none.",
-      remedy: "\(remedy) Signing resumes by itself.")
+      remedy: "\(remedy) Signing then resumes automatically.")
   }
 }

@@ -33,8 +33,8 @@ extension Examination {
     if all.isEmpty { return [] }
     return [
       Finding(
-        "throttles", .warning, "An operator has slowed \(list(Array(all))).",
-        remedy: "Once the cause is mended, run `consul operator throttle delete`.")
+        "throttles", .warning, "An operator has throttled \(list(Array(all))).",
+        remedy: "Once the cause is fixed, run `consul operator throttle delete`.")
     ]
   }
 }

@@ -38,16 +38,20 @@ extension Examination {
       if !vitals.differingTables.isEmpty {
         return Finding(
           "state", .critical,
-          "The state of \(server.name) differs from that of the majority in: \(list(vitals.differingTables)). It answers no "
-            + "requests from it.",
+          """
+          The state of \(server.name) differs from that of the majority in: \(list(vitals.differingTables)). The \
+          server does not answer requests from its own state.
+          """,
           remedy: "Copy its data directory for a bug report, and run `consul operator state repair`.")
       }
       guard !vitals.disputedTables.isEmpty else { return nil }
       return Finding(
         "state", .critical, "The servers differ in \(list(vitals.disputedTables)), and no majority agrees.",
         remedy:
-          "Run `consul snapshot save -stale` at each server. Compare the archives with `consul snapshot decode`, and "
-          + "restore the right one.")
+          """
+          Run `consul snapshot save -stale` on each server. Compare the archives with `consul snapshot decode`, and \
+          restore the correct one.
+          """)
     }
   }
 
@@ -65,9 +69,11 @@ extension Examination {
     func critical(_ text: String, _ remedy: String) -> Finding { Finding("leader", .critical, text, remedy: remedy) }
     if leaders.count > 1 {
       return critical(
-        "Several servers lead: \(list(leaders.map(\.name))).",
-        "If this lasts, separately bootstrapped clusters share one gossip pool. Save a snapshot of each, then empty the data "
-          + "directories of all but one.")
+        "Several servers claim to be the leader: \(list(leaders.map(\.name))).",
+        """
+        If this persists, separately bootstrapped clusters share one gossip pool. Save a snapshot of each cluster, \
+        then empty the data directories of all clusters but one.
+        """)
     }
     if let leader = leaders.first { return Finding("leader", .passing, "\(leader.name) leads.") }
     if servers.isEmpty {
@@ -77,8 +83,11 @@ extension Examination {
     if answering.isEmpty { return critical("No server answers this agent.", "Run this command on a server.") }
     if let leader = answering.compactMap(\.vitals?.leader).first(where: { !$0.isEmpty }) {
       return critical(
-        "The servers follow \(name(at: leader)), which does not answer this agent as their leader.",
-        "If it has just failed, they will elect another within seconds. Otherwise check the network between it and this agent."
+        "The servers follow \(name(at: leader)), but that server does not respond to this agent as the leader.",
+        """
+        If the leader has just failed, the servers will elect another within seconds. Otherwise check the network \
+        between the leader and this agent.
+        """
       )
     }
     let incomplete = servers.filter { $0.vitals?.isIncomplete == true }.map(\.name)
@@ -92,13 +101,17 @@ extension Examination {
     guard ableVoters.count < needed else {
       return critical(
         "No leader, although \(ableVoters.count) of \(voters.count) voters answer.",
-        "An election takes a few seconds. If this lasts, the servers cannot reach each other at ports.server, refuse each "
-          + "other's certificates, or cannot write to their disks; their logs say which.")
+        """
+        An election takes a few seconds. If this persists, the servers cannot reach each other at ports.server, \
+        reject each other's certificates, or cannot write to their disks. Their logs show the cause.
+        """)
     }
     return critical(
       "No leader: \(ableVoters.count) of \(voters.count) voters can vote, and \(needed) are needed. Missing: \(missingVoters).",
-      "Start them again with their data directories. If they are lost for good, follow raft/peers.info in the data directory "
-        + "of a remaining server.")
+      """
+      Restart the missing servers with their data directories. If they are permanently lost, follow raft/peers.info \
+      in the data directory of a remaining server.
+      """)
   }
 
   private var missingVoters: String { list(Set(voters).subtracting(ableVoters).map(name(at:))) }
@@ -128,7 +141,7 @@ extension Examination {
     if ableVoters.count == voters.count {
       // A single server is deliberate. Two are usually what is left of three, and lose quorum twice as often as one.
       guard voters.count == 2 else { return [Finding("quorum", .passing, text)] }
-      return [Finding("quorum", .warning, text, remedy: "Add a third server. Until then, stop neither of these.")]
+      return [Finding("quorum", .warning, text, remedy: "Add a third server. Until then, do not stop either server.")]
     }
     return [
       Finding(
@@ -152,7 +165,7 @@ extension Examination {
       return Finding(
         "servers", .warning,
         isSilent
-          ? "\(server.name) does not hear the leader." : "\(server.name) is \(trailing) entries behind.",
+          ? "\(server.name) has no contact with the leader." : "\(server.name) is \(trailing) entries behind.",
         remedy:
           "Check its disk and its connection to the leader. If it installs snapshots over and over, raise raft_trailing_logs."
       )
@@ -165,7 +178,10 @@ extension Examination {
       return Finding(
         "servers", .warning, "\(server.name) does not answer at \(server.address): \(server.error).",
         remedy: isAlive
-          ? "Gossip still has it alive. Unless it has just stopped, check firewalls and the TLS settings of ports.server."
+          ? """
+          Gossip still reports it as alive. Unless it has just stopped, check firewalls and the TLS settings of \
+          ports.server.
+          """
           : "Start it again.")
     }
   }

@@ -9,7 +9,10 @@ extension Examination {
       if let error = report.error {
         return Finding(
           "discovery", .warning, "\(subject) fails: \(error)",
-          remedy: "The agent keeps trying. It reads credential files anew each time; a changed query needs a restart.")
+          remedy: """
+            The agent keeps trying. It rereads credential files for each attempt, but a changed query needs a \
+            restart.
+            """)
       }
       // One of several regions may well be empty.
       guard discoveries.allSatisfy({ $0.option != report.option || $0.addresses.isEmpty }) else { return nil }

@@ -30,7 +30,7 @@ extension Examination {
           Finding(
             "disk", status,
             "\(agent.name) takes \(rounded(vitals.diskWriteMean)) ms to sync its log, at worst \(rounded(vitals.diskWriteMax)) ms.",
-            remedy: "Every write waits for this. Move data_dir to a faster disk that nothing else keeps busy."))
+            remedy: "Every write waits for this sync. Move data_dir to a faster disk that nothing else keeps busy."))
       }
       let megabytes = vitals.diskBytesFree >> 20
       if vitals.diskBytes > 0, megabytes < 1024 {
@@ -38,7 +38,8 @@ extension Examination {
           Finding(
             "disk", megabytes < 128 ? .critical : .warning,
             "\(agent.name) has \(megabytes) MiB left for its data directory.",
-            remedy: "Free space or grow the disk; a full one refuses writes. Delete nothing under raft/."))
+            remedy:
+              "Free space or grow the disk, because writes fail once it is full. Do not delete anything under raft/."))
       }
     }
     let slowest = measured.map(\.vitals.diskWriteMax).max() ?? 0
@@ -54,10 +55,13 @@ extension Examination {
         Finding(
           "clocks", status,
           "The clock of \(agent.name) is \(rounded(abs(agent.clockOffset))) s \(agent.clockOffset > 0 ? "ahead of" : "behind") this agent's.",
-          remedy: "Run NTP on all machines. From a minute on, new certificates are refused as not yet valid.")
+          remedy: """
+            Run NTP on all machines. With a difference of a minute or more, new certificates are rejected as not yet \
+            valid.
+            """)
       }
     }
-    return report("clocks", problems, otherwise: "All agree within 2 s.")
+    return report("clocks", problems, otherwise: "All clocks agree within 2 s.")
   }
 
   var certificates: [Finding] {
@@ -95,7 +99,8 @@ extension Examination {
       )
     }
     return report(
-      "certificates", (problems + authorities).compactMap(\.self) + refused, otherwise: "None expires within 30 days.")
+      "certificates", (problems + authorities).compactMap(\.self) + refused,
+      otherwise: "No certificate expires within 30 days.")
   }
 
   /// Without a leader the root may not exist yet, which another finding explains.
@@ -119,7 +124,7 @@ extension Examination {
             "Raise LimitNOFILE, or lower limits.http_max_conns_per_client. Near the limit, new clients have to wait.")
       }
     }
-    return report("descriptors", problems, otherwise: "Less than three quarters are in use.")
+    return report("descriptors", problems, otherwise: "Less than three quarters of the file descriptors are in use.")
   }
 
   var load: [Finding] {
@@ -131,14 +136,16 @@ extension Examination {
             "load", .warning,
             "\(agent.name) refused \(vitals.refusedRequests) requests and was slow on \(vitals.slowRequests) in the last minute.",
             remedy:
-              "The finding `callers` names who sends most, and `consul operator requests` there names the programs. "
-              + "`consul operator throttle set` slows one."))
+              """
+              The finding `callers` shows who sends the most requests. Run `consul operator requests` on that \
+              machine to identify the applications, and `consul operator throttle set` to throttle a caller.
+              """))
       }
       if vitals.droppedLogLines > 0 {
         problems.append(
           Finding(
             "log", .warning, "\(agent.name) dropped \(vitals.droppedLogLines) log lines in the last minute.",
-            remedy: "Nothing reads its standard output, or the disk of log_file or syslog does not keep up."))
+            remedy: "Nothing reads its standard output, or the disk of log_file or syslog cannot keep up."))
       }
       if vitals.droppedAuditEvents > 0 {
         problems.append(

@@ -20,28 +20,34 @@ extension Examination {
     let reason = peering.streamStatus?.problem ?? ""
     let renew =
       "Generate a token in the accepting cluster, and use it with `consul peering establish` in the dialing one."
-    let stale = "What was imported stays as it was."
+    let stale = "Imported services keep their last known state."
     switch peering.state {
     case .active where reason.isEmpty, .deleting: return nil
     case .active:
       return Finding(
         "peerings", .warning, "The stream with \(name) is open, but \(reason).",
-        remedy: "Correct that in the exporting cluster. Everything else is still exchanged.")
+        remedy: "Correct the problem in the exporting cluster. Everything else is still exchanged.")
     case .terminated:
       return Finding(
         "peerings", .warning, "\(name) has deleted the peering.",
-        remedy: "Remove it with `consul peering delete \(flags)`. Only then can it be made anew.")
+        remedy: "Remove it with `consul peering delete \(flags)`. You can only create the peering again after that.")
     case .pending where peering.peerRoots.isEmpty && !peering.isDialer:
       return Finding(
         "peerings", .warning, "\(name) has not used its token yet.",
         remedy:
-          "Run `consul peering establish` there, or remove the peering with `consul peering delete \(flags)`.")
+          """
+          Run `consul peering establish` in that cluster, or remove the peering with `consul peering delete \
+          \(flags)`.
+          """)
     case .pending where peering.isDialer:
       return Finding("peerings", .warning, "The attempt to establish the peering with \(name) failed.", remedy: renew)
     case _ where !peering.isDialer:
       return Finding(
         "peerings", .critical, "\(name) is not connected\(reason.isEmpty ? "" : ": \(reason)"). \(stale)",
-        remedy: "That cluster dials, so diagnose it there. Its servers need to reach ports.grpc_tls of these.")
+        remedy: """
+          The peer is the dialing side, so run the diagnosis there. Its servers need to reach ports.grpc_tls on this \
+          cluster's servers.
+          """)
     case .failing:
       let isRefused = ["secret", "unknown PeerID", "marked as deleted"].contains { reason.contains($0) }
       let isUntrusted = reason.contains("certificate")

@@ -13,7 +13,10 @@ extension Examination {
         Finding(
           "proxies", .critical,
           "Parts of \(list(closed.map(\.id))) are closed because they cannot be enforced, such as \(example)",
-          remedy: "`consul connect proxies` has all reasons. They open again once the configuration is corrected."))
+          remedy: """
+            `consul connect proxies` lists all reasons. The closed parts open again once the configuration is \
+            corrected.
+            """))
     }
     let behind = proxies.filter { proxy in
       let lacksSomething = !proxy.problems.isEmpty || !proxy.waitsFor.isEmpty
@@ -23,7 +26,7 @@ extension Examination {
       findings.append(
         Finding(
           "proxies", .warning, "Parts of the configuration are not in effect at \(list(behind.map(\.id))).",
-          remedy: "`consul connect proxies` says which, and why."))
+          remedy: "`consul connect proxies` shows which parts, and why."))
     }
     return report("proxies", findings, otherwise: "\(proxies.count) connected to this agent, all up to date.")
   }

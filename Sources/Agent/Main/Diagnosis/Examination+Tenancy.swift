@@ -6,7 +6,7 @@ extension Examination {
   var tenancyFindings: [Finding] {
     if statuses.isEmpty { return partitionFindings }
     return partitionFindings
-      + report("namespaces", missingSettings + limits + orphans, otherwise: "No budget is used up.")
+      + report("namespaces", missingSettings + limits + orphans, otherwise: "No quota is used up.")
   }
 
   private var statuses: [TenancyStatus] { measured.compactMap(\.vitals.tenancy) }
@@ -29,7 +29,7 @@ extension Examination {
     }
     return [
       Finding(
-        "namespaces", .warning, "These budgets are used up, or nearly: \(list(reached)).",
+        "namespaces", .warning, "These quotas are used up, or nearly used up: \(list(reached)).",
         remedy:
           "Remove what is not needed, or raise the limit with `consul namespace update` or `consul partition update`.")
     ]
@@ -41,16 +41,22 @@ extension Examination {
     return [
       Finding(
         "namespaces", .warning,
-        "The primary datacenter lacks these namespaces, whose keys and instances are kept here: \(list(Array(names))).",
+        """
+        The primary datacenter lacks these namespaces, but this datacenter still keeps their keys and instances: \
+        \(list(Array(names))).
+        """,
         remedy:
-          "Bring each back there with `consul namespace restore` or `consul namespace create`, or run `consul namespace delete NAME` here."
+          """
+          Recreate each namespace in the primary datacenter with `consul namespace restore` or `consul namespace \
+          create`, or run `consul namespace delete NAME` in this datacenter.
+          """
       )
     ]
   }
 
   private var partitionFindings: [Finding] {
     if partitions.isEmpty {
-      let text = "The agents of other partitions are not examined. Only a server knows them."
+      let text = "The agents of other partitions are not examined. To include them, run this command on a server."
       return statuses.contains { $0.partitionCount > 0 } ? [Finding("partitions", .passing, text)] : []
     }
     let problems = partitions.sorted { $0.key < $1.key }.compactMap { name, members -> Finding? in

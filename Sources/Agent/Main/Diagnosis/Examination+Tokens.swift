@@ -10,8 +10,10 @@ extension Examination {
         Finding(
           "tokens", .warning, "ACLs block registrations of \(list(Array(blocked))), so the catalog is out of date.",
           remedy:
-            "Look for \"blocked by ACLs\" in their logs. A node needs `consul acl set-agent-token agent TOKEN`, and a service "
-            + "a token with service:write in its definition."))
+            """
+            Look for "blocked by ACLs" in their logs. For a node, run `consul acl set-agent-token agent TOKEN`. For \
+            a service, put a token with service:write in its definition.
+            """))
     }
     if let dnsProblem {
       findings.append(

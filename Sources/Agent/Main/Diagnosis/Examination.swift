@@ -90,7 +90,10 @@ struct Examination {
       Finding(
         "last-good", .warning,
         "No server has answered for \(GoDuration.seconds(Int(outage.inSeconds))), so this agent serves its last good \(kept).",
-        remedy: "Bring the servers back. Each answer is dropped \(lastGood.ageMax) after a server last confirmed it.")
+        remedy: """
+          Restore the connection to the servers, or restart them. Each answer is dropped \(lastGood.ageMax) after a \
+          server last confirmed it.
+          """)
     ]
   }
 
@@ -102,7 +105,7 @@ struct Examination {
     return [
       Finding(
         "versions", .warning, "The servers run different releases: \(groups.joined(separator: "; ")).",
-        remedy: "Finish the upgrade. Until then, writes that the oldest server would not understand are refused.")
+        remedy: "Finish the upgrade. Until then, writes that the oldest server would not understand are rejected.")
     ]
   }
 }

@@ -36,14 +36,20 @@ extension CredentialsFile {
     guard let held = file.current, held.grant != nil else { return file }
     guard !configuration.autoEncrypt.tls, !configuration.autoConfig.enabled else {
       throw AgentError.configuration(
-        "this agent is enrolled, which provides its certificate: remove auto_encrypt.tls and auto_config.enabled")
+        """
+        this agent is enrolled, and gets its certificate from enrollment: remove auto_encrypt.tls and \
+        auto_config.enabled
+        """)
     }
     try file.mark()
     loader.automatic = held.values
     if let difference = held.difference(from: try loader.load().configuration) {
       throw AgentError.configuration(
-        "this machine is enrolled as \(difference), but its configuration says otherwise. Correct the configuration, or expel "
-          + "the machine with `consul operator enrollment expel \(held.node)` and let it join with an empty data directory"
+        """
+        this machine is enrolled as \(difference), but its configuration says otherwise. Correct the configuration, \
+        or expel the machine with `consul operator enrollment expel \(held.node)` and enroll it again with an empty \
+        data directory
+        """
       )
     }
     return file
@@ -57,8 +63,10 @@ extension CredentialsFile {
     if DataDirectory.hasServerState(configuration) {
       throw .configuration(
         problem
-          + "If this is the only server, keep the data directory, and follow \"Lost files\" on the page Enrollment of the "
-          + "manual. Otherwise, start with a new join token and an empty data directory")
+          + """
+          If this is the only server, keep the data directory, and follow "Lost files" on the Enrollment page of \
+          the manual. Otherwise, start with a new join token and an empty data directory
+          """)
     }
     guard options.hasJoinToken || options.createsDatacenter else {
       throw .configuration(problem + "Expel the machine, and start it with a new join token")

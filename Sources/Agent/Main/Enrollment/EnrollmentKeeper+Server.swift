@@ -85,6 +85,9 @@ extension EnrollmentKeeper {
       "enrollment", .warning,
       "A change of keys has waited for more than a minute for \(AgentReleases.abridged(waitingFor).joined(separator: ", ")).",
       remedy:
-        "The logs of these agents say why. The change goes on once they have followed it, or are stopped or expelled.")
+        """
+        The logs of these agents show why. The change continues once each of them has applied it, or is stopped or \
+        expelled.
+        """)
   }
 }

@@ -103,7 +103,7 @@ actor EnrollmentKeeper {
     guard let grant = new.grant else { return }
     if grant.revision != former?.revision, !grant.awaitsAcknowledgement { agent.localSnapshots?.request() }
     if !new.isServer, let former, grant.settings != former.settings {
-      logger.warning("the servers have other ACL, TLS or tenancy settings now: restart this agent to follow them")
+      logger.warning("the ACL, TLS or tenancy settings of the servers have changed: restart this agent to apply them")
     }
   }
 
@@ -159,7 +159,10 @@ actor EnrollmentKeeper {
       try await take(GrantRequest(held, nodeID: agent.nodeID, agent.configuration).send(to: servers))
       if agent.installer.isCertificateDue {
         throw AgentError.configuration(
-          "a new certificate is due at once, so this machine's clock differs from the servers'")
+          """
+          the new certificate is already due for renewal, which means that this machine's clock differs from the \
+          servers'
+          """)
       }
       failures = 0
       note(nil)
@@ -259,8 +262,8 @@ actor EnrollmentKeeper {
     else { return nil }
     return Diagnosis.Finding(
       "enrollment", .warning,
-      "The servers have changed their ACL or tenancy settings since \(agent.nodeName) has started.",
-      remedy: "Restart all client agents. Until then, they guard their own endpoints by the former settings.")
+      "The servers have changed their ACL or tenancy settings since \(agent.nodeName) started.",
+      remedy: "Restart all client agents. Until then, they protect their own endpoints with the previous settings.")
   }
 
   private func report() {
@@ -276,8 +279,10 @@ actor EnrollmentKeeper {
           "enrollment", used > 0.9 ? .critical : .warning,
           "\(agent.nodeName) cannot update its credentials: \(problem). Its certificate \(used < 1 ? "expires" : "expired") at \(expiry).",
           remedy:
-            "It keeps trying, and needs the port ports.server of one server. If the servers do not know the machine, "
-            + "delete enrollment.json in its data directory, and start it with a new join token."))
+            """
+            The agent keeps trying, and needs to reach at least one server at ports.server. If the servers do not \
+            know the machine, delete enrollment.json in its data directory, and start it with a new join token.
+            """))
     }
     if findings.isEmpty { findings = [Diagnosis.Finding("enrollment", .passing, "Certificates renew themselves.")] }
     agent.findings.set(findings, for: "enrollment")

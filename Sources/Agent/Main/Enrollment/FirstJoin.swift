@@ -59,9 +59,12 @@ struct FirstJoin {
       } catch let error as GrantRequest.Unanswered {
         if error.failures.allSatisfy({ $0.error is GrantRequest.OtherAuthority }) {
           throw AgentError.configuration(
-            "cannot join the datacenter: the servers at \(error.failures.map(\.server).joined(separator: ", ")) have another CA "
-              + "than the join token names, so they were told no secret. The token is from another datacenter, or from before "
-              + "this one was created anew: create another with `consul operator join-token create`")
+            """
+            cannot join the datacenter: the servers at \(error.failures.map(\.server).joined(separator: ", ")) have \
+            another CA than the join token names, so no secret was sent to them. The token is from another \
+            datacenter, or from before this datacenter was recreated: create a new token with `consul operator \
+            join-token create`
+            """)
         }
         failures += 1
         logger.warning("cannot join the datacenter yet, will retry", metadata: ["error": "\(error)"])

@@ -27,8 +27,10 @@ enum FirstServer {
   {
     guard !DataDirectory.hasServerState(given) else {
       throw AgentError.configuration(
-        "-init never replaces data, and \(given.dataDirectory) has the state of a server. Start without -init, and adopt "
-          + "enrollment with `consul operator enrollment enable`; or use an empty data directory")
+        """
+        -init never replaces data, and \(given.dataDirectory) contains the state of a server. Start without -init \
+        and adopt enrollment with `consul operator enrollment enable`, or use an empty data directory
+        """)
     }
     if let problem = Machine.problem(withName: given.nodeName) { throw AgentError.configuration(problem) }
     _ = try DataDirectory.prepare(given)
@@ -54,7 +56,7 @@ enum FirstServer {
     loader.automatic = credentials.values
     if let difference = credentials.difference(from: try loader.load().configuration) {
       throw AgentError.configuration(
-        "the snapshot makes this server \(difference), but its configuration says otherwise")
+        "according to the snapshot, this server is \(difference), but its configuration says otherwise")
     }
     if backup == nil {
       logger.info(

@@ -60,8 +60,11 @@ struct RecoveryBackup: Sendable {
     }
     guard running.isEmpty else {
       throw .configuration(
-        "the datacenter of this snapshot still has running servers, at \(running.sorted().joined(separator: ", ")). Stop them "
-          + "for good before you recover it, or restore the snapshot there with `consul snapshot restore`")
+        """
+        the datacenter of this snapshot still has running servers, at \(running.sorted().joined(separator: ", ")). \
+        Stop them permanently before you recover the datacenter, or restore the snapshot on them with `consul \
+        snapshot restore`
+        """)
     }
   }
 

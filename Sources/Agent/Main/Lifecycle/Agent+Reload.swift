@@ -59,7 +59,7 @@ extension Agent {
     }
     guard let reason = next.refusal(by: security, datacenter: datacenter, now: now) else { return }
     logger.warning(
-      "agents that still have the former TLS files can make no new connection to this server: reload them too",
+      "agents that still have the former TLS files cannot open new connections to this server: reload them too",
       metadata: ["reason": "\(reason)"])
   }
 

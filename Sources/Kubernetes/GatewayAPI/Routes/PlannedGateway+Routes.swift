@@ -29,7 +29,7 @@ extension PlannedGateway {
         "Accepted", "NoMatchingListenerHostname", "no listener that allows this route has any of its host names")
     }
     if kind == .tcp, let taken = matching.first(where: { listeners[$0].attachedRoutes > 0 }) {
-      throw .failed("Accepted", "NotAllowedByListeners", "an older route has port \(listeners[taken].port)")
+      throw .failed("Accepted", "NotAllowedByListeners", "an older route already uses port \(listeners[taken].port)")
     }
     return matching
   }

@@ -61,7 +61,7 @@ struct RootMount: Sendable {
       let response = try await session.send(call(.put, "root/sign-self-issued", ["certificate": .string(other.pem)]))
       return try SignedCertificate(pem: try response.data("certificate"))
     } catch let error as CAProviderError where error.kind == .denied {
-      let remedy = "give the token in force update and sudo on \(mount.path)/root/sign-self-issued"
+      let remedy = "give the current token the capabilities update and sudo on \(mount.path)/root/sign-self-issued"
       throw CAProviderError(.denied, error.cause, remedy: remedy)
     }
   }

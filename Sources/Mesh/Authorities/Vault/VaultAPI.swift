@@ -95,7 +95,7 @@ struct VaultAPI: Sendable {
     case 300..<400:
       return CAProviderError(
         .unavailable, "Vault at \(address) redirects to another node",
-        remedy: "enable request forwarding in Vault, or let Address lead to its active node")
+        remedy: "enable request forwarding in Vault, or point Address at its active node")
     case 429: return CAProviderError(.throttled, cause, remedy: "raise Vault's quota, or lower CSRMaxPerSecond")
     case 401, 403:
       let remedy =

@@ -74,7 +74,7 @@ final class VaultProvider: CAProvider {
     guard issuer == nil else { return }
     throw CAProviderError(
       .other, "Vault has lost the key of the new intermediate",
-      remedy: "let nothing else change \(options.intermediate.path)")
+      remedy: "make sure that nothing else changes \(options.intermediate.path)")
   }
 
   func activate(_ root: CARoot, replacing former: SignedCertificate?) async throws {

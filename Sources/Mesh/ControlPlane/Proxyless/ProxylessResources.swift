@@ -113,7 +113,10 @@ struct ProxylessResources {
     return .refused(
       GRPCStatus(
         .notFound,
-        "\(shown) cannot name a service; a client has the target xds:///NAME, and a server the template server/NAME/%s")
+        """
+        \(shown) cannot name a service; a client uses the target xds:///NAME, and a server uses the template \
+        server/NAME/%s
+        """)
     )
   }
 }

@@ -59,7 +59,8 @@ extension ProxySnapshot {
       return chain
     }
     guard let leaf = inputs.certificate(of: ServiceName(LeafCertificates.meshGateway, in: scope)) else {
-      problems.append("exported service \(name): for HTTP the gateway needs its own certificate, and so mesh:write")
+      problems.append(
+        "exported service \(name): for HTTP the gateway needs its own certificate, which requires mesh:write")
       return nil
     }
     identity.certificate = leaf.certPEM
