@@ -95,14 +95,14 @@ package final class DNSServer: Sendable {
     for channel in channels { try? await channel.close() }
   }
 
-  /// Answers a query that has arrived in another way than at the sockets. Must be called after `start`, on `loop`, which is one
-  /// of the group's.
+  /// Answers a query that did not arrive through the server's own sockets. Must be called after `start`, on `loop`,
+  /// which must belong to the server's event loop group.
   ///
   /// - Parameters:
-  ///   - isDatagram: whether the response has to fit a datagram.
-  ///   - token: the token for lookups; nil for the agent's.
-  ///   - scope: the namespace of names that name none.
-  ///   - completion: runs on `loop`; with nil if the message is not a query, or too long for its transport.
+  ///   - isDatagram: whether the response has to fit in a datagram.
+  ///   - token: the token for lookups; nil selects the agent's token.
+  ///   - scope: the namespace for DNS names that do not specify one.
+  ///   - completion: runs on `loop`. Receives nil if the message is not a query, or is too long for its transport.
   package func answer(
     _ message: [UInt8], isDatagram: Bool, from client: SocketAddress?, token: String?, in scope: Scope? = nil,
     on loop: any EventLoop,

@@ -41,11 +41,11 @@ package struct DNSSettings: Sendable, Equatable {
 
   /// Exclude instances with warnings, too, not only critical ones. Prepared queries have their own setting.
   package var onlyPassing = false
-  /// Instances come first in proportion to their weights, instead of equally often.
+  /// Whether an instance's chance of being listed first is proportional to its weight, rather than equal for all.
   package var ordersByWeight = false
-  /// Instances in the asker's zone come first, then those in its region.
+  /// Whether instances in the client's zone are listed first, followed by those in its region.
   package var prefersLocalZone = false
-  /// The agent's, for askers that are no node of the catalog.
+  /// The agent's locality, which is used for clients that are not nodes in the catalog.
   package var locality: Locality?
   /// Set the TC bit if records were omitted, so that clients retry over TCP.
   package var enableTruncate = false

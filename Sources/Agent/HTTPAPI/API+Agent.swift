@@ -72,10 +72,10 @@ extension HTTPError {
 }
 
 extension Exchange {
-  /// The agent's services and checks in the namespace of the request. To an outsider it has none.
+  /// The agent's services and checks in the request's namespace. A token that is an outsider there sees none.
   var local: LocalAgent { api.local.in(permissions.isOutsider ? nil : scope) }
 
-  /// Each local agent that the request is about, with the token's permissions there.
+  /// The local agent of each namespace that the request covers, with the token's permissions in that namespace.
   var localAgents: [(agent: LocalAgent, permissions: TokenPermissions)] {
     guard scope.isAllNamespaces else { return [(local, permissions)] }
     return api.local.inAllNamespaces.map { ($0, permissions.in($0.scope)) }.filter { !$0.permissions.isOutsider }

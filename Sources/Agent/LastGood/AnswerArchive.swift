@@ -3,11 +3,11 @@ import Model
 import ProconsulKernel
 import Synchronization
 
-/// The answers of each token in their sealed form, which outlasts the entries of the cache and the process.
+/// Holds each token's answers in sealed (encrypted) form. They outlive both the cache entries and the process.
 final class AnswerArchive: Sendable {
   private struct State {
     var table: AnswerTable
-    /// By secret, for the tokens that were used in this process.
+    /// The seals of the tokens that this process has used, keyed by token secret.
     var seals: [String: AnswerSeal] = [:]
   }
 
@@ -23,7 +23,7 @@ final class AnswerArchive: Sendable {
 
   func withTable<Value: Sendable>(_ body: (inout AnswerTable) -> Value) -> Value { state.withLock { body(&$0.table) } }
 
-  /// Without ACLs, all callers see the same.
+  /// The owner under which a token's answers are stored. Without ACLs, all callers share one owner.
   private func owner(_ token: String) -> String { hasACLs && token != ACLToken.anonymousSecret.revealed ? token : "" }
 
   private func seal(of token: String) -> AnswerSeal {
@@ -32,12 +32,12 @@ final class AnswerArchive: Sendable {
 
   // MARK: Answers
 
-  /// Does nothing for a token that was not admitted, or has been forgotten since.
+  /// Stores an answer. Does nothing if the token was never admitted, or has since been forgotten.
   ///
   /// - Parameters:
-  ///   - content: nil removes the answer.
-  ///   - label: its time and rank.
-  /// - Returns: its size in bytes.
+  ///   - content: the answer; nil removes it.
+  ///   - label: supplies the answer's confirmation time and rank.
+  /// - Returns: the answer's size in bytes.
   @discardableResult
   func put(_ content: StoredAnswer?, to question: [UInt8], token: String, label: SealedAnswer) -> Int {
     let seal = seal(of: token)
@@ -46,7 +46,8 @@ final class AnswerArchive: Sendable {
     sealed.tokenName = seal.tokenName
     sealed.content = content.flatMap { seal.seal($0.messagePack, named: sealed.name) } ?? Bytes()
     state.withLock { state in
-      // Several entries can share a name, and save their answers in any order. The clock may have been set back, too.
+      // Several cache entries can share a name and save their answers in any order, so keep the newest answer. A time
+      // in the future means that the clock was set back, and does not count.
       if let other = state.table.answers[sealed.name]?.confirmedAt, other > sealed.confirmedAt,
         other <= WallClock.seconds
       {
@@ -71,7 +72,7 @@ final class AnswerArchive: Sendable {
     let seal = seal(of: token)
     return state.withLock { state in
       guard owner(token).isEmpty || state.table.mayRead(seal.tokenName, now: now) else { return false }
-      // From now on the token can be confirmed, although it came from the file.
+      // The file does not contain the token's secret. Now that the secret is known, the token can be confirmed.
       state.seals[owner(token)] = seal
       return !state.table.isTooOld(confirmedAt: confirmedAt, now: now)
     }
@@ -88,7 +89,7 @@ final class AnswerArchive: Sendable {
 
   // MARK: Tokens
 
-  /// - Returns: whether the token is new here, and has to be confirmed.
+  /// - Returns: whether the token is new to the archive, and so has to be confirmed.
   func admit(_ token: String) -> Bool {
     let seal = seal(of: token)
     return state.withLock {
@@ -96,16 +97,16 @@ final class AnswerArchive: Sendable {
     } && hasACLs
   }
 
-  /// - Returns: whether this is its first confirmation.
+  /// - Returns: whether this is the token's first confirmation.
   @discardableResult
   func confirm(_ token: String, expiration: Timestamp?) -> Bool {
     let name = seal(of: token).tokenName
     return withTable { $0.confirm(name, expiration: expiration) }
   }
 
-  /// Erases all that a token which the servers do not know has read.
+  /// Erases all answers of a token that the servers do not know.
   ///
-  /// - Returns: whether the token was known here. Anybody can send unknown tokens, so those must cost little.
+  /// - Returns: whether the archive knew the token. Anybody can send unknown tokens, so that case must be cheap.
   @discardableResult
   func forget(_ token: String) -> Bool {
     if owner(token).isEmpty { return false }
@@ -117,7 +118,7 @@ final class AnswerArchive: Sendable {
     }
   }
 
-  /// The secrets of the tokens that the servers should be asked about.
+  /// The secrets of the tokens that are due for confirmation by the servers.
   var unconfirmedTokens: [String] {
     state.withLock { state in
       state.seals.filter { hasACLs && state.table.needsConfirmation($0.value.tokenName) }.map(\.key)
@@ -140,11 +141,11 @@ final class AnswerArchive: Sendable {
 
 /// The content of a `SealedAnswer`.
 struct StoredAnswer: Record {
-  /// As a server would send it.
+  /// The reply, encoded as a server would send it.
   var reply = Bytes()
   var index: UInt64 = 0
   var isFiltered = false
-  /// Set if the token was denied the query.
+  /// The reason for the denial, if the token was not allowed to run the query.
   var denial: String?
 
   static let schema = Schema<StoredAnswer>("StoredAnswer") {
@@ -156,7 +157,8 @@ struct StoredAnswer: Record {
 }
 
 extension CacheEntry {
-  /// Includes where the answer is from, which is "" for the default namespace of the agent's own datacenter.
+  /// The name under which the answer is stored. It includes the answer's origin, which is "" for the default namespace
+  /// of the agent's own datacenter.
   var storedName: [UInt8] {
     let (method, arguments) = question.storedName
     return [method, options.datacenter + (options.scope.isDefault ? "" : "/\(options.scope)")].packed + arguments

@@ -1,7 +1,7 @@
 import Crypto
 import Model
 
-/// The file `last-good-answers`: this record in MessagePack, and its SHA-256.
+/// The file `last-good-answers`, which contains this record in MessagePack and its SHA-256 checksum.
 struct AnswerFile: Record {
   struct Unreadable: Error, CustomStringConvertible {
     let description: String
@@ -15,7 +15,7 @@ struct AnswerFile: Record {
   var scope = ""
   var salt = Bytes()
   var cluster = KnownCluster()
-  /// How often the agent has started with this file.
+  /// The number of times that the agent has started with this file.
   var restarts: UInt64 = 0
   var tokens: [KeptToken] = []
   var answers: [SealedAnswer] = []
@@ -37,7 +37,7 @@ struct AnswerFile: Record {
     return bytes
   }
 
-  /// Passes the bytes on in small pieces. A buffer for all of them would double the memory of the answers.
+  /// Passes the encoded file to `output` in small pieces. A single buffer would double the memory that the answers use.
   func write(to output: ([UInt8]) throws -> Void) rethrows {
     var hash = SHA256()
     func pass(_ bytes: [UInt8]) throws {
@@ -56,7 +56,8 @@ struct AnswerFile: Record {
     try output(Array(hash.finalize()))
   }
 
-  /// The encoding before and after the list of answers, which begins where that of no answer differs from that of one.
+  /// The encoded bytes before and after the list of answers. The list begins at the first byte where the encodings with
+  /// zero answers and with one answer differ.
   private var aroundAnswers: (before: [UInt8], after: [UInt8]) {
     var file = self
     file.answers = []
@@ -82,7 +83,8 @@ struct AnswerFile: Record {
 struct KnownCluster: Sendable, Equatable {
   /// See `ClusterIdentity`.
   var id = ""
-  /// The gossip addresses of the servers. Gossip forgets those that have failed when the agent restarts.
+  /// The gossip addresses of the servers. They are stored because gossip forgets failed members when the agent
+  /// restarts.
   var servers: [String] = []
 }
 
@@ -91,7 +93,7 @@ struct KeptToken: Record {
   /// `AnswerSeal.tokenName`.
   var name = Bytes()
   var expiration: Timestamp?
-  /// Since the last confirmation. Only minutes in which the servers answered count.
+  /// The minutes since the token was last confirmed. Only minutes in which the servers responded count.
   var unconfirmedMinutes = 0
 
   init() {}
@@ -104,21 +106,21 @@ struct KeptToken: Record {
 }
 
 struct SealedAnswer: Record {
-  /// The file has the raw values, and no answer that is only kept in memory.
+  /// The file stores the raw values. Answers ranked `inMemory` are never written to it.
   enum Rank: Int { case empty, ordinary, listed, inMemory }
 
-  /// See `AnswerSeal`, like the next two.
+  /// See `AnswerSeal` for this field and the next two.
   var name = Bytes()
   var tokenName = Bytes()
   var content = Bytes()
-  /// When a server last had it, in seconds since 1970.
+  /// When a server last confirmed the answer, in seconds since 1970.
   var confirmedAt = 0
   var rank = Rank.ordinary.rawValue
 
-  /// Answers with a lower priority give way to others first.
+  /// Answers with a lower priority are evicted first.
   var priority: Int { [Rank.empty, .inMemory, .ordinary, .listed].firstIndex { $0.rawValue == rank } ?? 0 }
 
-  /// In bytes, with its names and its share of the table.
+  /// The size in bytes, including an allowance for the answer's names and its table entry.
   var size: Int { content.count + 256 }
 
   static let schema = Schema<SealedAnswer>("SealedAnswer") {

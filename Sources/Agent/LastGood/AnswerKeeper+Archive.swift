@@ -6,12 +6,12 @@ import ProconsulBaseSubjects
 package import ProconsulKernel
 import Synchronization
 
-/// Which answers are archived, and for which tokens.
+/// Decides which answers are archived, and for which tokens.
 extension AnswerKeeper: LastGoodAnswers {
-  /// The most tokens that the servers are asked about in one minute.
+  /// The maximum number of tokens that are confirmed with the servers per minute.
   private static let confirmationsMax = 1024
   private static let raisedIndexSuffix = Array("raised index".utf8)
-  /// Each earlier process may have crashed with further indexes shown, but not written.
+  /// The margin for index raises that an earlier process may have shown to clients, but not written before it crashed.
   private static let unwrittenRaisesMax: UInt64 = 32
 
   private var archive: AnswerArchive { writer.archive }
@@ -28,7 +28,7 @@ extension AnswerKeeper: LastGoodAnswers {
   package func save(_ kept: KeptResult, of entry: CacheEntry, change: KeptResult.Change) {
     let settings = settings
     guard settings.isEnabled else { return }
-    // Anybody can ask for names that do not exist, which must not displace the others.
+    // Empty results rank lowest: anybody can query names that do not exist, and these must not evict real answers.
     var rank: SealedAnswer.Rank = entry.isListed ? .listed : kept.isEmpty ? .empty : .ordinary
     switch entry.question.category(for: entry.options.token) {
     case .keys(let key) where !settings.lists(key: key): rank = .inMemory
@@ -71,7 +71,7 @@ extension AnswerKeeper: LastGoodAnswers {
     return archive.mayServe(confirmedAt: confirmedAt, to: token, now: time()) ? content.reply.bytes : nil
   }
 
-  /// Seals a small record at once. During an outage it counts as old as the answers are.
+  /// Seals a small record immediately. During an outage, the record gets the same age as the other answers.
   private func put(_ content: StoredAnswer?, named name: [UInt8], token: String) {
     guard settings.isEnabled else { return }
     admit(token)
@@ -90,7 +90,8 @@ extension AnswerKeeper: LastGoodAnswers {
     writer.setNeedsWriting(isUrgent: true)
   }
 
-  /// Corrections must not show a token what the servers have just hidden from it.
+  /// Refreshes a token's permissions, so that local corrections do not reveal data that the servers have just hidden
+  /// from the token.
   private func refreshPermissions(of token: String) {
     guard let environment else { return }
     environment.refreshPermissions(of: token) { [self] in
@@ -104,7 +105,7 @@ extension AnswerKeeper: LastGoodAnswers {
     for token in archive.unconfirmedTokens.shuffled().prefix(Self.confirmationsMax) { confirm(token) }
   }
 
-  /// Asks the servers whether a token exists, and when it expires. Its permissions are archived on the way.
+  /// Asks the servers whether a token exists, and when it expires. Also archives the token's permissions.
   private func confirm(_ token: String) {
     guard let cache = environment?.cache, !contact.isLost else { return }
     let (query, options) = TokenRead.describing(token, in: cache.datacenter)

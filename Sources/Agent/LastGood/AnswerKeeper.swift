@@ -13,7 +13,7 @@ package protocol KeeperEnvironment: AnyObject, Sendable {
   var serverAddresses: [String] { get }
   /// See `FirstHand.members`.
   var memberStates: [String: Bool] { get }
-  /// Changes with each change of the agent's own services and checks.
+  /// A number that changes whenever one of the agent's own services or checks changes.
   var localRevision: Int { get }
   var isSynced: Bool { get }
   /// The agent's own node, services and checks.
@@ -22,18 +22,18 @@ package protocol KeeperEnvironment: AnyObject, Sendable {
   var listingTokens: Set<String> { get }
   /// The tokens with which the agent registers its services.
   var registeringTokens: Set<String> { get }
-  /// Nil if only the servers could tell.
+  /// The token's permissions, if the agent knows them; nil if it would have to ask the servers.
   func knownReader(token: String, in scope: Scope) -> Reader?
-  /// Asks the servers, and calls `changed` if the permissions are not what the agent has cached.
+  /// Fetches the token's permissions from the servers, and calls `changed` if they differ from the cached ones.
   func refreshPermissions(of token: String, _ changed: @escaping @Sendable () -> Void)
-  /// Called before each survey of an outage, with the addresses that servers last had.
+  /// Called before each survey during an outage, with the last known addresses of the servers.
   func findServers(at addresses: [String])
   func serversReturned()
-  /// Reads what the agent should know in an outage, whether anybody has asked for it or not.
+  /// Reads the data that the agent needs during an outage, even if no client has requested it.
   func prepareForOutage()
 }
 
-/// Watches the servers for the cache of a client agent, and archives its answers.
+/// Monitors whether the servers are reachable on behalf of a client agent's cache, and archives the cache's answers.
 package final class AnswerKeeper: Sendable {
   struct State {
     weak var environment: (any KeeperEnvironment)?
@@ -46,7 +46,8 @@ package final class AnswerKeeper: Sendable {
     var revision = 0
     var listing: (tokens: Set<String>, entries: [CacheEntry], isComplete: Bool) = ([], [], true)
     var ticks = 0
-    /// In ticks. The pause begins short, since tokens are often created just after the agent has got them.
+    /// The schedule of `prepareForOutage`, in ticks. The pause starts short, because tokens are often created just
+    /// after the agent has received them.
     var preparation = (due: 0, pause: 4)
     /// Whether a server has answered since the tokens last aged.
     var wasAnswered = false
@@ -55,7 +56,7 @@ package final class AnswerKeeper: Sendable {
   }
 
   package struct Status: Sendable, Equatable {
-    /// Nil while the servers answer.
+    /// The duration of the current outage; nil while the servers respond.
     package var outage: GoDuration?
     /// Whether the servers that answer belong to another cluster.
     package var isReplaced = false
@@ -69,7 +70,7 @@ package final class AnswerKeeper: Sendable {
 
   private static let tick = TimeAmount.milliseconds(250)
   private static let ticksPerMinute = 240
-  /// Longer than an ordinary election.
+  /// How long a missing leader is tolerated. This is longer than an ordinary election takes.
   private static let leaderlessTime = GoDuration.seconds(3)
 
   let loop: any EventLoop
@@ -80,14 +81,14 @@ package final class AnswerKeeper: Sendable {
   let currentSettings: Mutex<LastGoodSettings>
   private let servers: any ServerSurvey
   private let currentContact = Atomic(ServerContact.steady.rawValue)
-  /// `connectionCount` when the last survey was answered; -1 if it was not.
+  /// The value of `connectionCount` when the last survey succeeded; -1 if it failed.
   private let surveyedConnections = Atomic(-1)
-  /// 0 unless a read has begun since the last answer. It then grows with each tick.
+  /// Counts ticks once a read has begun without any response since. Otherwise it is 0.
   private let unansweredTicks = Atomic(0)
 
   /// Reads the file, so it must not run on an event loop.
   ///
-  /// - Parameter time: seconds since 1970.
+  /// - Parameter time: returns the current time in seconds since 1970.
   package init(
     _ settings: LastGoodSettings, servers: any ServerSurvey, on loop: any EventLoop, logger: Logger,
     time: @escaping @Sendable () -> Int = { Int(WallClock.seconds) }
@@ -127,13 +128,13 @@ package final class AnswerKeeper: Sendable {
     state.withLock { $0.timer = timer }
   }
 
-  /// Call it after the cache has shut down. It blocks until the file is written.
+  /// Blocks until the file is written. Call it after the cache has shut down.
   package func stop() {
     state.withLock { $0.timer.take() }?.cancel()
     writer.finish(settings)
   }
 
-  /// An agent that has left must not join again by itself.
+  /// Forgets the server addresses, because an agent that has left the cluster must not rejoin automatically.
   package func forgetServers() {
     state.withLock { state in
       state.hasLeft = true
@@ -141,10 +142,10 @@ package final class AnswerKeeper: Sendable {
     }
   }
 
-  /// Whether the agent has had servers, in this process or an earlier one.
+  /// Whether the agent has known any server, in this process or an earlier one.
   package var knowsServers: Bool { !writer.cluster.servers.isEmpty }
 
-  /// Nil if the agent keeps no answers.
+  /// The current status; nil if the agent keeps no answers.
   package var status: Status? {
     let reachability = state.withLock { $0.reachability }
     var status = Status()
@@ -191,7 +192,7 @@ package final class AnswerKeeper: Sendable {
         state.reachability.surveyEnded(found, hasAnswers: hasAnswers, nodes: nodes, now: loop.now, using: &random)
         if state.reachability.lostAt == nil { state.wasAnswered = true }
         writer.cluster.id = state.reachability.clusterID
-        // A failure says nothing about the results that have arrived since the survey began.
+        // A failed survey says nothing about the results that arrived after it began.
         let count = found == nil ? earlier : state.afterSurvey.count
         defer { state.afterSurvey.removeFirst(count) }
         return (Array(state.afterSurvey.prefix(count)), state.reachability.isReplaced && !wasReplaced)
@@ -288,7 +289,7 @@ package final class AnswerKeeper: Sendable {
     followListing(settings, environment)
     if settings.isEnabled, !contact.isLost, !addresses.isEmpty, silence == nil { prepareIfDue(at: ticks, environment) }
     if ticks.isMultiple(of: Self.ticksPerMinute) { onMinute(ticks / Self.ticksPerMinute) }
-    // The limit on the sealed answers thereby bounds the decoded ones, too.
+    // This way, the size limit for sealed answers also bounds the decoded answers in the cache.
     if writer.hasSealed(moreThan: settings.sizeMax) { environment.cache.removeKeptEntries() }
     writer.proceed(settings)
   }
@@ -307,14 +308,14 @@ package final class AnswerKeeper: Sendable {
     writer.sweep(now: time())
     guard settings.isEnabled, !contact.isLost else { return }
     let wasAnswered = state.withLock { state in
-      // The survey tells whether the next minute counts against unconfirmed tokens.
+      // The survey decides whether the next minute counts towards the age of unconfirmed tokens.
       state.reachability.isSuspected = true
       return exchange(&state.wasAnswered, with: false)
     }
     if wasAnswered { writer.archive.withTable { $0.ageTokens() } }
     confirmTokens()
     for entry in entries { entry.save() }
-    // Without other changes, the file is written only for the times of confirmation.
+    // Write the file periodically even without other changes, to keep its confirmation times current.
     if minutes.isMultiple(of: 5) { writer.setNeedsWriting() }
   }
 }

@@ -1,14 +1,15 @@
 import Crypto
 import Model
 
-/// Names and encrypts what belongs to one token. Without the token's secret, neither its answers nor its queries can be read.
+/// Derives names for one token's data, and encrypts that data. Without the token's secret, neither its answers nor its
+/// queries can be read.
 struct AnswerSeal: Sendable {
   /// Identifies the token without revealing it.
   let tokenName: Bytes
   private let nameKey: SymmetricKey
   private let contentKey: SymmetricKey
 
-  /// - Parameter salt: random, and stored with the answers.
+  /// - Parameter salt: random bytes, which are stored with the answers.
   init(token: String, salt: Bytes) {
     func key(for purpose: String) -> SymmetricKey {
       HKDF<SHA256>.deriveKey(
@@ -28,7 +29,7 @@ struct AnswerSeal: Sendable {
     (try? AES.GCM.seal(content, using: contentKey, authenticating: name.bytes))?.combined.map { Bytes(Array($0)) }
   }
 
-  /// Nil if it was changed, or sealed for another token or name.
+  /// Decrypts sealed data; nil if the data was modified, or was sealed for another token or name.
   func open(_ sealed: Bytes, named name: Bytes) -> [UInt8]? {
     try? Array(AES.GCM.open(AES.GCM.SealedBox(combined: sealed.bytes), using: contentKey, authenticating: name.bytes))
   }

@@ -1,9 +1,11 @@
 import Model
 
-/// The sealed answers and their tokens, within the limits. A value: times are passed in, as seconds since 1970.
+/// The sealed answers and their tokens, kept within the size and age limits. It reads no clock: callers pass times in,
+/// as seconds since 1970.
 struct AnswerTable: Sendable {
   static let countMax = 16_384
-  /// A token is confirmed again after so many minutes. After twice as many it reads nothing, since it may have been deleted.
+  /// The number of minutes after which a token is confirmed again. After twice as long without confirmation, the token
+  /// can read nothing, because it may have been deleted.
   static let confirmationMinutes = 5
 
   private var ageMax = 0
@@ -30,7 +32,8 @@ struct AnswerTable: Sendable {
 
   // MARK: Answers
 
-  /// An answer that would displace half of the others is refused, and takes its predecessor with it.
+  /// Stores an answer. An answer that would evict half of the others is rejected, and its previous version is removed
+  /// too.
   mutating func put(_ answer: SealedAnswer) {
     remove(answer.name)
     guard answer.size <= sizeMax / 2 else { return }
@@ -42,7 +45,7 @@ struct AnswerTable: Sendable {
 
   mutating func remove(_ name: Bytes) { size -= answers.removeValue(forKey: name)?.size ?? 0 }
 
-  /// Frees a tenth, so that the sorting is rare.
+  /// Evicts answers until a tenth of the limit is free, so that the answers rarely have to be sorted.
   private mutating func makeRoom() {
     for answer in answers.values.sorted(by: { ($0.priority, $0.confirmedAt) < ($1.priority, $1.confirmedAt) }) {
       if size <= sizeMax / 10 * 9, answers.count <= Self.countMax / 10 * 9 { return }
@@ -52,9 +55,9 @@ struct AnswerTable: Sendable {
 
   func isTooOld(confirmedAt: Int, now: Int) -> Bool { confirmedAt < now - ageMax }
 
-  /// Drops the answers that are too old, and the tokens without an answer.
+  /// Drops the answers that are too old, and the tokens that have no answers.
   ///
-  /// - Returns: the names of the tokens that stay.
+  /// - Returns: the names of the remaining tokens.
   mutating func expire(now: Int, sparing spared: Set<Bytes>) -> Set<Bytes> {
     for answer in answers.values where isTooOld(confirmedAt: answer.confirmedAt, now: now) { remove(answer.name) }
     let used = spared.union(answers.values.lazy.map(\.tokenName))
@@ -71,13 +74,13 @@ struct AnswerTable: Sendable {
     return tokens.updateValue(token, forKey: name) == nil
   }
 
-  /// The servers do not know the token.
+  /// Removes a token that the servers do not know, together with its answers.
   mutating func forget(token name: Bytes) {
     tokens[name] = nil
     for answer in answers.values where answer.tokenName == name { remove(answer.name) }
   }
 
-  /// A minute has passed in which the servers answered.
+  /// Ages the tokens by one minute. Call it for each minute in which the servers responded.
   mutating func ageTokens() {
     for (name, token) in tokens where token.unconfirmedMinutes <= 2 * Self.confirmationMinutes {
       tokens[name]?.unconfirmedMinutes += 1

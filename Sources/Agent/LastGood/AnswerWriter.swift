@@ -7,7 +7,7 @@ import ProconsulSystem
 import ProconsulTelemetry
 import Synchronization
 
-/// Seals the answers and writes their file, on a thread of its own. No failure here fails a read.
+/// Seals the answers and writes their file on a dedicated thread. A failure here never fails a read.
 final class AnswerWriter: Sendable {
   private struct State {
     var cluster: KnownCluster
@@ -26,7 +26,8 @@ final class AnswerWriter: Sendable {
   private static let failures = MetricsRegistry.shared.counter("last_good.failures")
 
   let archive: AnswerArchive
-  /// It is written before the agent answers anything, so no two processes have the same number unless that write fails.
+  /// The number of restarts. It is written before the agent serves any request, so no two processes share a number
+  /// unless that write fails.
   let restarts: UInt64
   private let logger: Logger
   private let worker = WorkerThread(name: "last-good")
@@ -67,7 +68,7 @@ final class AnswerWriter: Sendable {
     }
   }
 
-  /// - Parameter isUrgent: whether the file has something that it must not have.
+  /// - Parameter isUrgent: whether the file contains data that must be removed from it.
   func setNeedsWriting(isUrgent: Bool = false) {
     state.withLock { state in
       state.needsWriting = true
@@ -77,12 +78,12 @@ final class AnswerWriter: Sendable {
     }
   }
 
-  /// Whether so many bytes have been sealed since this was last true.
+  /// Whether more than `size` bytes have been sealed since this method last returned true.
   func hasSealed(moreThan size: Int) -> Bool {
     state.withLock { $0.sealedBytes > size && exchange(&$0.sealedBytes, with: 0) > 0 }
   }
 
-  /// Seals what has changed, and writes the file if it is time.
+  /// Seals the changed answers, and writes the file if a write is due.
   func proceed(_ settings: LastGoodSettings) {
     guard state.withLock({ ($0.needsWriting || !$0.unsealed.isEmpty) && !exchange(&$0.isBusy, with: true) }) else {
       return

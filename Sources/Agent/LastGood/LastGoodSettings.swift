@@ -10,21 +10,22 @@ package import ProconsulKernel
 package struct LastGoodSettings: Sendable {
   package var isEnabled = true
   package var servesDefaultReads = true
-  /// Older answers are dropped.
+  /// The maximum age of an answer. Older answers are dropped.
   package var ageMax = GoDuration.hours(72)
-  /// Of the encoded answers, in bytes.
+  /// The maximum total size of the encoded answers, in bytes.
   package var sizeMax = 32 << 20
-  /// Kept whether anybody asks for them or not.
+  /// The services whose answers are kept even if no client queries them.
   package var services: [ServiceName] = []
-  /// The keys under these prefixes are kept on disk, and for reads in the default mode.
+  /// Keys under these prefixes are kept on disk, and are also served to reads in the default consistency mode.
   package var keyPrefixes: [String] = []
   /// The default namespace of the agent's partition.
   package var partition = Scope.default
   /// Nil without ACLs.
   package var downPolicy: DownPolicy?
-  /// Answers from a file with another scope are not used: the same token might see less now.
+  /// Identifies the settings under which the answers were read. A file with another scope is not used, because the same
+  /// token might now be allowed to see less.
   package var scope = ""
-  /// Nil without a data directory.
+  /// The path of the file; nil if the agent has no data directory.
   package var path: String?
   package var persists = true
 
@@ -38,7 +39,7 @@ package struct LastGoodSettings: Sendable {
     switch category {
     case .discovery: break
     case .keys(let key): guard options.consistency == .stale || lists(key: key) else { return nil }
-    // With the other policies, the agent's own permission checks do not rely on what it knew.
+    // With the other down policies, the agent's own permission checks do not rely on cached tokens.
     case .ownToken: guard downPolicy == .extendCache || downPolicy == .asyncCache else { return nil }
     }
     if options.consistency == .consistent { return .never }

@@ -2,23 +2,25 @@ import Model
 import NIOCore
 import ProconsulKernel
 
-/// Decides whether a server of the agent's own cluster counts as answering. A pure core.
+/// Decides whether a server of the agent's own cluster is reachable. A pure core.
 ///
-/// A read that fails or takes long is only a suspicion. A survey of all servers then decides, and is repeated until one answers.
+/// A failed or slow read only raises a suspicion. A survey of all servers then decides, and is repeated until a server
+/// responds.
 struct Reachability: Sendable {
   private static let pauseMin = TimeAmount.milliseconds(200)
-  /// Each agent resumes its queries and streams when its own survey succeeds. This lets about 330 of them do so in a second.
+  /// The pause between surveys, per node in the cluster. Each agent resumes its queries and streams when its own survey
+  /// succeeds, so about 330 agents resume per second.
   private static let pausePerNode = TimeAmount.milliseconds(3)
   private static let pauseMax = TimeAmount.seconds(30)
-  /// The time in which streams deliver what the agent has synced.
+  /// The time that streams need to deliver the changes that the agent has synced.
   private static let settlingTime = TimeAmount.seconds(2)
-  /// The registrations of some agents never rest or are never accepted.
+  /// The longest that recovery can last, because some agents' registrations never stop changing or are never accepted.
   private static let recoveryMax = TimeAmount.minutes(2)
 
   /// The cluster that the kept answers are from; "" if it is not known.
   var clusterID = ""
   var isSuspected = false
-  /// Nil while the servers answer.
+  /// When the servers became unreachable; nil while they respond.
   private(set) var lostAt: NIODeadline?
   /// Whether the servers that answer belong to another cluster.
   private(set) var isReplaced = false
@@ -40,9 +42,9 @@ struct Reachability: Sendable {
   }
 
   /// - Parameters:
-  ///   - found: nil if no server has answered.
-  ///   - hasAnswers: whether the agent has anything to lose to another cluster.
-  ///   - nodes: the size of the cluster.
+  ///   - found: nil if no server responded.
+  ///   - hasAnswers: whether the agent keeps answers that it would lose by accepting another cluster.
+  ///   - nodes: the number of nodes in the cluster.
   mutating func surveyEnded(
     _ found: ClusterIdentity?, hasAnswers: Bool, nodes: Int, now: NIODeadline,
     using random: inout some RandomNumberGenerator
@@ -51,7 +53,7 @@ struct Reachability: Sendable {
     let start = surveyStart.take() ?? now
     isSuspected = found?.id == ClusterIdentity.undecided
     let pause = min(max(Self.pauseMin, Self.pausePerNode * nodes), Self.pauseMax).nanoseconds
-    // Agents lose their servers at the same time, and must not return together.
+    // All agents lose their servers at the same time, and must not all reconnect at the same time.
     let shortest = found != nil || lostAt != nil ? pause * 9 / 10 : 0
     nextSurvey = start + .nanoseconds(.random(in: shortest...pause, using: &random))
     isReplaced =
@@ -64,7 +66,8 @@ struct Reachability: Sendable {
     if lostAt.take() != nil, hasAnswers { recovery = (start: now, unsettledAt: now) }
   }
 
-  /// - Parameter isSettled: whether the catalog has the agent's registrations, and they have not changed since the last call.
+  /// - Parameter isSettled: whether the catalog has the agent's registrations, and they have not changed since the last
+  ///   call.
   mutating func followRecovery(isLeaderless: Bool, isSettled: Bool, now: NIODeadline) {
     if isLeaderless { recovery = (start: now, unsettledAt: now) }
     if !isSettled { recovery?.unsettledAt = now }

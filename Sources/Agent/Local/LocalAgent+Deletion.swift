@@ -6,28 +6,29 @@ import ProconsulKernel
 import ProconsulSystem
 import Synchronization
 
-/// What the agent of a namespace knows of the namespace itself.
+/// What a namespace's local agent knows about the namespace itself.
 struct KnownNamespace: Sendable {
-  /// The id of the namespace that the registrations belong to; "" until a server has told it.
+  /// The id of the namespace that the registrations belong to; "" until a server has reported it.
   var id = ""
-  /// Waits for its deletion.
+  /// The query that waits for the namespace to be deleted.
   var watch: RepeatedQuery<DeletedNamespaces>?
 }
 
-// What was registered through the API ends with its namespace, so that a later one of the same name does not inherit it.
+// Registrations made through the API are removed with their namespace, so that a later namespace of the same name does
+// not inherit them.
 extension LocalAgent {
-  /// A registration must succeed without servers, so it waits no longer for them.
+  /// The longest that a registration waits for the servers. It must succeed even if they are unreachable.
   private static let confirmationTimeout = TimeAmount.seconds(1)
 
   private var namespaceFile: String? { settings.dataDirectory.map { "\($0)/namespace-id" } }
 
-  /// Reads the id from the last run. Must not be called on an event loop.
+  /// Reads the namespace id that the last run stored. Must not be called on an event loop.
   func loadNamespace() {
     guard !scope.isDefault, let namespaceFile, let bytes = try? AtomicFile.read(namespaceFile) else { return }
     follow(namespace: String(decoding: bytes, as: UTF8.self))
   }
 
-  /// The same as `confirmNamespace`, but goes on without an answer after a short time.
+  /// Like `confirmNamespace`, but continues after a short time if there is no response.
   func confirmNamespaceBriefly(token: String, on loop: any EventLoop, _ completion: @escaping @Sendable () -> Void) {
     if scope.isDefault { return completion() }
     let done = loop.makePromise(of: Void.self)
@@ -39,11 +40,11 @@ extension LocalAgent {
     }
   }
 
-  /// Drops the registrations if their namespace was deleted, and learns the id of the one that has the name now.
+  /// Drops the registrations if their namespace was deleted, and learns the id of the namespace that now has the name.
   ///
   /// - Parameters:
-  ///   - token: has a permission in the namespace; nil for that of any service.
-  ///   - completion: is told false if the servers could not be asked.
+  ///   - token: a token with a permission in the namespace; nil selects the token of any service.
+  ///   - completion: receives false if the servers could not be queried.
   func confirmNamespace(token: String? = nil, _ completion: @escaping @Sendable (Bool) -> Void) {
     if scope.isDefault { return completion(true) }
     let known = core.withLock { $0.namespace.id }
@@ -74,7 +75,7 @@ extension LocalAgent {
     }
   }
 
-  /// - Parameter new: "" if the old one was deleted.
+  /// - Parameter new: the new namespace id; "" if the old namespace was deleted.
   private func replaceNamespace(_ old: String, by new: String, _ completion: @escaping @Sendable (Bool) -> Void) {
     perform(on: loop) { [logger] result in
       guard case .failure(let error) = result else { return completion(true) }
@@ -113,7 +114,7 @@ extension LocalAgent {
       known.watch = RepeatedQuery(DeletedNamespaces(among: [id]), in: .default, backend: backend, on: loop) {
         [weak self] answer, done in
         guard let self, !answer.value.isEmpty else { return done(self != nil) }
-        // The server that has answered may be behind a restore.
+        // Confirm the deletion, because the server that responded may not have applied a restore yet.
         confirmNamespace(done)
       }
     }

@@ -66,7 +66,7 @@ extension LocalAgent {
     }
     try Self.validate(services: services, checks: checks, node: nodeName)
     let services = Dictionary(grouping: services) { scope.with(namespace: $0.scope.namespace) }
-    // The checks of the node are in the default namespace.
+    // Node checks belong to the default namespace.
     let checks = Dictionary(grouping: checks) {
       $0.serviceID.isEmpty ? scope : scope.with(namespace: $0.scope.namespace)
     }

@@ -31,7 +31,7 @@ final class RegistrationObserver: PendingQuery {
 }
 
 extension LocalAgent {
-  /// Grows with each change of a service or a check, in any namespace.
+  /// A counter that increases with each change to a service or a check, in any namespace.
   package var revision: Int { namespaces.revision.load(ordering: .sequentiallyConsistent) }
 
   /// The services of this namespace, each with the token that registers it.
@@ -39,7 +39,7 @@ extension LocalAgent {
     core.withLock { core in core.state.presentServices.map { ($0.service, core.tokens.token($0.token, $0.origin)) } }
   }
 
-  /// The agent's node as the catalog would have it.
+  /// The agent's node, in the form that the catalog stores.
   package var catalogNode: Node {
     let own = node
     var row = Node()

@@ -34,14 +34,14 @@ extension LocalAgent {
     return permissions(for: [request(nil, [registration])])
   }
 
-  /// The tokens with which the node, the services and the checks are synced, and what a full sync needs of each.
+  /// The tokens that sync the node, the services and the checks, each with the permissions that a full sync needs.
   package var heldTokens: [HeldToken] {
     let (services, checks, tokens) = core.withLock {
       (Array($0.state.presentServices), Array($0.state.presentChecks), $0.tokens)
     }
     let ofServices = services.map { entry in
       HeldToken(tokens.token(entry.token, entry.origin), in: scope) { [self] in
-        // The code of a proxy needs this permission whenever the catalog does not have it yet.
+        // A proxy's code needs `mesh:write` whenever the catalog does not have that code yet.
         permissions(for: [request(entry.service, [])]) + (entry.service.proxyCode.isEmpty ? [] : [.meshWrite])
       }
     }

@@ -51,7 +51,8 @@ extension LocalAgent {
     }
   }
 
-  /// Tells the client if the namespace does not exist or is over its budget. A new service is then not kept.
+  /// Reports to the client if the namespace does not exist or is over its quota. In that case, a new service is not
+  /// kept.
   private func unlessRefused(
     _ id: String, isNew: Bool, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Void, LocalAgentError>) -> Void

@@ -84,7 +84,8 @@ package final class LocalAgent: Sendable {
       settings, backend: backend, catalog: BackendCatalog(backend: backend), on: loop, logger: logger, checks: checks)
   }
 
-  /// The agent of another namespace. Its files are in `namespaces/NAME`, where older releases do not look.
+  /// Creates the local agent of a non-default namespace. Its files are in `namespaces/NAME`, which older releases
+  /// ignore.
   convenience init(
     in scope: Scope, beside root: LocalAgent, isPersistent: Bool, checks: @escaping LocalNamespaces.Checks
   ) {

@@ -5,7 +5,7 @@ import ProconsulChecks
 package struct LocalAgentSettings: Sendable {
   package var node: LocalNode
   package var datacenter = "dc1"
-  /// `tenancy.enabled`
+  /// Whether `tenancy.enabled` is set.
   package var hasTenancy = false
   /// The namespace of the services.
   package var scope = Scope.default

@@ -6,26 +6,27 @@ import ProconsulChecks
 package import ProconsulKernel
 import Synchronization
 
-/// The local agents of the namespaces besides the default. Each has its own services, checks, files and anti-entropy. The one of
-/// the default namespace has the node and its checks, and passes on to them what concerns the whole agent.
+/// The local agents of all non-default namespaces. Each has its own services, checks, files and anti-entropy. The local
+/// agent of the default namespace owns the node and its checks, and forwards agent-wide changes to the others.
 final class LocalNamespaces: Sendable {
   typealias Checks = @Sendable (any AliasSource) -> CheckEnvironment
 
   private struct State {
     weak var root: LocalAgent?
     var agents: [Scope: (agent: LocalAgent, lastUse: NIODeadline)] = [:]
-    /// It has nothing, and never runs.
+    /// A placeholder agent that has no registrations and never runs.
     var empty: LocalAgent?
     var isStarted = false
     var isStopped = false
     var pauses = 0
-    /// Set once a reload has replaced it.
+    /// The TLS settings for checks, set once a reload has replaced the original ones.
     var checkTLS: AgentTLS??
   }
 
-  /// Each compares itself with the catalog once a minute.
+  /// The maximum number of local agents. Each compares its state with the catalog once a minute.
   static let countMax = 1000
-  /// Longer than any request may hold an agent before it registers something there.
+  /// How long an unused local agent is kept. This is longer than any request can hold an agent before registering
+  /// something with it.
   private static let idleTime = TimeAmount.minutes(5)
 
   /// Held while registrations change in any namespace, because they all take ports from the same ranges.
@@ -45,7 +46,8 @@ final class LocalNamespaces: Sendable {
   /// By name.
   var all: [LocalAgent] { state.withLock { $0.agents.values.map(\.agent) }.sorted { $0.scope < $1.scope } }
 
-  /// For reading. No agent is made, since anybody can ask for any name.
+  /// Returns a namespace's local agent for reading. It never creates an agent for the name, because anybody can query
+  /// any name.
   func existing(_ scope: Scope?, root: LocalAgent) -> LocalAgent {
     state.withLock { state in
       if let agent = scope.flatMap({ state.agents[$0]?.agent }) ?? state.empty { return agent }
@@ -55,7 +57,7 @@ final class LocalNamespaces: Sendable {
     }
   }
 
-  /// For registering.
+  /// Returns a namespace's local agent for a registration, and creates it if necessary.
   func agent(for scope: Scope, root: LocalAgent) throws(LocalAgentError) -> LocalAgent {
     let agent: LocalAgent? = state.withLock { state in
       guard let agent = state.agents[scope]?.agent ?? makeAgent(for: scope, root: root, state) else { return nil }
@@ -63,7 +65,7 @@ final class LocalNamespaces: Sendable {
       return agent
     }
     guard let agent else { throw .tooManyNamespaces(limit: Self.countMax) }
-    // They may have changed before the agent was in the list.
+    // The tokens and node checks may have changed before the agent was added to the list.
     agent.setTokens(root.tokens)
     agent.takeNodeChecks(from: root)
     if let observer = root.core.withLock({ $0.managedObserver }) { agent.observeManagedSidecars(observer) }
@@ -74,7 +76,7 @@ final class LocalNamespaces: Sendable {
     guard state.agents.count < Self.countMax, !state.isStopped else { return nil }
     let agent = LocalAgent(in: scope, beside: root, isPersistent: true, checks: checks)
     if let tls = state.checkTLS { agent.checkEnvironment?.replaceTLS(tls) }
-    // Not at once: a sync takes this lock.
+    // Signal asynchronously, because a sync takes the lock that is held here.
     let events = Array(repeating: SyncSchedule.Event.paused, count: state.pauses) + (state.isStarted ? [.started] : [])
     root.loop.execute { for event in events { agent.signalOwn(event) } }
     return agent
@@ -94,8 +96,8 @@ final class LocalNamespaces: Sendable {
     for agent in all { agent.checkEnvironment?.replaceTLS(tls) }
   }
 
-  /// Gives an agent to each namespace that has something on this node in the catalog, so that it removes what is not registered
-  /// here. Ends those that have had nothing to do for a while.
+  /// Creates a local agent for each namespace that has catalog entries on this node, so that it removes the entries
+  /// that are not registered locally. Stops the agents that have been idle for a while.
   func follow(catalog scopes: Set<Scope>, root: LocalAgent) {
     for scope in scopes where !scope.isDefaultNamespace { _ = try? agent(for: scope, root: root) }
     let idle = all.filter(\.isIdle)
@@ -119,34 +121,34 @@ final class LocalNamespaces: Sendable {
 extension LocalAgent {
   package var scope: Scope { settings.scope }
 
-  /// This agent and, if it is that of the default namespace, those of all others.
+  /// This agent and, if it belongs to the default namespace, the agents of all other namespaces.
   package var inAllNamespaces: [LocalAgent] { [self] + others }
 
-  /// Whether any namespace besides the default has a service here.
+  /// Whether any non-default namespace has a service on this agent.
   package var hasServicesInNamespaces: Bool {
     others.contains { $0.core.withLock { !$0.state.presentServices.isEmpty } }
   }
 
   var others: [LocalAgent] { scope.isDefaultNamespace && settings.hasTenancy ? namespaces.all : [] }
 
-  /// The agent of a namespace, for reading and for changing what it has. It has nothing if `scope` is nil.
+  /// The local agent of a namespace, for reading or changing existing registrations. It is empty if `scope` is nil.
   package func `in`(_ scope: Scope?) -> LocalAgent {
     scope == self.scope ? self : namespaces.existing(scope, root: self)
   }
 
-  /// The agent of a namespace, for a registration that is known to be allowed.
+  /// The local agent of a namespace, for a registration that has already been authorized.
   package func registering(in scope: Scope) throws(LocalAgentError) -> LocalAgent {
     scope == self.scope ? self : try namespaces.agent(for: scope, root: self)
   }
 
-  /// Follows the registration of a service, which may come later than its proxy.
+  /// Observes the registration of a service, which may be registered after its proxy.
   package func observe(
     service id: String, in scope: Scope, _ changed: @escaping @Sendable (ObservedRegistration?) -> Void
   ) -> any PendingQuery {
     ((try? registering(in: scope)) ?? self.in(nil)).observe(service: id, changed)
   }
 
-  /// The ports that the services and exposed checks of all other namespaces have.
+  /// The ports used by the services and exposed checks of all other namespaces.
   var portsOfOtherNamespaces: Set<Int> {
     guard settings.hasTenancy else { return [] }
     let neighbours = (namespaces.root?.inAllNamespaces ?? []).filter { $0 !== self }
@@ -157,7 +159,7 @@ extension LocalAgent {
   }
 
   func takeNodeChecks(from root: LocalAgent) {
-    // Read within this agent's lock, so that of two calls the later one wins.
+    // Read the node checks while holding this agent's lock, so that the later of two concurrent calls wins.
     changeState { state in state.inherit(nodeChecks: root.core.withLock { $0.state.checksAffecting("") }) }
   }
 

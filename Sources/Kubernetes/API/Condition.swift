@@ -8,7 +8,7 @@ struct Condition: Error, Sendable, Equatable {
   let reason: String
   let message: String
 
-  /// Its reason is its type, as is usual.
+  /// A condition that is met. By convention, its reason is the same as its type.
   static func met(_ type: String, _ message: String = "") -> Condition {
     Condition(type: type, isTrue: true, reason: type, message: message)
   }
@@ -19,7 +19,8 @@ struct Condition: Error, Sendable, Equatable {
 }
 
 extension [Condition] {
-  /// - Parameter former: the object that has the conditions so far. One that keeps its status keeps its time.
+  /// - Parameter former: the object with the previous conditions. A condition whose status is unchanged keeps its
+  ///   transition time.
   func json(replacing former: Dynamic, generation: Int64, now: Timestamp) -> Dynamic {
     .array(
       map { condition in

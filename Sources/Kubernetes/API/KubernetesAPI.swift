@@ -89,7 +89,8 @@ package struct KubernetesAPI: Sendable {
     } catch let error as ClientError where error.isNotFound {}
   }
 
-  /// Creates an object by server-side apply. Unlike a POST it names the object, so a role can allow it for some names.
+  /// Creates an object by server-side apply. Unlike a POST, the request names the object, so a role can allow it for
+  /// specific names.
   func apply(_ path: String, _ object: Dynamic) async throws {
     var request = APIRequest("PATCH", path, body: Array(object.json.utf8))
     request.add("fieldManager", "consul")
@@ -102,7 +103,8 @@ package struct KubernetesAPI: Sendable {
     do { _ = try await perform(APIRequest("DELETE", path)) } catch let error as ClientError where error.isNotFound {}
   }
 
-  /// Replaces members of the status. If the object has changed or is gone, that is an event, and so there is another round.
+  /// Replaces fields of the status. A changed or deleted object needs no retry here, because its watch event triggers
+  /// another round.
   func publish(_ status: Dynamic, of object: KubernetesObject, at path: String) async throws {
     do {
       try await patch(path + "/status", ["status": status], ifVersion: object.version)

@@ -24,12 +24,12 @@ struct KubernetesObject: Sendable, Equatable {
   /// `namespace/name`
   var key: String { "\(namespace)/\(name)" }
 
-  /// For `ownerReferences`: what has it is deleted with this object.
+  /// An element for `ownerReferences`. An object that has it is deleted together with this object.
   func ownerReference(apiVersion: String, kind: String) -> Dynamic {
     ["apiVersion": .string(apiVersion), "kind": .string(kind), "name": .string(name), "uid": .string(uid)]
   }
 
-  /// Conflicts go to the oldest.
+  /// Orders objects by age. The oldest object wins a conflict.
   static func isOlder(_ a: Self, _ b: Self) -> Bool { (a.createdAt, a.key) < (b.createdAt, b.key) }
 }
 

@@ -34,7 +34,7 @@ struct KubernetesSecret: Sendable {
     }
   }
 
-  /// Empty, so that it does no harm if another pod was first.
+  /// Creates the Secret without data, so that no harm is done if another pod created it first.
   private func create() async throws {
     do {
       try await api.apply(

@@ -2,7 +2,8 @@ import Basics
 import ConsulClient
 import Model
 
-/// The objects of one kind that the controller makes. They have its label, and it touches no others.
+/// The objects of one kind that the controller creates. They carry its label, and it never modifies objects without
+/// that label.
 struct ManagedObjects: Sendable {
   struct Kind: Sendable {
     static let service = Kind(version: "v1", name: "Service")
@@ -14,7 +15,7 @@ struct ManagedObjects: Sendable {
     let version: String
     let name: String
 
-    /// - Parameter namespace: nil for all.
+    /// - Parameter namespace: nil selects all namespaces.
     func path(in namespace: String?) -> String {
       (version == "v1" ? "/api/" : "/apis/") + version + (namespace.map { "/namespaces/\($0)" } ?? "")
         + "/\(name.lowercased())s"
@@ -22,7 +23,8 @@ struct ManagedObjects: Sendable {
   }
 
   private static let label = Annotations.prefix + "made-for"
-  /// Tells of members that are no longer wanted, which comparing the others would miss.
+  /// The annotation with a digest of the wanted object. It reveals fields that are no longer wanted, which a comparison
+  /// of the wanted fields would miss.
   private static let digest = Annotations.prefix + "digest"
 
   let cache: ResourceCache<KubernetesObject>
@@ -41,10 +43,11 @@ struct ManagedObjects: Sendable {
     cache = ResourceCache(kind.path(in: namespace), labels: "\(Self.label)=\(purpose)", api, changed: changed) { $0 }
   }
 
-  /// Writes what differs, and deletes what is neither wanted nor kept. It does nothing before the first list is complete.
+  /// Writes the objects that differ, and deletes those that are neither wanted nor kept. Does nothing until the first
+  /// list is complete.
   ///
-  /// - Parameter kept: keys of objects that stay as they are.
-  /// - Returns: why objects were not written, by their keys.
+  /// - Parameter kept: selects the objects to leave unchanged.
+  /// - Returns: the reasons why objects were not written, by object key.
   func reconcile(_ wanted: [KubernetesObject], keeping kept: (KubernetesObject) -> Bool = { _ in false }) async throws
     -> [String: String]
   {
@@ -89,7 +92,8 @@ struct ManagedObjects: Sendable {
 }
 
 extension Dynamic {
-  /// Whether this says all that `part` says. Kubernetes adds defaults, and omits what is empty.
+  /// Whether this value contains everything in `part`. Equality would not work, because Kubernetes adds defaults and
+  /// omits empty fields.
   func includes(_ part: Dynamic) -> Bool {
     if let members = part.object { return members.allSatisfy { member($0.key).includes($0.value) } }
     guard let elements = part.array else { return self == part || (self == .null && ["", false, 0].contains(part)) }

@@ -17,7 +17,7 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
   private let objects = Mutex<[String: Value]?>(nil)
   /// Where the next watch begins; nil if a list is needed.
   private let version = Mutex<String?>(nil)
-  /// Whether no watch has followed the last list.
+  /// Whether the last list has not been followed by a watch yet.
   private let isFresh = Atomic(false)
 
   init(
@@ -37,7 +37,7 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
   /// Runs until the task is cancelled.
   func follow(logger: Logger) async {
     await RetryLoop("watch \(path)", logger).run(pause: .milliseconds(100)) {
-      // A list and its first watch fail together, so that lists are not repeated without a growing pause.
+      // A list and its first watch count as one attempt, so that repeated lists are subject to backoff.
       if version.withLock({ $0 }) == nil { try await advanceInTime() }
       try await advanceInTime()
     }
@@ -54,7 +54,8 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
     do {
       try await watch(since: since)
     } catch ClientError.unexpectedStatus(410, let reason) {
-      // The server has forgotten the events since that version. That is routine, unless it has just named that version.
+      // The server has discarded the events since that version. This is routine, unless the server has only just
+      // returned that version.
       let hasMoved = version.withLock { $0.take() } != since
       if isAfterList, !hasMoved { throw ClientError.unexpectedStatus(code: 410, body: reason) }
     }
@@ -81,7 +82,7 @@ final class ResourceCache<Value: Sendable & Equatable>: Sendable {
   }
 
   private func apply(_ line: [UInt8]) throws {
-    // Whatever was lost, a list repairs it.
+    // A new list recovers any events that were lost.
     guard let event = try? Dynamic(json: line) else {
       throw ClientError.unexpectedStatus(code: 410, body: "an event is not JSON")
     }

@@ -2,7 +2,7 @@ import ConsulClient
 import Logging
 import Model
 
-/// Keeps policies and binding rules as the installation wants them.
+/// Keeps policies and binding rules in the state that the installation requires.
 struct AccessWriter: Sendable {
   static let readNodes = "node_prefix \"\" { policy = \"read\" }\n"
   static let readServices = "service_prefix \"\" { policy = \"read\" }\n"
@@ -13,13 +13,13 @@ struct AccessWriter: Sendable {
 
   var methodName: String { placement.authMethod }
 
-  /// "" unless namespaces are mirrored.
+  /// Wraps rules so that they apply in all namespaces. Returns "" unless namespaces are mirrored.
   func inAllNamespaces(_ rules: String) -> String {
     if placement.mirror == nil { return "" }
     return "namespace_prefix \"\" {\n" + rules.split(separator: "\n").map { "  \($0)\n" }.joined() + "}\n"
   }
 
-  /// The rules that find every service.
+  /// The rules that allow discovering every service.
   var discovery: String { Self.readNodes + Self.readServices + inAllNamespaces(Self.readNodes + Self.readServices) }
 
   @discardableResult
@@ -33,9 +33,9 @@ struct AccessWriter: Sendable {
     return policy.id.isEmpty ? try await client.acl.create(policy) : try await client.acl.update(policy)
   }
 
-  /// Rules are told apart by their descriptions. Others stay.
+  /// Writes binding rules, which are identified by their descriptions. Other rules are left unchanged.
   ///
-  /// - Parameter present: the rules of the auth method.
+  /// - Parameter present: the existing rules of the auth method.
   func write(_ rules: [ACLBindingRule], over present: [ACLBindingRule]) async throws {
     for var rule in rules {
       let known = present.first { $0.description == rule.description }

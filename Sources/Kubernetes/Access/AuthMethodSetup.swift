@@ -2,14 +2,14 @@ import ConsulClient
 import Logging
 import Model
 
-/// Keeps the auth method by which pods log in, and the rules that make them services.
+/// Maintains the auth method with which pods log in, and the binding rules that give them service identities.
 struct AuthMethodSetup: Sendable {
   let writer: AccessWriter
-  /// The start of the names of the chart's objects.
+  /// The prefix of the names of the chart's objects.
   let chartPrefix: String
   /// Those whose pods get the identity of a service; empty for all.
   let namespaces: [String]
-  /// The API server, as the servers reach it.
+  /// The address at which the servers reach the API server.
   let host: String
   let api: KubernetesAPI
 
@@ -69,7 +69,8 @@ struct AuthMethodSetup: Sendable {
       isService += " and (\(namespaces.map { "serviceaccount.namespace == \($0.goQuoted)" }.joined(separator: " or ")))"
     }
     for denied in writer.placement.deniedNamespaces {
-      // No namespace has the empty name. The rule is still written then, because it has to replace a former one.
+      // No namespace has an empty name, so the rule then matches nothing. It is still written, because it has to
+      // replace an earlier rule.
       isService += " and serviceaccount.namespace " + (denied == "*" ? "== \"\"" : "!= \(denied.goQuoted)")
     }
     // The identity of a service may not write its own intentions, which would keep the controller from writing those of `*`.
@@ -80,7 +81,7 @@ struct AuthMethodSetup: Sendable {
       "A pod is the service with the name of its service account", if: isService, binds: "service",
       "${serviceaccount.name}")
     guard mirror?.prefix == "" else { return [services] }
-    // As a default policy of the default namespace, it would be the anonymous token's too.
+    // Use a binding rule, because a default policy of the default namespace would also apply to the anonymous token.
     let discovery = writer.rule(
       "A pod of the default namespace discovers the services of the others",
       if: isService + " and serviceaccount.namespace == \"default\"", binds: "policy", discoveryPolicy)

@@ -29,7 +29,7 @@ struct CatalogInstance: Sendable, Equatable {
     ServiceName(isProxy ? service.proxy.value.destinationServiceName : service.service, in: service.scope)
   }
 
-  /// The same without the tagged addresses that have one of these cluster IPs.
+  /// A copy of the instance without the tagged addresses that have one of these cluster IPs.
   func without(clusterIPs: Set<String>) -> CatalogInstance {
     var instance = self
     instance.service.taggedAddresses = service.taggedAddresses.filter {

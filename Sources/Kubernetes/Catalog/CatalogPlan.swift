@@ -2,18 +2,18 @@ import Basics
 import Model
 import ProconsulMeshRules
 
-/// The instances that the catalog should have for a Kubernetes cluster, and the writes that get it there.
+/// The instances that the catalog should have for a Kubernetes cluster, and the writes needed to reach that state.
 struct CatalogPlan {
   typealias Instances = [CatalogInstance.Key: CatalogInstance]
 
-  /// For each service; the servers refuse more.
+  /// The maximum number of cluster IPs per service. The servers reject more.
   private static let virtualIPMax = 8
 
   private(set) var instances: Instances = [:]
   private(set) var nodeAddresses: [String: String] = [:]
   /// The cluster IPs that lead to each service of the mesh, sorted.
   private(set) var virtualIPs: [ServiceName: [String]] = [:]
-  /// Why an object is left out or left as it was, by the name of that object.
+  /// The reasons why objects are omitted or left unchanged, by object name.
   private(set) var problems: [String: String] = [:]
 
   private let present: Instances
@@ -51,7 +51,7 @@ struct CatalogPlan {
     }
   }
 
-  /// - Parameter backends: nil keeps those that are registered.
+  /// - Parameter backends: nil keeps the backends that are already registered.
   mutating func add(_ backends: [String: PlainBackend]?, _ placement: Placement, cluster: String) {
     let node = placement.backendNode
     nodeAddresses[node] = "127.0.0.1"

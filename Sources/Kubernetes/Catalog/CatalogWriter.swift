@@ -2,8 +2,8 @@ import ConsulClient
 import Logging
 import Model
 
-/// Carries out `CatalogPlan`s. It remembers what it has written, and reads the catalog again at
-/// intervals, which also finds writes whose answers were lost.
+/// Applies `CatalogPlan`s. It remembers what it has written, and rereads the catalog periodically, which also finds
+/// writes whose responses were lost.
 struct CatalogWriter {
   private static let rereadInterval = Duration.seconds(30)
   private static let concurrency = 16
@@ -11,7 +11,8 @@ struct CatalogWriter {
   private let client: ConsulClient
   private let cluster: String
   private let placement: Placement
-  /// A service has one list of them, so only the cluster that has the servers sets it.
+  /// Whether this writer sets virtual IPs. A service has only one list of them, so only the cluster that runs the
+  /// servers sets it.
   private let assignsVirtualIPs: Bool
   private let logger: Logger
   private var present: CatalogPlan.Instances = [:]
@@ -123,7 +124,7 @@ struct CatalogWriter {
     for (name, addresses) in virtualIPs.changes(toReach: wanted) {
       let body: Dynamic = ["Service": .string(name.name), "ManualVIPs": Dynamic(texts: addresses)]
       let request = APIRequest("PUT", "/v1/internal/service-virtual-ip", body: Array(body.json.utf8))
-      // The answer may be lost.
+      // The response may be lost, so the addresses are in doubt until it arrives.
       virtualIPs.doubt(name)
       let isInMesh = try await placement.client(client, in: name.scope).perform(request).json()["Found"] == true
       if isInMesh || addresses.isEmpty { virtualIPs.confirm(addresses, of: name) }

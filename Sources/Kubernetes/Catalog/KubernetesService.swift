@@ -7,7 +7,7 @@ struct KubernetesService: Sendable, Equatable {
     let name: String
     let port: Int
     let nodePort: Int
-    /// A number, or the name of a container's port.
+    /// The target port: a number, or the name of a container's port.
     let target: String
     let isTCP: Bool
     let appProtocol: String
@@ -18,7 +18,7 @@ struct KubernetesService: Sendable, Equatable {
   let type: String
   /// Nil for a headless Service.
   let clusterIP: String?
-  /// One for each IP family.
+  /// The cluster IPs, one for each IP family.
   let clusterIPs: [String]
   let ports: [Port]
   let externalIPs: [String]
@@ -27,7 +27,7 @@ struct KubernetesService: Sendable, Equatable {
   let selector: [String: String]
   /// Whether its cluster IP must not lead into the mesh.
   let isIgnored: Bool
-  /// For a Service that stands for a service of the catalog, its name there.
+  /// The catalog name of the service that this Service represents, if it was exported from the catalog.
   let exportedFrom: String?
   let sync: Result<SyncOptions, ObjectProblem>
 
@@ -70,7 +70,7 @@ struct ServiceIndex {
     let value: String
   }
 
-  /// Each is listed under one label of its selector.
+  /// The Services, each indexed by one label of its selector.
   private var services: [Label: [KubernetesService]] = [:]
 
   init(_ all: [KubernetesService]) {

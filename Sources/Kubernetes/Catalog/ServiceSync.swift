@@ -35,7 +35,7 @@ struct ServiceEndpoints: Sendable, Equatable {
     let address: String
     let node: String
     let isReady: Bool
-    /// Whether the slice says that it is a pod.
+    /// Whether the EndpointSlice identifies this endpoint as a pod.
     let isPod: Bool
   }
 
@@ -153,7 +153,7 @@ package struct SyncSettings: Sendable {
   package var isDefault = true
   /// Whether its name in the catalog ends in its namespace.
   package var addsNamespace = true
-  /// What precedes its name in the catalog, unless an annotation gives the name.
+  /// The prefix of a Service's name in the catalog, unless an annotation sets the name.
   package var prefix = ""
   package var tag = "k8s"
   /// Empty for all.
@@ -163,7 +163,7 @@ package struct SyncSettings: Sendable {
 
   package init() {}
 
-  /// No annotation overrides this.
+  /// Whether the Service is eligible for sync. No annotation overrides this.
   func admits(_ service: KubernetesService) -> Bool {
     (namespaces.isEmpty || namespaces.contains(service.namespace)) && !deniedNamespaces.contains(service.namespace)
       && (includesClusterIPs || ["LoadBalancer", "NodePort"].contains(service.type))

@@ -1,10 +1,11 @@
 import Model
 
-/// What the controller knows about the cluster IPs that the servers have for each service. They cannot be read back.
+/// The controller's record of the cluster IPs that the servers store for each service. They cannot be read back from
+/// the servers.
 struct VirtualIPLedger {
   private enum Entry: Equatable {
     case confirmed([String])
-    /// The service may have any addresses.
+    /// It is unknown which addresses the service has.
     case inDoubt
   }
 
@@ -13,7 +14,7 @@ struct VirtualIPLedger {
 
   mutating func doubt(_ service: ServiceName) { entries[service] = .inDoubt }
 
-  /// - Parameter services: further ones that may have addresses.
+  /// - Parameter services: additional services that may have addresses.
   mutating func doubtAll(including services: [ServiceName]) {
     for service in Array(entries.keys) + services { doubt(service) }
   }

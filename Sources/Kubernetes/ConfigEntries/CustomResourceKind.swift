@@ -57,10 +57,10 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
   }
 
   private static let scopes = ["namespace", "partition"]
-  /// Members whose keys are the user's own.
+  /// The fields that are maps with user-defined keys.
   private static let maps = ["config", "meta", "arguments", "add", "set"]
 
-  /// Templates and consul-k8s write `namespace: ""` for the default.
+  /// Removes empty scope fields, because templates and consul-k8s write `namespace: ""` for the default.
   private static func withoutEmptyScopes(_ value: Dynamic) -> Dynamic {
     if let elements = value.array { return .array(elements.map(withoutEmptyScopes)) }
     guard let members = value.object else { return value }
@@ -123,7 +123,7 @@ struct CustomResource: Sendable, Equatable {
 
   var key: String { "\(namespace)/\(name)" }
 
-  /// Nil for one that is being deleted without waiting for this controller.
+  /// Returns nil for a resource that is being deleted without waiting for this controller.
   init?(_ resource: KubernetesObject, _ kind: CustomResourceKind, _ placement: Placement) {
     release = FinalizerRelease(resource)
     if resource.isTerminating, release == nil { return nil }

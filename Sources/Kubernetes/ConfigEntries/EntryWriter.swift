@@ -18,7 +18,8 @@ struct EntryWriter {
   let logger: Logger
   /// By the uid of the resource. Servers normalise entries, so their indexes tell of changes better than their contents.
   private var written: [String: Written] = [:]
-  /// Entries are read where they are written: a secondary datacenter gets them later, and with other indexes.
+  /// Entries are read from the datacenter where they are written. A secondary datacenter receives them later, and with
+  /// different indexes.
   private var source = QueryOptions()
 
   init(
@@ -35,7 +36,7 @@ struct EntryWriter {
 
   /// - Throws: also if the servers have refused something, which a change of another entry may mend.
   mutating func reconcile(_ all: [CustomResource]) async throws {
-    // Its entry needs no finalizer: it is deleted as one without a resource.
+    // The resource needs no finalizer, because an entry without a resource is deleted anyway.
     for resource in all { try await resource.release?.carryOut(at: path(of: resource), api) }
     let resources = all.filter { $0.release == nil }
     if placement.hasEntriesInPrimary, source.datacenter == nil {

@@ -1,14 +1,14 @@
 import ConsulClient
 import Model
 
-/// Lets go of a resource that is being deleted and waits for consul-k8s.
+/// Removes the consul-k8s finalizer from a resource that is being deleted.
 struct FinalizerRelease: Sendable, Equatable {
   private static let finalizer: Dynamic = "finalizers.consul.hashicorp.com"
 
   private let version: String
   private let others: [Dynamic]
 
-  /// Nil for any other resource.
+  /// Returns nil unless the resource is being deleted and is waiting for consul-k8s.
   init?(_ resource: KubernetesObject) {
     let finalizers = resource.json.member("metadata").items("finalizers")
     guard resource.isTerminating, finalizers.contains(Self.finalizer) else { return nil }

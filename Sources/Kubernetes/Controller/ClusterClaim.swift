@@ -1,7 +1,8 @@
 import ConsulClient
 import Model
 
-/// A key that says which Kubernetes cluster has a name. Two with the same would remove each other's instances and entries.
+/// A key that records which Kubernetes cluster owns a name. Two clusters with the same name would remove each other's
+/// instances and entries.
 struct ClusterClaim {
   static let folder = "consul-k8s/clusters/"
 
@@ -9,9 +10,10 @@ struct ClusterClaim {
   let client: ConsulClient
   let api: KubernetesAPI
 
-  /// - Parameter overrides: true for the cluster that has the servers, whose data may come from a snapshot of its predecessor.
+  /// - Parameter overrides: true for the cluster that runs the servers, because their data may come from a snapshot of
+  ///   a previous cluster.
   func make(overrides: Bool) async throws {
-    // The usual way to identify a cluster.
+    // The UID of kube-system is the conventional way to identify a cluster.
     guard let own = try await api.get("/api/v1/namespaces/kube-system")?.uid else {
       throw ObjectProblem("kube-system does not exist")
     }

@@ -7,9 +7,9 @@ import ProconsulHTTPServer
 /// `consul kubernetes controller`: every replica serves the webhook, and the one with the lease writes to the servers.
 package struct KubernetesController: Sendable {
   package struct Settings: Sendable {
-    /// Of the MutatingWebhookConfiguration.
+    /// The name of the MutatingWebhookConfiguration.
     package var webhookConfiguration = ""
-    /// Of the webhook's Service and Secret, and of the Lease.
+    /// The name of the webhook's Service and Secret, and of the Lease.
     package var name = ""
     package var podName = ""
     /// Tells this cluster's instances and entries from those of others in the same datacenter.
@@ -19,17 +19,17 @@ package struct KubernetesController: Sendable {
     package var injection = InjectionSettings()
     /// Nil if no Services are synced.
     package var sync: SyncSettings?
-    /// What precedes the names of the Services for the catalog; nil if none are made.
+    /// The name prefix of the Services that represent catalog services; nil if none are created.
     package var exportPrefix: String?
-    /// Whether the servers belong to somebody else, so that no companion sets anything up for this cluster.
+    /// Whether the servers run outside this installation, so that no companion sets anything up for this cluster.
     package var hasExternalServers = false
-    /// The API server, as external servers reach it.
+    /// The URL at which external servers reach the API server.
     package var kubernetesURL = ""
     package var writesEntries = true
     package var makesPeerings = false
-    /// Those of the chart.
+    /// The gateways that the chart defines.
     package var gateways: [GatewayDefinition] = []
-    /// Nil without the Gateway API.
+    /// The settings for the workloads of Gateways; nil if the Gateway API is disabled.
     package var gatewayAPI: GatewayWorkloadSettings?
 
     package init() {}
@@ -107,7 +107,7 @@ package struct KubernetesController: Sendable {
           catalog: gateways, client: client, api: api, logger: logger)
         tasks.addTask { await controller.run() }
       }
-      // No cluster with external servers can have the default name.
+      // The default name needs no claim, because a cluster with external servers cannot use it.
       if !settings.hasExternalServers, settings.cluster != "default" {
         await RetryLoop("claim the cluster's name", logger).untilSuccess { try await claim.make(overrides: true) }
       }
@@ -116,7 +116,7 @@ package struct KubernetesController: Sendable {
 
   private var claim: ClusterClaim { ClusterClaim(name: settings.cluster, client: client, api: api) }
 
-  /// Nothing else is written before this has succeeded.
+  /// Joins the datacenter. The controller writes nothing else until this has succeeded.
   private func join() async throws {
     let partitions = client.inPartition("").partitions
     if !placement.home.isDefault, try await partitions.read(placement.home.partition) == nil {
@@ -138,7 +138,7 @@ package struct KubernetesController: Sendable {
       writer: writer, chartPrefix: "consul", namespaces: settings.injection.namespaces, host: settings.kubernetesURL,
       api: api)
     var gateways = GatewayAccess(group: "The chart's gateway", writer)
-    // The entry of a terminating gateway decides on its policy.
+    // A terminating gateway's config entry determines its policy, so check more often if there is such a gateway.
     let pause = placement.terminatingGateways.isEmpty ? Self.resyncInterval : .seconds(3)
     var setUpAt: ContinuousClock.Instant?
     await RetryLoop("set up access control", logger).run(pause: pause) {
@@ -178,7 +178,7 @@ package struct KubernetesController: Sendable {
           sync = ServiceSync(wanted, slices: slices, nodes: nodes, placement: placement)
         }
         let running = Set(pods.map(\.uid))
-        // Pods may also have ended before this term.
+        // Pods may also have ended before this replica became the leader.
         let mayHaveDepartures = known.map { !$0.isSubset(of: running) } ?? true
         if mayHaveDepartures { departures.raise() }
         known = running
@@ -189,7 +189,7 @@ package struct KubernetesController: Sendable {
     }
   }
 
-  /// Pods read the servers' CAs from an annotation, so they follow a renewal while they run.
+  /// Pods read the servers' CAs from an annotation, so that they pick up a renewed CA without a restart.
   private func publishAuthorities(to pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
     await RetryLoop("publish the servers' CA to pods", logger).run(pause: Self.resyncInterval, wake: wake) {
       let authorities = try settings.injection.current().authorities
@@ -210,7 +210,7 @@ package struct KubernetesController: Sendable {
     let writer = PeeringWriter(cluster: settings.cluster, client: client, api: api, logger: logger)
     await withTaskGroup(of: Void.self) { tasks in
       for (_, cache) in caches { tasks.addTask { await cache.follow(logger: logger) } }
-      // Neither Secrets nor the states of peerings are watched.
+      // Poll, because neither Secrets nor the states of peerings are watched.
       await RetryLoop("make peerings", logger).run(pause: .seconds(5), wake: changes) {
         guard caches.allSatisfy({ $0.cache.values != nil }) else { return }
         try await writer.reconcile(caches.flatMap { role, cache in (cache.values ?? []).map { (role, $0) } })

@@ -1,25 +1,26 @@
 import ConsulClient
 import Model
 
-/// Where the objects of a Kubernetes cluster are at the servers.
+/// Maps the objects of a Kubernetes cluster to partitions, namespaces and names on the servers.
 package struct Placement: Sendable {
-  /// The prefix of an installation that has the datacenter to itself. Its names are those of consul-k8s.
+  /// The prefix of an installation that is alone in its datacenter. With it, names match those of consul-k8s.
   package static let usualPrefix = "consul"
   static let backendNodePrefix = "k8s-gateway-backends"
 
-  /// Begins the names of its auth method and policies. Any but the usual one is also part of the names of its nodes.
+  /// The name prefix of the installation's auth method and policies. A prefix other than `usualPrefix` is also part of
+  /// its node names.
   package var prefix = usualPrefix
-  /// Nil if no request names one.
+  /// The installation's partition; nil if requests specify no partition.
   package var partition: String?
-  /// Nil if everything is in the default namespace, and no request names one.
+  /// The mapping of namespaces; nil if everything is in the default namespace, and requests specify no namespace.
   package var mirror: NamespaceMirror?
   /// The terminating gateways of the chart. They are in the default namespace, and so are their entries.
   package var terminatingGateways: [String] = []
-  /// The same holds for its ingress gateways.
+  /// The ingress gateways of the chart. They and their entries are also in the default namespace.
   package var ingressGateways: [String] = []
   /// Whether the servers replicate their config entries from a primary datacenter.
   package var hasEntriesInPrimary = false
-  /// The Kubernetes namespaces whose pods have no place in the mesh. `*` stands for all.
+  /// The Kubernetes namespaces whose pods are excluded from the mesh. `*` stands for all namespaces.
   package var deniedNamespaces: [String] = []
 
   package init() {}
@@ -29,12 +30,13 @@ package struct Placement: Sendable {
   /// The default namespace of the partition.
   var home: Scope { Scope(partition: partition ?? "") }
 
-  /// Clusters have nodes of the same name, and would replace each other's instances there.
+  /// A suffix for node names. Without it, clusters whose nodes have the same names would replace each other's
+  /// instances.
   private var qualifier: String { isUsual ? "" : "-\(prefix)" }
   var syncNode: String { "k8s-sync" + qualifier }
-  /// Has the endpoints of the Services without a sidecar that routes lead to.
+  /// The catalog node that holds the endpoints of route backends without a sidecar.
   var backendNode: String { Self.backendNodePrefix + qualifier }
-  /// - Parameter name: of a node of Kubernetes.
+  /// - Parameter name: the name of a Kubernetes node.
   func node(_ name: String) -> String { "\(name)\(qualifier)-virtual" }
 
   /// The label of the pods that this installation's controller registers.
@@ -50,7 +52,7 @@ package struct Placement: Sendable {
     return scope(of: namespace)
   }
 
-  /// - Parameter client: it names the partition already.
+  /// - Parameter client: a client that already specifies the partition.
   func client(_ client: ConsulClient, in scope: Scope) -> ConsulClient {
     mirror == nil ? client : client.inNamespace(scope.namespace)
   }
@@ -69,13 +71,13 @@ package struct Placement: Sendable {
   }
 }
 
-/// Gives each Kubernetes namespace a namespace of its own at the servers.
+/// Maps each Kubernetes namespace to its own namespace on the servers.
 package struct NamespaceMirror: Sendable {
-  /// Precedes the name of the Kubernetes namespace.
+  /// The prefix that is added to the name of the Kubernetes namespace.
   let prefix: String
   /// The Kubernetes namespace of the installation. Only its resources may write intentions for other namespaces.
   let installation: String
-  /// The default policy of the namespaces that are created, by which their pods discover others. Nil without ACLs.
+  /// The default policy of the created namespaces, which lets their pods discover other services. Nil without ACLs.
   let discoveryPolicy: String?
 
   /// - Parameter authMethod: empty without ACLs.

@@ -82,7 +82,7 @@ struct ProblemLog {
     self.logger = logger
   }
 
-  /// - Parameter problems: all that there are now, by the name of the object.
+  /// - Parameter problems: all current problems, by object name.
   mutating func report(_ problems: [String: String]) {
     for (object, problem) in problems where reported[object] != problem {
       logger.error("cannot \(purpose)", metadata: ["object": "\(object)", "reason": "\(problem)"])

@@ -33,14 +33,14 @@ final class WakeSignal: Sendable {
   }
 }
 
-/// A value that one task finds out, and others use.
+/// A value that one task produces, and other tasks read.
 final class LatestValue<Value: Sendable & Equatable>: Sendable {
   private let stored = Mutex<Value?>(nil)
   private let changed: @Sendable () -> Void
 
   init(changed: @escaping @Sendable () -> Void) { self.changed = changed }
 
-  /// Nil until it is known.
+  /// The latest value; nil until it is first set.
   var value: Value? {
     get { stored.withLock { $0 } }
     set { if stored.withLock({ exchange(&$0, with: newValue) }) != newValue { changed() } }

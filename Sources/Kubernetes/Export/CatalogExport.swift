@@ -1,19 +1,20 @@
 import Basics
 import Model
 
-/// The Services and EndpointSlices that stand for the services of the catalog. Pure.
+/// The Services and EndpointSlices that represent the services of the catalog. It does no I/O.
 struct CatalogExport {
   /// An instance of the catalog.
   struct Instance: Sendable, Equatable {
     let service: String
     let address: String
-    /// By name; "default" is the port for callers that name none.
+    /// The ports by name. "default" is the port for callers that do not name one.
     let ports: [String: Int]
     let isHealthy: Bool
 
     var family: String { IPAddress(address)?.isIPv4 == true ? "IPv4" : "IPv6" }
 
-    /// Those on a node as `/v1/internal/ui/nodes` lists it, except for proxies and for what this cluster has registered.
+    /// The instances on a node from `/v1/internal/ui/nodes`, except proxies and instances that this cluster has
+    /// registered.
     static func all(on node: Dynamic, cluster: String) -> [Instance] {
       guard node.text("PeerName").isEmpty, !node.text("Node").hasPrefix(Placement.backendNodePrefix) else { return [] }
       let failing = Set(node.items("Checks").filter { $0.text("Status") == "critical" }.map { $0.text("ServiceID") })
@@ -33,27 +34,27 @@ struct CatalogExport {
     }
   }
 
-  /// Has the name in the catalog.
+  /// The annotation that holds the service's name in the catalog.
   static let annotation = Annotations.prefix + "catalog-service"
-  /// The API server refuses more in one slice.
+  /// The maximum number of endpoints in one slice. The API server rejects more.
   private static let endpointsMax = 1000
 
   private(set) var services: [KubernetesObject] = []
-  /// By the key of their Service.
+  /// The EndpointSlices, by the key of their Service.
   private(set) var slices: [String: [KubernetesObject]] = [:]
   /// Why services are left out, by name.
   private(set) var problems: [String: String] = [:]
   private let namespace: String
 
-  /// - Parameter present: the Services that were made before.
+  /// - Parameter present: the Services that were created earlier.
   init(_ instances: [Instance], prefix: String, namespace: String, present: [KubernetesObject]) {
     self.namespace = namespace
     let former = Dictionary(present.map { ($0.name, $0) }) { first, _ in first }
     let byName = Dictionary(grouping: instances) { $0.service.lowercased() }
-    // The chart's own Services have such names.
+    // Skip the names that are reserved for the chart's own Services.
     let exported = byName.keys.filter { !(Self.label(prefix + $0) + "-").hasPrefix("consul-") }
     for (name, claimants) in Dictionary(grouping: exported, by: { Self.label(prefix + $0) }) {
-      // A Service keeps its meaning when a service with a similar name appears.
+      // A Service keeps representing the same service when another service with a similar name appears.
       let owner = claimants.first { $0 == former[name]?.annotations[Self.annotation] } ?? claimants.min() ?? name
       for other in claimants where other != owner {
         problems[other] = "the Service \(name) already represents \(owner)"
@@ -96,7 +97,7 @@ struct CatalogExport {
     let ports = Self.ports(of: reachable, keeping: former?.spec.items("ports") ?? [])
     // kube-proxy connects a cluster IP only to endpoints of its own family.
     let families = Set(reachable.map(\.family))
-    // The first family of a Service cannot change, so the Service is deleted now and made again in the next round.
+    // A Service's first IP family cannot change, so the Service is deleted now and recreated in the next round.
     if let first = former?.spec.items("ipFamilies").first?.string, !families.contains(first) { return }
     var spec: Dynamic = ["type": "ClusterIP", "ports": Self.json(ports)]
     spec.set("ipFamilyPolicy", families.count == 1 ? "SingleStack" : "PreferDualStack")
@@ -105,7 +106,8 @@ struct CatalogExport {
     slices["\(namespace)/\(name)"] = slices(of: name, reachable, ports: Set(ports.keys))
   }
 
-  /// The lowest number that an instance has for each name. A port keeps its number once callers may know it.
+  /// The lowest port number that any instance has for each name. An existing port keeps its number, because callers may
+  /// already use it.
   private static func ports(of instances: [Instance], keeping former: [Dynamic]) -> [String: Int] {
     var ports = instances.reduce(into: [String: Int]()) { $0.merge($1.ports, uniquingKeysWith: min) }
     for port in former where ports[port.text("name")] != nil { ports[port.text("name")] = port.integer("port") }
@@ -122,7 +124,7 @@ struct CatalogExport {
       })
   }
 
-  /// The endpoints of a slice share their ports and their kind of address.
+  /// Groups instances into slices. All endpoints of a slice have the same ports and address family.
   private func slices(of service: String, _ instances: [Instance], ports: Set<String>) -> [KubernetesObject] {
     struct Shape: Hashable {
       let family: String
@@ -152,7 +154,7 @@ struct CatalogExport {
 }
 
 extension IPAddress {
-  /// The API server refuses a slice with any other.
+  /// Whether pods can reach this address. The API server rejects a slice with an address that they cannot.
   var isReachableFromPods: Bool { !isLoopback && !isLinkLocal && !isUnspecified }
 }
 

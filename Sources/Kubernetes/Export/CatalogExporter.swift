@@ -2,9 +2,9 @@ import ConsulClient
 import Logging
 import Model
 
-/// Follows the catalog, and keeps its `CatalogExport` in the installation's namespace.
+/// Watches the catalog, and keeps its `CatalogExport` up to date in the installation's namespace.
 struct CatalogExporter: Sendable {
-  /// Precedes the names of the Services.
+  /// The name prefix of the Services.
   let prefix: String
   let cluster: String
   let client: ConsulClient
@@ -23,18 +23,19 @@ struct CatalogExporter: Sendable {
       tasks.addTask { await follow(catalog) }
       var problems = ProblemLog("create a Service for a catalog service", logger)
       await RetryLoop("create Services for the catalog", logger).run(pause: .seconds(30), wake: changes) {
-        // While the servers are away, everything stays.
+        // While the servers are unreachable, nothing is changed.
         guard let instances = catalog.value, let present = services.cache.values else { return }
         let export = CatalogExport(instances, prefix: prefix, namespace: api.namespace, present: present)
         let refused = try await services.reconcile(export.services)
-        // A slice would add its endpoints to somebody else's Service of that name.
+        // Skip the slices of rejected Services. They would add endpoints to an unrelated Service of the same name.
         let refusedSlices = try await slices.reconcile(export.slices.filter { refused[$0.key] == nil }.flatMap(\.value))
         problems.report(export.problems.merging(refused) { $1 }.merging(refusedSlices) { $1 })
       }
     }
   }
 
-  /// One query that Consul's servers have, too. It returns everything after each change, so it rests for longer than it works.
+  /// Watches the catalog with a single query that Consul's servers also support. The query returns everything after
+  /// each change, so the loop pauses for longer than it works.
   private func follow(_ catalog: LatestValue<[CatalogExport.Instance]>) async {
     var options = QueryOptions()
     options.waitTime = .seconds(60)

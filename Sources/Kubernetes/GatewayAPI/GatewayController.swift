@@ -3,7 +3,7 @@ import ConsulClient
 import Logging
 import Model
 
-/// What the catalog needs for the Gateway API.
+/// The data that the Gateway API needs in the catalog.
 struct GatewayCatalog: Sendable, Equatable {
   var gateways: [GatewayDefinition] = []
   /// By name.
@@ -15,23 +15,25 @@ struct GatewayCatalog: Sendable, Equatable {
 ///     GatewayWatches ─▶ GatewayPlan ─┬─▶ GatewayAccess, GatewayEntries, GatewayCatalog ─▶ servers ─┬─▶ GatewayStatuses
 ///     GatewaySecrets ───┘            └─▶ GatewayWorkload ─▶ Kubernetes ────────────────────────────┘
 struct GatewayController: Sendable {
-  /// How soon a machine that joins the mesh stops being a backend without a sidecar.
+  /// How long the list of mesh ports is cached. A machine that joins the mesh stops being a backend without a sidecar
+  /// within this time.
   private static let meshPortsLifetime = Duration.seconds(30)
-  /// The servers bind routes a moment after they are written, and again when the entries of their services change.
+  /// The polling interval. The servers bind routes shortly after they are written, and again when the entries of their
+  /// services change.
   private static let interval = Duration.seconds(5)
 
   let workload: GatewayWorkloadSettings
   let settings: KubernetesController.Settings
   let pods: ResourceCache<MeshPod>
   let services: ResourceCache<KubernetesService>
-  /// Is raised when pods or Services change, too.
+  /// The signal that starts a round. It is also raised when pods or Services change.
   let changes: WakeSignal
   let catalog: LatestValue<GatewayCatalog>
   let client: ConsulClient
   let api: KubernetesAPI
   let logger: Logger
 
-  /// Runs until the task is cancelled. It begins anew when definitions of the API are installed or upgraded.
+  /// Runs until the task is cancelled. Restarts when the API's custom resource definitions are installed or upgraded.
   func run() async {
     await RetryLoop("find the Gateway API", logger).run(pause: .zero) {
       let versions = try await GatewayWatches.versions(api)
@@ -69,13 +71,13 @@ struct GatewayController: Sendable {
           entryProblems: try await entries.reconcile(running), workloadProblems: workloadProblems,
           services: inputs.services, pods: inputs.meshPods, now: WallClock.now())
         try await publish(statuses, of: plan, versions)
-        // Each round lists the entries, so many changes of pods share one.
+        // Each round lists all entries, so wait to batch many pod changes into one round.
         try await Task.sleep(for: .seconds(1))
       }
     }
   }
 
-  /// Nil until every list is complete.
+  /// The inputs for a plan; nil until every list is complete.
   private func inputs(from watches: GatewayWatches) -> GatewayInputs? {
     guard var inputs = watches.inputs, let pods = pods.values, let services = services.values else { return nil }
     inputs.meshPods = pods
@@ -130,7 +132,7 @@ struct GatewayController: Sendable {
   private func publish(_ statuses: GatewayStatuses, of plan: GatewayPlan, _ versions: [GatewayCollection: String])
     async throws
   {
-    // A status that the API server refuses holds up no other.
+    // If the API server rejects one status, the others are still written.
     var failure: (any Error)?
     func publish(_ status: Dynamic?, of object: KubernetesObject, in collection: GatewayCollection) async throws {
       guard let status, !object.status.includes(status) else { return }

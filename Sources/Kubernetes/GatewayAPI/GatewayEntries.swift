@@ -5,19 +5,19 @@ import ProconsulMeshRules
 
 struct PlannedEntry {
   let wanted: ConfigEntry
-  /// What is written if the servers refuse the wanted entry. Neither the former rules of a route nor wider routes may get its
-  /// requests.
+  /// The entry to write if the servers reject the wanted one. It keeps the route's requests from going to its previous
+  /// rules or to wider routes.
   var fallback: ConfigEntry?
 }
 
-/// Makes the config entries of a `GatewayPlan`.
+/// Writes the config entries of a `GatewayPlan`.
 struct GatewayEntries {
   private static let kinds: [ConfigEntryKind] = [.fileSystemCertificate, .apiGateway, .httpRoute, .tcpRoute]
 
   private let cluster: String
   private let client: ConsulClient
   private let logger: Logger
-  /// What was last written under each kind and name, and the hash of what the servers have made of it.
+  /// The last entry written for each kind and name, and the hash of the entry that the servers stored for it.
   private var written: [String: (entry: ConfigEntry, hash: UInt64)] = [:]
 
   init(cluster: String, client: ConsulClient, logger: Logger) {
@@ -35,7 +35,7 @@ struct GatewayEntries {
     var problems: [String: String] = [:]
     for gateway in gateways {
       let entries = gateway.entries
-      // Our routes would attach to somebody else's gateway of that name.
+      // Our routes would otherwise attach to an unrelated gateway of the same name.
       if let problem = foreignOwnership(of: stored[ConfigEntry(APIGateway(name: gateway.definition.name)).key]) {
         for entry in entries { problems[entry.wanted.name] = problem }
         continue
@@ -58,8 +58,8 @@ struct GatewayEntries {
     return "the config entry \(entry.key) was not written from this cluster; delete it, or choose another name"
   }
 
-  /// - Parameter gateway: the key of its Gateway.
-  /// - Returns: why the wanted entry is not in effect.
+  /// - Parameter gateway: the key of the entry's Gateway.
+  /// - Returns: the reason why the wanted entry is not in effect.
   private mutating func write(_ entry: PlannedEntry, of gateway: String, over present: ConfigEntry?) async throws
     -> String?
   {
@@ -67,7 +67,7 @@ struct GatewayEntries {
     do {
       try await write(entry.wanted, of: gateway, over: present)
     } catch ClientError.unexpectedStatus(let code, let reason) {
-      // An election gives status 500 just as an invalid entry does, and must close no route.
+      // Validate locally: an election causes status 500 just as an invalid entry does, but must not close a route.
       let isInvalid = code == 413 || (try? marked(entry.wanted, of: gateway).prepared(in: .default)) == nil
       if isInvalid, let fallback = entry.fallback { try? await write(fallback, of: gateway, over: present) }
       return reason
@@ -96,7 +96,7 @@ struct GatewayEntries {
 
   private mutating func write(_ entry: ConfigEntry, of gateway: String, over present: ConfigEntry?) async throws {
     if let present, isCurrent(entry, present) { return }
-    // Without an index: the servers change it with each status.
+    // An existing entry is written without check-and-set, because the servers change its index with each status update.
     _ = try await client.configEntries.write(marked(entry, of: gateway), ifIndex: present == nil ? 0 : nil)
     written[entry.key] = (
       entry, try await client.configEntries.read(entry.kind.rawValue, entry.name).record.common.hash

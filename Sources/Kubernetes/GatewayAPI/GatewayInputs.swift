@@ -1,6 +1,6 @@
 import Model
 
-/// The custom resources that concern Gateways. The raw value is the plural.
+/// The custom resources that are relevant to Gateways. The raw value is the plural name.
 enum GatewayCollection: String, Sendable, CaseIterable {
   case classes = "gatewayclasses"
   case gateways
@@ -14,7 +14,7 @@ enum GatewayCollection: String, Sendable, CaseIterable {
   var group: String { [.classConfigs, .policies].contains(self) ? "consul.hashicorp.com" : GatewayPlan.group }
 }
 
-/// Everything from which a `GatewayPlan` follows.
+/// All inputs from which a `GatewayPlan` is derived.
 struct GatewayInputs {
   /// A collection is absent if its definition is not installed.
   var objects: [GatewayCollection: [KubernetesObject]] = [:] { didSet { grants = ReferenceGrants(self[.grants]) } }
@@ -24,11 +24,12 @@ struct GatewayInputs {
   var services: [KubernetesService] = []
   var slices: [ServiceEndpoints] = []
   var meshPods: [MeshPod] = []
-  /// Empty unless backends without a sidecar are allowed.
+  /// The addresses of all pods. Empty unless backends without a sidecar are allowed.
   var allPods: [PodAddresses] = []
-  /// Where the catalog's services with a sidecar listen. It is needed only if a `PlainBackend` leaves the cluster.
+  /// The addresses of the catalog's services that have a sidecar. Only needed if a `PlainBackend` has endpoints outside
+  /// the cluster.
   var meshPorts: Set<ServiceAddress> = []
-  /// The Secrets that exist, of those that listeners may use. By `namespace/name`.
+  /// The existing Secrets that listeners are allowed to use, by `namespace/name`.
   var secrets: [String: Result<ListenerCertificate, ObjectProblem>] = [:]
   /// The service account of each Gateway that has been started, by the key of the Gateway.
   var accounts: [String: KubernetesObject] = [:]

@@ -6,15 +6,15 @@ struct GatewayListener {
   let name: String
   let port: Int
   let `protocol`: String
-  /// A `HostPattern`.
+  /// The listener's host name, as a `HostPattern`.
   let hostname: String
-  /// The `namespace/name` of each Secret that it names and may use.
+  /// The `namespace/name` of each Secret that the listener references and is allowed to use.
   private(set) var secretKeys: [String] = []
-  /// Those that are usable. One is enough.
+  /// The usable certificates. One is enough to serve the listener.
   private(set) var certificates: [ListenerCertificate] = []
-  /// Its first reference that leads nowhere.
+  /// The listener's first reference that cannot be resolved.
   private(set) var unresolved: Condition?
-  /// Why it is not served.
+  /// The reason why the listener is not served.
   var problem: Condition?
   var attachedRoutes = 0
   private let allowed: Dynamic
@@ -34,7 +34,7 @@ struct GatewayListener {
     }
   }
 
-  /// Ignoring a TLS option or a policy could admit the clients that it is there to refuse.
+  /// Rejects unsupported TLS options and policies. Ignoring one could admit the clients that it is meant to keep out.
   private func refusal(_ tls: Dynamic, of gateway: KubernetesObject, policies: [KubernetesObject]) -> Condition? {
     if routeKind == nil {
       return .failed("Accepted", "UnsupportedProtocol", "\(`protocol`) is not supported; use HTTP, HTTPS or TCP")
@@ -78,18 +78,19 @@ struct GatewayListener {
     if certificates.isEmpty { problem = unresolved ?? invalid("an HTTPS listener needs certificateRefs") }
   }
 
-  /// Whether nothing but a certificate is missing, if anything.
+  /// Whether the listener is valid, apart from a possibly missing certificate.
   var isAccepted: Bool { problem == nil || problem?.type == "ResolvedRefs" }
 
-  /// One for each of `certificates`. They do not depend on the Secrets, so a pod uses its former files until it has the new ones.
+  /// One name for each of `certificates`. The names do not depend on the Secrets, so a pod uses its old files until it
+  /// has the new ones.
   var certificateNames: [String] {
     certificates.indices.map { "\(port)-\(Identifier.derived(from: hostname).suffix(12))-\($0)" }
   }
 
-  /// Nil for a protocol that is not supported.
+  /// The kind of route for the listener's protocol; nil if the protocol is not supported.
   var routeKind: RouteKind? { ["HTTP": .http, "HTTPS": .http, "TCP": .tcp][`protocol`] }
 
-  /// Empty if it allows only others.
+  /// The route kinds that the listener allows and can serve. Empty if it allows only other kinds.
   var supportedKinds: [RouteKind] {
     let named = allowed.items("kinds")
     return named.isEmpty || named.contains(where: serves) ? [routeKind].compactMap(\.self) : []
@@ -99,7 +100,7 @@ struct GatewayListener {
     kind.text("kind") == routeKind?.rawValue && kind["group"]?.string ?? GatewayPlan.group == GatewayPlan.group
   }
 
-  /// - Parameter labels: of the route's namespace.
+  /// - Parameter labels: the labels of the route's namespace.
   func allows(_ kind: RouteKind, isInSameNamespace: Bool, labels: [String: String]) -> Bool {
     guard supportedKinds.contains(kind) else { return false }
     let namespaces = allowed.member("namespaces")
@@ -111,7 +112,7 @@ struct GatewayListener {
     }
   }
 
-  /// The hosts that both this and a route accept.
+  /// The hosts that both this listener and a route accept.
   func hosts(among names: [String]) -> [String] {
     names.isEmpty ? [hostname] : names.compactMap { HostPattern.intersection($0, hostname) }
   }
@@ -130,7 +131,7 @@ extension Dynamic {
     (object?.members ?? []).filter { !known.contains($0.key) && ![.null, [:], []].contains($0.value) }.map(\.key)
   }
 
-  /// As a LabelSelector.
+  /// Whether this value, read as a LabelSelector, matches the labels.
   fileprivate func selects(_ labels: [String: String]) -> Bool {
     texts("matchLabels").allSatisfy { labels[$0.key] == $0.value }
       && items("matchExpressions").allSatisfy { expression in

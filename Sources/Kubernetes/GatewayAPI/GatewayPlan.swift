@@ -1,17 +1,18 @@
 import Basics
 import Model
 
-/// What the objects of the Gateway API (https://gateway-api.sigs.k8s.io) come to. Pure.
+/// The desired state that is derived from the objects of the Gateway API (https://gateway-api.sigs.k8s.io). It does no
+/// I/O.
 struct GatewayPlan {
   static let group = "gateway.networking.k8s.io"
-  /// That of consul-k8s, so that its classes go on working.
+  /// The controller name of consul-k8s, so that its GatewayClasses continue to work.
   static let controllerName = "consul.hashicorp.com/gateway-controller"
 
   struct Route {
     /// One `parentRef` that names a Gateway of ours.
     struct Parent {
       let reference: Dynamic
-      /// The names of its entries, one for each port.
+      /// The names of the route's config entries, one for each port.
       let entries: Result<[String], Condition>
     }
 
@@ -24,11 +25,11 @@ struct GatewayPlan {
 
   let classes: [PlannedClass]
   private(set) var gateways: [PlannedGateway] = []
-  /// All of them, since one may have lost its parent.
+  /// All routes, including those without a parent of ours, because a route may have lost its parent.
   private(set) var routes: [Route] = []
   /// By name.
   private(set) var plainBackends: [String: PlainBackend] = [:]
-  /// Positions in `gateways`, by key.
+  /// The position of each Gateway in `gateways`, by key.
   private var positions: [String: Int] = [:]
 
   /// The Secrets that have to be in `inputs.secrets`, if they exist.
@@ -60,7 +61,7 @@ struct GatewayPlan {
     }
   }
 
-  /// - Parameter labels: of the route's namespace.
+  /// - Parameter labels: the labels of the route's namespace.
   private mutating func attach(
     _ object: KubernetesObject, _ kind: RouteKind, _ backends: BackendResolver, labels: [String: String]
   ) -> Route {
@@ -78,7 +79,7 @@ struct GatewayPlan {
       let gateway = gateways[index]
       let entries = Result { () throws(Condition) -> [String] in
         let listeners = try gateway.listeners(for: object, kind, reference, labels: labels)
-        // A refused HTTP route still keeps its requests from wider routes.
+        // A rejected HTTP route is still attached, so that its requests do not go to wider routes.
         if kind == .http || translation.refusal == nil { attached[index, default: []].formUnion(listeners) }
         if let refusal = translation.refusal { throw refusal }
         return listeners.map { RouteEntry(route: object, gateway: gateway, port: gateway.listeners[$0].port).name }

@@ -1,27 +1,28 @@
 import ConsulClient
 import Model
 
-/// Reads the Secrets of listeners, and gets their copies into the pods of gateways without delay.
+/// Reads the Secrets of listeners, and delivers copies of them to the gateways' pods without delay.
 struct GatewaySecrets {
-  /// They are read by name, because a watch would send the controller every Secret of the cluster.
+  /// How often the Secrets are reread. They are read by name, because a watch would send the controller every Secret in
+  /// the cluster.
   private static let rereadInterval = Duration.seconds(4)
   private static let versionAnnotation = Annotations.prefix + "certificates-version"
 
   private struct Reading {
     let time = ContinuousClock.now
     let version: String?
-    /// Nil if the Secret does not exist.
+    /// The parsed certificate; nil if the Secret does not exist.
     let certificate: Result<ListenerCertificate, ObjectProblem>?
   }
 
   private let api: KubernetesAPI
   private var readings: [String: Reading] = [:]
-  /// The version of its gateway's Secret that each pod was told of, by the pod's uid.
+  /// The version of the gateway's Secret that was last announced to each pod, by the pod's uid.
   private var announced: [String: String] = [:]
 
   init(api: KubernetesAPI) { self.api = api }
 
-  /// - Parameter keys: each is `namespace/name`.
+  /// - Parameter keys: the Secrets to read, each as `namespace/name`.
   mutating func read(_ keys: Set<String>) async throws -> [String: Result<ListenerCertificate, ObjectProblem>] {
     readings = readings.filter { keys.contains($0.key) }
     for key in keys {
@@ -37,7 +38,8 @@ struct GatewaySecrets {
     return readings.compactMapValues(\.certificate)
   }
 
-  /// The kubelet refreshes a mounted Secret about once a minute, and whenever the pod changes. So this changes an annotation.
+  /// Changes an annotation on each pod, which makes the kubelet refresh the mounted Secret. Otherwise the kubelet does
+  /// so only about once a minute.
   ///
   /// - Parameter copies: the Secrets that gateways mount. Each has the name of its gateway's service account.
   mutating func announce(_ copies: [KubernetesObject], to pods: [MeshPod]) async throws {

@@ -1,11 +1,11 @@
 import Basics
 import Model
 
-/// The statuses of the objects of a plan, once it has been carried out. Pure.
+/// Computes the statuses of a plan's objects after the plan has been applied. It does no I/O.
 struct GatewayStatuses {
   /// Why entries are not in effect, by name.
   let entryProblems: [String: String]
-  /// Why something is missing that a Gateway needs in Kubernetes, by its key.
+  /// The reasons why Kubernetes objects that a Gateway needs are missing, by the Gateway's key.
   let workloadProblems: [String: String]
   let services: [KubernetesService]
   let pods: [MeshPod]
@@ -47,7 +47,7 @@ struct GatewayStatuses {
     ]
   }
 
-  /// Regardless of its address.
+  /// The condition `Programmed`, without regard to whether the Gateway has an address.
   private func programmed(_ gateway: PlannedGateway) -> Condition {
     if let problem = gateway.refusal?.message ?? workloadProblems[gateway.object.key]
       ?? entryProblems[gateway.definition.name]
@@ -79,7 +79,8 @@ struct GatewayStatuses {
     return usual.map { $0.type == listener.problem?.type ? listener.problem ?? $0 : $0 }
   }
 
-  /// Nil if there is nothing of ours to say or to take back. What other controllers say stays.
+  /// The route's new status; nil if this controller has nothing to add or remove. The entries of other controllers are
+  /// preserved.
   func status(of route: GatewayPlan.Route) -> Dynamic? {
     let all = route.object.status.items("parents")
     let others = all.filter { $0.text("controllerName") != GatewayPlan.controllerName }
@@ -101,7 +102,7 @@ struct GatewayStatuses {
           replacing: former, generation: route.object.generation, now: now),
       ]
     }
-    // Another controller may order the list differently, and the two must not take turns.
+    // Another controller may order the list differently, and the two must not keep rewriting it in turn.
     let isCurrent = Dynamic.array(all.filter { !others.contains($0) }).includes(.array(own))
     return isCurrent ? nil : ["parents": .array(others + own)]
   }

@@ -1,7 +1,7 @@
 import Logging
 import Model
 
-/// The collections that the controller follows for the Gateway API.
+/// The collections that the controller watches for the Gateway API.
 struct GatewayWatches: Sendable {
   let accounts: ManagedObjects
   let secrets: ManagedObjects
@@ -65,7 +65,7 @@ struct GatewayWatches: Sendable {
     }
   }
 
-  /// Nil until every list is complete.
+  /// The current inputs; nil until every list is complete.
   var inputs: GatewayInputs? {
     guard objectCaches.allSatisfy({ $0.values != nil }), let slices = slices.values,
       let pods = allPods == nil ? [] : allPods?.values

@@ -1,6 +1,6 @@
 package import Model
 
-/// What each Gateway gets to run.
+/// The settings for the workload that runs each Gateway.
 package struct GatewayWorkloadSettings: Sendable {
   package var serviceType = "LoadBalancer"
   package var replicas = 1
@@ -12,7 +12,7 @@ package struct GatewayWorkloadSettings: Sendable {
   var configName: String?
   var nodeSelector: [String: String] = [:]
   var tolerations: [Dynamic] = []
-  /// The annotations of a Gateway that its Service gets, too.
+  /// The annotations that are copied from a Gateway to its Service.
   var copiedAnnotations: [String] = []
 
   package init() {}
@@ -21,12 +21,12 @@ package struct GatewayWorkloadSettings: Sendable {
 /// The service account, Secret, Deployment and Service of a Gateway. The webhook completes its pods.
 struct GatewayWorkload {
   private static let label = Annotations.prefix + "gateway"
-  /// On the service account: `GatewayWorkloadSettings.configName`.
+  /// The annotation on the service account that holds `GatewayWorkloadSettings.configName`.
   static let configAnnotation = Annotations.prefix + "gateway-class-config"
 
   let gateway: PlannedGateway
   let injection: InjectionSettings
-  /// Of the Gateway.
+  /// The API version of the Gateway.
   let apiVersion: String
 
   private var settings: GatewayWorkloadSettings { gateway.settings }
@@ -38,7 +38,7 @@ struct GatewayWorkload {
     ]) { $1 }
   }
 
-  /// The key of the Gateway that an object was made for.
+  /// The key of the Gateway that an object was created for.
   static func gatewayKey(of object: KubernetesObject) -> String { "\(object.namespace)/\(object.labels[label] ?? "")" }
 
   private func object(_ name: String, annotations: [String: String] = [:], spec: Dynamic? = nil) -> KubernetesObject {
@@ -56,8 +56,9 @@ struct GatewayWorkload {
     object(gateway.definition.account, annotations: settings.configName.map { [Self.configAnnotation: $0] } ?? [:])
   }
 
-  /// A copy of the certificates of all listeners. The pods mount only this Secret, so they stay when listeners change, and
-  /// certificates can come from other namespaces. It lacks the Gateway's annotations, by which other controllers replicate Secrets.
+  /// A Secret with copies of all listeners' certificates. The pods mount only this Secret, so they keep running when
+  /// listeners change, and certificates can come from other namespaces. It omits the Gateway's annotations, because
+  /// other controllers use annotations to replicate Secrets.
   var secret: KubernetesObject {
     var metadata = object(gateway.definition.account).json.member("metadata")
     metadata.set("annotations", nil)
@@ -87,7 +88,7 @@ struct GatewayWorkload {
       "name": "gateway", "image": .string(injection.image), "resources": settings.resources,
       "volumeMounts": [mount],
       "terminationMessagePolicy": "FallbackToLogsOnError",
-      // Until the Service no longer leads here.
+      // Keep serving until the Service no longer routes to this pod.
       "lifecycle": ["preStop": ["sleep": ["seconds": 5]]],
       "securityContext": [
         "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": ["drop": ["ALL"]],
@@ -96,7 +97,7 @@ struct GatewayWorkload {
     if !injection.pullPolicy.isEmpty { container.set("imagePullPolicy", .string(injection.pullPolicy)) }
     let security: Dynamic = [
       "runAsUser": 100, "runAsGroup": 1000, "runAsNonRoot": true, "seccompProfile": ["type": "RuntimeDefault"],
-      // For the ports 80 and 443. Kubernetes counts this setting as safe.
+      // Allows binding ports 80 and 443. Kubernetes classifies this sysctl as safe.
       "sysctls": [["name": "net.ipv4.ip_unprivileged_port_start", "value": "0"]],
     ]
     let managed = injection.placement.podLabel

@@ -1,20 +1,20 @@
 import Model
 import NIOSSL
 
-/// The certificate chain and private key of a Secret, which a gateway is known to be able to use.
+/// The certificate chain and private key of a Secret, verified to be usable by a gateway.
 struct ListenerCertificate: Sendable, Equatable {
-  /// Both are PEM in Base64, as in the Secret.
+  /// The chain and the key are both Base64-encoded PEM, as in the Secret.
   let chain: String
   let key: Secret
 
-  /// In bytes, after decoding.
+  /// The size of the chain and the key in bytes, after decoding.
   var size: Int { (chain.utf8.count + key.revealed.utf8.count) / 4 * 3 }
 }
 
 extension ListenerCertificate {
-  /// Tries the Secret with the TLS library of the gateways.
+  /// Verifies the Secret by loading it with the TLS library that the gateways use.
   ///
-  /// - Throws: a reason that follows the name of the Secret.
+  /// - Throws: a reason that is phrased to follow the name of the Secret.
   init(_ secret: KubernetesObject) throws(ObjectProblem) {
     let data = secret.json.member("data")
     self.init(chain: data.text("tls.crt"), key: Secret(data.text("tls.key")))

@@ -5,7 +5,7 @@ struct PlannedClass {
   let object: KubernetesObject
   private(set) var accepted = Condition.met("Accepted")
   private(set) var settings: GatewayWorkloadSettings
-  /// Whether it names a GatewayClassConfig in a cluster that no longer has that kind.
+  /// Whether the class names a GatewayClassConfig, but the cluster no longer has that kind of resource.
   private(set) var hasLostConfig = false
 
   init(_ object: KubernetesObject, _ inputs: GatewayInputs) {

@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 
-/// A Gateway of one of our classes, and what stands for it at the servers.
+/// A Gateway of one of our classes, and its representation on the servers.
 struct PlannedGateway {
   static let certificateFolder = "/consul/certificates"
   /// The API server's limit on the data of a Secret, in bytes.
@@ -12,14 +12,16 @@ struct PlannedGateway {
   let settings: GatewayWorkloadSettings
   var listeners: [GatewayListener]
   var routeEntries: [PlannedEntry] = []
-  /// Why it is not accepted. Its Deployment and Service then stay as they are, so that a mistake releases no load balancer.
+  /// The reason why the Gateway is not accepted. Its Deployment and Service are then left unchanged, so that a mistake
+  /// does not release a load balancer.
   private(set) var refusal: Condition?
-  /// Whether it has permissions, config entries and certificates. These stay current even if it is refused after its start.
-  /// Otherwise its owner could keep a revoked grant in force by making a mistake on purpose.
+  /// Whether the Gateway has permissions, config entries and certificates. These are kept up to date even if the
+  /// Gateway is rejected after it has started. Otherwise its owner could keep a revoked grant in force with a
+  /// deliberate mistake.
   private(set) var isRunning = false
   private let backendNode: String
 
-  /// - Parameter takenNames: who has each name in the catalog.
+  /// - Parameter takenNames: the owner of each name in the catalog.
   init(
     _ object: KubernetesObject, of ownClass: PlannedClass, _ inputs: GatewayInputs, _ ownership: ServiceOwnership,
     takenNames: [String: String]
@@ -27,7 +29,8 @@ struct PlannedGateway {
     self.object = object
     settings = ownClass.settings
     backendNode = settings.allowsPlainBackends ? ownership.placement.backendNode : ""
-    // Mirrored namespaces keep their gateways apart, although all are in the default namespace.
+    // All gateways are in the default namespace, so those from mirrored namespaces get qualified names to keep them
+    // apart.
     let isQualified = !ownership.placement.scope(of: object.namespace).isDefaultNamespace
     definition = GatewayDefinition(
       kind: ServiceKind.apiGateway, name: isQualified ? "\(object.name)-\(object.namespace)" : object.name,
@@ -115,14 +118,14 @@ struct PlannedGateway {
     return ports.isEmpty ? .failed("Accepted", "ListenersNotValid", listenerProblems) : nil
   }
 
-  /// "" if all listeners are served.
+  /// Describes the listeners that are not served; "" if all are served.
   var listenerProblems: String {
     listeners.compactMap { listener in listener.problem.map { "listener \(listener.name): \($0.message)" } }
       .joined(separator: "; ")
   }
 
   private var served: [GatewayListener] { listeners.filter { $0.problem == nil } }
-  /// Those of its Service. A listener that waits for its Secret has its port already.
+  /// The ports of the Gateway's Service. A listener that is waiting for its Secret already has its port.
   var ports: [Int] { Set(listeners.filter(\.isAccepted).map(\.port)).sorted() }
 
   /// The content of `certificateFolder` in Base64, by file name.
@@ -137,7 +140,8 @@ struct PlannedGateway {
 
   // MARK: Config entries
 
-  /// An entry has one host name for a port: that of all its listeners, or else `*`.
+  /// The host name of a port. An entry has only one per port: the name that all of the port's listeners share, or else
+  /// `*`.
   func hostname(of port: Int) -> String {
     let names = Set(served.filter { $0.port == port }.map(\.hostname))
     return names.count == 1 ? names.first ?? HostPattern.any : HostPattern.any
@@ -152,7 +156,8 @@ struct PlannedGateway {
     return reference
   }
 
-  /// In an order in which they can be written. Certificates stay in files, so that no key is stored at the servers.
+  /// The config entries, in a valid order for writing. Certificates stay in files, so that the servers store no private
+  /// key.
   var entries: [PlannedEntry] {
     guard isRunning, !served.isEmpty else { return [] }
     let certificates = served.flatMap(\.certificateNames).map { name in
@@ -186,7 +191,7 @@ struct PlannedGateway {
     return listener
   }
 
-  /// It also has the listeners that are not served, so that wider ones do not get their hosts.
+  /// The details also include listeners that are not served, so that wider listeners do not receive their hosts.
   private var details: GatewayDetails {
     var details = GatewayDetails()
     details.backendNode = backendNode

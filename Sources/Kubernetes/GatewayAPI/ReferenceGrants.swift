@@ -2,7 +2,7 @@ import Model
 
 /// Decides whether an object may refer to a Service or Secret.
 struct ReferenceGrants {
-  /// By namespace.
+  /// The ReferenceGrants, by namespace.
   private let grants: [String: [KubernetesObject]]
 
   init(_ grants: [KubernetesObject] = []) { self.grants = Dictionary(grouping: grants, by: \.namespace) }
@@ -41,6 +41,6 @@ extension Condition {
 }
 
 extension Dynamic {
-  /// Whether this reference is to a kind of the core group. A reference that names no kind is.
+  /// Whether this reference is to the given kind of the core group. A reference without a kind also matches.
   func refers(toCoreKind kind: String) -> Bool { text("group").isEmpty && ["", kind].contains(text("kind")) }
 }

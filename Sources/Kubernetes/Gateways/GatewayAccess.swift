@@ -2,9 +2,9 @@ import Basics
 import ConsulClient
 import Model
 
-/// Gives each gateway of a group a policy, and a binding rule for its service account alone.
+/// Gives each gateway of a group a policy, and a binding rule that matches only its service account.
 struct GatewayAccess {
-  /// Begins the descriptions of the rules, by which those of former gateways are found.
+  /// The prefix of the binding rules' descriptions. It is used to find the rules of gateways that no longer exist.
   private let group: String
   private let writer: AccessWriter
   /// The rules of the policies that were last written, by the descriptions of their binding rules.
@@ -33,7 +33,7 @@ struct GatewayAccess {
     }
     try await writer.write(rules, over: present)
     for rule in present where rule.description.hasPrefix(group) && policies[rule.description] == nil {
-      // The policy first: the rule is the only record of it.
+      // Delete the policy first, because the binding rule is the only record of it.
       if let policy = try await acl.policy(name: rule.bindName) { try await acl.deletePolicy(policy.id) }
       try await acl.deleteBindingRule(rule.id)
     }

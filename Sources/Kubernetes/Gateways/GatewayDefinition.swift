@@ -1,23 +1,24 @@
 import Basics
 import Model
 
-/// A gateway whose pods the controller registers. Only the chart and the Gateway API define any, so no pod can make itself one.
+/// A gateway whose pods the controller registers. Only the chart and the Gateway API define gateways, so a pod cannot
+/// declare itself to be one.
 package struct GatewayDefinition: Sendable, Equatable {
   static let accountPrefix = "consul-gateway-"
   static let adminPort = 20200
-  /// Of mesh and terminating gateways.
+  /// The port of mesh gateways and terminating gateways.
   private static let port = 8443
 
   /// One of `ServiceKind`.
   let kind: String
-  /// In the catalog, where all gateways are in the default namespace.
+  /// The gateway's name in the catalog, where all gateways are in the default namespace.
   let name: String
-  /// Of its pods and their service account.
+  /// The Kubernetes namespace of the gateway's pods and their service account.
   let namespace: String
   let account: String
-  /// `host:port` at which other networks reach a mesh gateway; "" for that of its Service.
+  /// The `host:port` at which other networks reach a mesh gateway; "" selects the address of its Service.
   private var wanAddress = ""
-  /// Whether the servers of other datacenters reach this one's through this mesh gateway.
+  /// Whether the servers of other datacenters reach this datacenter's servers through this mesh gateway.
   package var exposesServers = false
 
   /// - Parameter object: the name after `accountPrefix`, if it is not `name`.
@@ -47,7 +48,7 @@ package struct GatewayDefinition: Sendable, Equatable {
     return CatalogInstance(node: pod.node, service: service, readiness: pod.readiness)
   }
 
-  /// Nil while a load balancer has no address.
+  /// The WAN address of a gateway's pod; nil while its load balancer has no address.
   private func wan(of pod: MeshPod, _ service: KubernetesService?) -> ServiceAddress? {
     if !wanAddress.isEmpty, let given = HostAndPort(wanAddress) {
       return ServiceAddress(address: given.host, port: given.portNumber(or: 443) ?? 443)
@@ -59,6 +60,6 @@ package struct GatewayDefinition: Sendable, Equatable {
 }
 
 extension KubernetesService {
-  /// Those of its load balancer if it wants one, and else its cluster IP.
+  /// The addresses of the load balancer for a Service of that type, or else the cluster IP.
   var addresses: [String] { type == "LoadBalancer" ? ingress : [clusterIP].compactMap(\.self) }
 }

@@ -3,7 +3,7 @@ import ConsulClient
 import Logging
 import Model
 
-/// Makes peerings from the resources PeeringAcceptor and PeeringDialer. Their token passes through a Secret.
+/// Creates peerings from PeeringAcceptor and PeeringDialer resources. The peering token is exchanged through a Secret.
 struct PeeringWriter: Sendable {
   enum Role: String, CaseIterable, Sendable {
     case acceptor = "PeeringAcceptor"
@@ -28,7 +28,7 @@ struct PeeringWriter: Sendable {
     }
   }
 
-  /// In the metadata of a peering: the version of the acceptor's token, or a digest of the dialer's.
+  /// The key in a peering's metadata that holds the version of the acceptor's token, or a digest of the dialer's token.
   private static let tokenKey = "k8s-token"
 
   let cluster: String
@@ -84,7 +84,7 @@ struct PeeringWriter: Sendable {
       let used = peering?.texts("Meta")[Self.tokenKey]
       switch role {
       case .acceptor: try await accept(resource, into: place, at: path, replacing: secret, version: used)
-      // A token works once, so the same one is tried again only while it has not worked.
+      // A token works only once, so the same token is retried only until it has succeeded.
       case .dialer:
         try await dial(
           resource, with: secret?.json.texts("data")[place.key],

@@ -6,9 +6,9 @@ struct ServerTokens: Sendable {
   var management = ""
   var agent = ""
   var dns = ""
-  /// For the client agents on the nodes; empty if there are none.
+  /// The token for the client agents on the nodes; empty if there are no such agents.
   var client = ""
-  /// For secondary datacenters; empty unless it is asked for.
+  /// The token for secondary datacenters; empty unless it was requested.
   var replication = ""
 }
 
@@ -16,7 +16,7 @@ struct ServerTokens: Sendable {
 struct AccessControlSetup: Sendable {
   let method: AuthMethodSetup
   let tokens: ServerTokens
-  /// The start of the servers' node names.
+  /// The prefix of the servers' node names.
   let nodePrefix: String
 
   private var writer: AccessWriter { method.writer }
@@ -34,7 +34,8 @@ struct AccessControlSetup: Sendable {
       try await token(tokens.client, "Agent and DNS token of the client agents", nodes.id, dns.id)
     }
     if !tokens.replication.isEmpty {
-      // Replicating tokens takes `acl = "write"`, with which it could give itself every other permission anyway.
+      // Replicating tokens requires `acl = "write"`, with which the token could give itself every other permission
+      // anyway.
       try await token(tokens.replication, "Token of the secondary datacenters", ACLPolicy.managementID)
     }
     let controller = try await policy("controller", Self.controllerRules + writer.inAllNamespaces(Self.namespaceRules))

@@ -1,7 +1,7 @@
 import ConsulClient
 import Model
 
-/// Keeps the Secret that an operator copies to secondary datacenters. Its name and keys are those of consul-k8s.
+/// Maintains the Secret that an operator copies to secondary datacenters. Its name and keys match those of consul-k8s.
 struct FederationSecret: Sendable {
   let secrets: ServerSecrets
   let replicationToken: String
@@ -25,7 +25,8 @@ struct FederationSecret: Sendable {
     }
   }
 
-  /// The options by which a secondary's servers find the primary; nil if none of its gateways has a WAN address.
+  /// The options with which a secondary datacenter's servers find the primary; nil if no gateway of the primary has a
+  /// WAN address.
   static func serverConfiguration(primary: String, gateways: Dynamic) -> Dynamic? {
     let addresses = (gateways.array ?? []).compactMap { entry -> String? in
       let service = entry.member("Service")

@@ -2,10 +2,10 @@ import ConsulClient
 import Logging
 import Model
 
-/// Replaces the gossip key of all agents with the one that an operator has put into its Secret as `next`.
+/// Replaces the gossip key of all agents with the key that an operator has put into the Secret as `next`.
 ///
-/// The Secret records how far that is, so any leader's companion goes on with it: `next` is installed and used, and becomes the
-/// key; the former key is `previous` until it is removed.
+/// The Secret records the progress, so the companion of any leader can continue the rotation. `next` is installed, made
+/// primary, and becomes the Secret's key. The old key is kept as `previous` until it is removed.
 struct GossipKeyRotation: Sendable {
   let secrets: ServerSecrets
   let client: ConsulClient
@@ -17,7 +17,7 @@ struct GossipKeyRotation: Sendable {
     let previous = values["previous", default: ""]
     let next = values["next", default: ""]
     if previous.isEmpty, next.isEmpty { return }
-    // A server that is away would miss the key, and could not come back.
+    // A server that is offline would miss the new key, and could not rejoin.
     guard try await client.perform(APIRequest("GET", "/v1/operator/autopilot/health"), orStatus: 429).status == 200
     else {
       throw ObjectProblem("not all servers are healthy")

@@ -22,7 +22,7 @@ struct IssuedCertificate {
       key: key ?? .generate(.p256))
   }
 
-  /// A certificate that is missing or unreadable is due, too.
+  /// Whether a certificate is due for renewal. A missing or unreadable certificate is also due.
   static func isDue(_ pem: String?, lifetime: Duration) -> Bool {
     pem.flatMap { try? SignedCertificate(pem: $0) }?.isDue(at: WallClock.seconds, lifetime: lifetime) ?? true
   }

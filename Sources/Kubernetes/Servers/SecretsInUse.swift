@@ -1,15 +1,16 @@
 import ConsulClient
 import Model
 
-/// A file on the server's volume that lists the Secrets which its data depends on. A new value for one of these would cut the
-/// server off from its cluster or its operators, while one that is not listed belongs to a feature that is being turned on.
+/// A file on the server's volume that lists the Secrets on which its data depends. Generating a new value for a listed
+/// Secret would cut the server off from its cluster or its operators. An unlisted Secret belongs to a feature that is
+/// being enabled.
 struct SecretsInUse: Sendable {
-  /// "" if the companion does not see the volume.
+  /// The server's data directory; "" if the companion does not mount the volume.
   let dataFolder: String
 
   private var path: String { dataFolder + "/secrets-in-use" }
 
-  /// Data from before the list existed may depend on any of them.
+  /// Whether the data depends on a Secret. Data that predates the list may depend on any Secret.
   func contains(_ name: String) -> Bool {
     if dataFolder.isEmpty { return false }
     if let list = try? FileReader.readTrimmed(path) { return list.split(separator: "\n").contains { $0 == name } }

@@ -27,16 +27,16 @@ struct ServerCertificate: Sendable {
 
   /// The names by which agents verify a server, and those of its two Services.
   static func dnsNames(_ settings: ServerCompanion.Settings, namespace: String) -> [String] {
-    // With a server's name, a client agent could pose as one.
+    // A client agent must not get a server's name, because it could then impersonate a server.
     if settings.isOfNode { return ["client.\(settings.datacenter).\(settings.domain)", "localhost"] }
     let own = AlternativeNames.server(settings.nodeName, datacenter: settings.datacenter, domain: settings.domain)
     let services = ["\(settings.prefix)-server", "\(settings.prefix)-api"]
     return own.dnsNames + services.flatMap { [$0, "\($0).\(namespace)", "\($0).\(namespace).svc"] } + settings.dnsNames
   }
 
-  /// Key and certificate are stored in one write. The copy without the key is for everybody else.
+  /// The CA's key and certificate are stored in one write. A copy without the key is published for all other users.
   ///
-  /// - Returns: the CA, and all certificates that are published with its own.
+  /// - Returns: the CA, and the bundle of all certificates that are published with it.
   private func authority() async throws -> (CertificateAuthority, bundle: String) {
     let lifetime = secrets.settings.authorityLifetime
     let keyName = secrets.key(in: "ca-key", usually: "tls.key")
@@ -60,8 +60,8 @@ struct ServerCertificate: Sendable {
     )
   }
 
-  /// The next certificate of a CA that was made here; nil if none is due. It has the same name and key, so whoever still has the
-  /// former one goes on verifying the servers until that expires.
+  /// The renewed certificate of a CA that was generated here; nil if no renewal is due. It has the same name and key,
+  /// so holders of the old certificate can still verify the servers until it expires.
   static func renewal(of pem: String?, key: String, lifetime: Duration) throws -> String? {
     guard let pem, IssuedCertificate.isDue(pem, lifetime: lifetime) else { return nil }
     let renewed = try IssuedCertificate.authority(authorityName, lifetime: lifetime, key: PrivateKey(pem: key))
@@ -69,7 +69,7 @@ struct ServerCertificate: Sendable {
     return try SignedCertificate(pem: pem).isSigned(by: renewed) ? renewed.pem : nil
   }
 
-  /// The published CAs with a newer certificate for the first; nil if they stay.
+  /// The published CAs, with the first one replaced by a newer certificate; nil if nothing changes.
   static func publication(of pem: String, over published: String) -> String? {
     if published.isEmpty { return pem }
     guard let new = try? SignedCertificate(pem: pem), let all = try? SignedCertificate.chain(pem: published),

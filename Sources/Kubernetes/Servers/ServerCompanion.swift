@@ -6,20 +6,20 @@ import NIOPosix
 import ProconsulHTTPServer
 import Synchronization
 
-/// Runs beside each server. It starts `ServerSecrets`, `ServerCertificate`, `VoterCheck` and what only the leader's does in
-/// their order, and tells the kubelet how far they are.
+/// Runs alongside each server. It starts `ServerSecrets`, `ServerCertificate`, `VoterCheck` and the leader-only tasks
+/// in order, and reports their progress to the kubelet.
 ///
 /// The server itself has no access to Kubernetes, nor to the key of the CA.
 package final class ServerCompanion: Sendable {
   package struct Settings: Sendable {
     /// The start of the names of all Secrets and Services.
     package var prefix = "consul"
-    /// Secrets that have other names or keys than usual: `NAME/KEY`, by the usual name without the prefix.
+    /// Secrets with custom names or keys, as `NAME/KEY`, by their default name without the prefix.
     package var secrets: [String: String] = [:]
     package var placement = Placement()
-    /// Whether it runs beside a client agent, which needs only a certificate for its HTTP API.
+    /// Whether the companion runs alongside a client agent, which needs only a certificate for its HTTP API.
     package var isOfClient = false
-    /// Whether it runs beside the client agent of a node, which also presents its certificate to the servers.
+    /// Whether the companion runs alongside a node's client agent, which also presents its certificate to the servers.
     package var isOfNode = false
     /// Whether the CA, the gossip key and the token come from a primary datacenter.
     package var isSecondary = false
@@ -27,7 +27,7 @@ package final class ServerCompanion: Sendable {
     package var federationGateway = ""
     package var createsReplicationToken = false
     package var createsClientToken = false
-    /// Further names and IP addresses for the certificate.
+    /// Additional DNS names and IP addresses for the certificate.
     package var dnsNames: [String] = []
     package var addresses: [String] = []
     package var authorityLifetime = Duration.seconds(10 * 365 * 86400)
@@ -120,7 +120,7 @@ package final class ServerCompanion: Sendable {
     }
   }
 
-  /// Only one companion acts, so that nothing is done twice.
+  /// Runs a task only while this companion is in charge, so that nothing is done twice.
   private func whileInCharge(
     _ client: ConsulClient, _ purpose: String, every interval: Duration, _ work: () async throws -> Void
   ) async {
@@ -131,7 +131,8 @@ package final class ServerCompanion: Sendable {
     }
   }
 
-  /// The leader's companion is. While a server of another installation leads, that of the first pod is.
+  /// The leader's companion is in charge. While a server of another installation leads, the first pod's companion is in
+  /// charge.
   private func isInCharge(_ client: ConsulClient) async throws -> Bool {
     if try await client.agent.describe().member("Stats").member("consul").text("leader") == "true" { return true }
     guard settings.nodeName == nodePrefix + "0" else { return false }
@@ -140,7 +141,7 @@ package final class ServerCompanion: Sendable {
     return leader?.text("Node").hasPrefix(nodePrefix) == false
   }
 
-  /// The ordinal of its pod ends the name of each server.
+  /// The node name without the pod's ordinal, which ends each server's name.
   private var nodePrefix: String { String(settings.nodeName.reversed().drop(while: \.isNumber).reversed()) }
 
   private func localClient(token: String) throws -> ConsulClient {
@@ -150,7 +151,7 @@ package final class ServerCompanion: Sendable {
     configuration.token = token
     configuration.tls.authorityFile = settings.usesTLS ? secrets.path("ca.pem") : nil
     configuration.responseTimeout = .seconds(15)
-    // A pool reads the CA again after a failure, and so outlives its renewal.
+    // A connection pool rereads the CA after a failure, so it keeps working when the CA is renewed.
     return try AgentlessClient(configuration, servers: { [configuration] in [configuration] }, credentials: nil) { _ in
     }.client
   }

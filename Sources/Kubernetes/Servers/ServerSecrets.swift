@@ -2,7 +2,7 @@ import ConsulClient
 import Logging
 import Model
 
-/// Creates the cluster's Secrets unless another pod has, and writes them into a server's configuration.
+/// Creates the cluster's Secrets unless another pod already has, and writes them into a server's configuration.
 struct ServerSecrets: Sendable {
   let settings: ServerCompanion.Settings
   let api: KubernetesAPI
@@ -15,14 +15,14 @@ struct ServerSecrets: Sendable {
       api: api)
   }
 
-  /// The key in a Secret that has the value.
+  /// The key under which a Secret stores its value.
   func key(in name: String, usually key: String) -> String {
     settings.secrets[name]?.split(separator: "/").dropFirst().first.map(String.init) ?? key
   }
 
   var inUse: SecretsInUse { SecretsInUse(dataFolder: settings.dataFolder) }
 
-  /// A value that is never made again once the server's data depends on it.
+  /// Returns a value that is never regenerated once the server's data depends on it.
   private func lastingValue(_ name: String, _ key: String, orElse make: () -> String) async throws -> String {
     let secret = secret(name)
     let key = self.key(in: name, usually: key)

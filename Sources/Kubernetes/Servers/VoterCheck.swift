@@ -12,7 +12,8 @@ enum VoterCheck {
     }
   }
 
-  /// - Parameter address: of this pod. Autopilot may still list the pod before it, with the same name, as healthy.
+  /// - Parameter address: this pod's address. Autopilot may still list the previous pod, which had the same name, as
+  ///   healthy.
   static func isHealthyVoter(_ node: String, at address: String, in health: Dynamic) -> Bool {
     guard let server = health.items("Servers").first(where: { $0.text("Name") == node }) else { return false }
     return server["Voter"] == true && server["Healthy"] == true && HostAndPort(server.text("Address"))?.host == address

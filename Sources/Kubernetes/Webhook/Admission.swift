@@ -6,7 +6,7 @@ struct Admission: Sendable {
   /// The Services of a namespace.
   let services: @Sendable (String) async throws -> [KubernetesObject]
 
-  /// - Parameter isGateway: whether the webhook for the pods of gateways asks.
+  /// - Parameter isGateway: whether the request came through the webhook for gateway pods.
   func answer(_ review: Dynamic, isGateway: Bool) async -> Dynamic {
     let request = review.member("request")
     var response: Dynamic = ["uid": .string(request.text("uid")), "allowed": true]

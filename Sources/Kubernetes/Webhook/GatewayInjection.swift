@@ -1,6 +1,7 @@
 import Model
 
-/// Completes the pod of a gateway, whose template does not say how to reach the servers. So it need not change when their CA does.
+/// Adds the settings for reaching the servers to a gateway's pod. The pod template omits them, so it does not have to
+/// change when the servers' CA changes.
 enum GatewayInjection {
   /// JSON Patch (RFC 6902).
   static func patch(_ pod: KubernetesObject, _ settings: InjectionSettings) throws(ObjectProblem) -> [Dynamic] {
@@ -9,7 +10,7 @@ enum GatewayInjection {
       throw ObjectProblem(
         "a gateway's pod needs a service account \(GatewayDefinition.accountPrefix)NAME, and a container named gateway")
     }
-    // A copy of a completed pod, as from a backup.
+    // The pod is a copy of one that was already completed, for example from a backup.
     if containers[index]["command"] != nil { return [] }
     let proxy = ProxyContainer(settings: settings)
     containers[index] = proxy.running(
@@ -21,7 +22,7 @@ enum GatewayInjection {
       "/metadata/annotations": Dynamic(texts: annotations),
     ]
     var patch: [Dynamic] = changes.map { ["op": "add", "path": .string($0), "value": $1] }
-    // With this field, the chart keeps Kubernetes from accepting a pod that has not come through here.
+    // The chart sets this field so that Kubernetes rejects any pod that has bypassed this webhook.
     if pod.spec["overhead"] != nil, pod.spec.text("runtimeClassName").isEmpty {
       patch.append(["op": "remove", "path": "/spec/overhead"])
     }

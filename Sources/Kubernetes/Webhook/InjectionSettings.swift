@@ -12,7 +12,7 @@ package struct InjectionSettings: Sendable {
   package var apiAddress = ""
   /// PEM; empty without TLS.
   var authorities = ""
-  /// Where `authorities` comes from.
+  /// The file from which `authorities` is read.
   package var authorityFile: String?
   package var serverName = ""
   /// Empty without ACLs.
@@ -31,7 +31,7 @@ package struct InjectionSettings: Sendable {
   /// With a cloud query, `apiAddress` has only a scheme and a port.
   var hasAPIHost: Bool { !apiAddress.contains("//:") }
 
-  /// With the CAs as they are now: the kubelet replaces the file when they are renewed.
+  /// A copy of the settings with the current CAs. The kubelet replaces the file when they are renewed.
   func current() throws -> InjectionSettings {
     var settings = self
     if let authorityFile { settings.authorities = try FileReader.readTrimmed(authorityFile) + "\n" }

@@ -13,7 +13,8 @@ struct ProxyContainer {
   var usesTLS: Bool { !settings.authorities.isEmpty }
   private var logsIn: Bool { !settings.authMethod.isEmpty }
 
-  /// - Parameter id: of its registration. A pod of a Deployment has no name yet, but the kubelet replaces `$(POD_NAME)`.
+  /// - Parameter id: the ID of the proxy's registration. A pod of a Deployment has no name yet, but the kubelet
+  ///   replaces `$(POD_NAME)`.
   func running(_ id: String, in scope: Scope, adminPort: Int, flags own: [String] = [], as container: Dynamic)
     -> Dynamic
   {
@@ -30,7 +31,7 @@ struct ProxyContainer {
       ]
       mounts.append(Self.mount(Self.identityVolume, at: Self.identityFolder))
     } else if !scope.isDefaultNamespace {
-      // A sidecar that logs in does so in the default namespace, and then works in that of its token.
+      // A sidecar logs in to the default namespace, and then works in the namespace of its token.
       flags.append("-namespace=\(scope.namespace)")
     }
     let fields: KeyValuePairs = [

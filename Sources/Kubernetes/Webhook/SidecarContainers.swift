@@ -62,7 +62,7 @@ struct SidecarContainers {
 
   private func container(_ name: String, user: Int, capabilities: [String]) -> Dynamic {
     var resources = settings.resources
-    // What the pod has as a whole is shared: Kubernetes refuses containers that ask for more than that.
+    // Pod-level resources are shared, and Kubernetes rejects containers that request more than the pod has.
     let shared = Set(["requests", "limits"].flatMap { podResources.texts($0).keys })
     for (kind, amounts) in settings.resources.object ?? DynamicObject() where !shared.isEmpty {
       if let members = amounts.object {

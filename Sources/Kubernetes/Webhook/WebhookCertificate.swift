@@ -15,9 +15,9 @@ final class WebhookCertificate: Sendable {
     var seen = ""
   }
 
-  /// Of the MutatingWebhookConfiguration.
+  /// The name of the MutatingWebhookConfiguration.
   private let configurationName: String
-  /// Of the Service and the Secret.
+  /// The name of the Service and the Secret.
   private let name: String
   private let lifetime: Duration
   private let api: KubernetesAPI

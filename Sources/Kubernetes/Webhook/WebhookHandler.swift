@@ -2,7 +2,7 @@ import Model
 import NIOCore
 import ProconsulHTTPServer
 
-/// `POST /mutate` and `/gateway`, and `GET /ready` for the kubelet.
+/// Serves `POST /mutate` and `POST /gateway`, and `GET /ready` for the kubelet.
 struct WebhookHandler: RequestHandler {
   /// The API server accepts objects of 3 MiB, and a review can hold two.
   private static let bodyMax = 7 << 20

@@ -19,8 +19,8 @@ package struct ExternalAuthorities: ExternalCAProviders {
 
   /// - Parameters:
   ///   - ownConfig: `connect.ca_config` of this server.
-  ///   - variables: its environment.
-  ///   - transport: reaches Vault, clouds and their metadata services.
+  ///   - variables: the server's environment variables.
+  ///   - transport: sends requests to Vault, cloud APIs and metadata services.
   package init(
     ownConfig: DynamicMap, variables: [String: String], transport: any ProviderTransport
   ) {

@@ -50,7 +50,7 @@ package final class ControlPlane: Sendable {
     package var overload: Overload?
     /// Where proxies send spans.
     package var tracing: ProxyTracing?
-    /// Takes the audited calls that Envoys report.
+    /// Collects the audited calls that Envoys report.
     package var auditedCalls = AuditJournal()
 
     package init() {}

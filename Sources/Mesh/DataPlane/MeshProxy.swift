@@ -111,7 +111,8 @@ package final class MeshProxy: Sendable {
     for worker in workers { try await worker.run { $0.updateEndpoints(of: updated) }.get() }
   }
 
-  /// The calls since the last time, and the open ones, that a denial in audit mode would cut.
+  /// Returns the calls that a denial in audit mode would block: those since the last call of this method, and those
+  /// still open.
   package func takeAuditedCalls() async -> [AuditedCall] {
     let listeners = state.withLock { $0.configuration?.snapshot.listeners } ?? []
     if listeners.flatMap(\.allChains).contains(where: { $0.callers?.auditedService != nil }) {

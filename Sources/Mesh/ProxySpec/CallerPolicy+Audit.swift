@@ -2,7 +2,8 @@ package import Model
 package import ProconsulMeshRules
 
 extension CallerPolicy {
-  /// The policy once the denials in audit mode are enforced, and how to report a call that only it denies; nil without such denials.
+  /// The policy that would apply if the denials in audit mode were enforced, and the data for reporting a call that
+  /// only this policy denies. Nil if there are no such denials.
   package var audit: (policy: CallerPolicy, destination: AuditedDestination)? {
     guard let auditedService else { return nil }
     var enforced = self
@@ -17,7 +18,8 @@ extension CallerPolicy {
   }
 }
 
-/// What it takes to describe a call to one service. Envoy has it as the name of an access log, and sends it back with the entries.
+/// The data needed to describe a call to one service. Envoy receives it as the name of an access log, and sends it back
+/// with the log entries.
 package struct AuditedDestination: Record {
   package var service = ServiceName()
   /// See `CallerPolicy`.
@@ -29,8 +31,8 @@ package struct AuditedDestination: Record {
   /// - Parameters:
   ///   - uri: the SPIFFE ID of the caller.
   ///   - request: nil for a TCP connection.
-  ///   - isNew: false if it is only reported as still open.
-  /// - Returns: nil if the caller is no service.
+  ///   - isNew: false if the call is only being reported as still open.
+  /// - Returns: nil if the caller is not a service.
   package func call(from uri: String, request: (method: String, target: String)?, isNew: Bool, at now: Timestamp)
     -> AuditedCall?
   {

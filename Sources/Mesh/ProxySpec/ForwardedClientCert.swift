@@ -2,7 +2,8 @@
 package enum ForwardedClientCert {
   package static let header = "x-forwarded-client-cert"
 
-  /// The URIs in the first element. The caller's CA chooses the subject and the names beside them, so quoted text is skipped.
+  /// The URIs in the header's first element. Quoted text is skipped, because the caller's CA controls the subject and
+  /// the other names in the element.
   package static func uris(in header: String) -> [String] {
     var pairs: [[UInt8]] = [[]]
     var isQuoted = false

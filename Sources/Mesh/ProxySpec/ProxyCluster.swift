@@ -186,7 +186,8 @@ package struct EndpointSource: Record, Hashable {
   package var datacenter = ""
   /// The peer from which the service is imported.
   package var peer = ""
-  /// The partition of the proxy, if the instances are in another; they then count only while they are exported to it.
+  /// The proxy's partition, if the instances are in another partition. They are then used only while they are exported
+  /// to it.
   package var importer = ""
   /// Whether to connect to the service itself rather than to its proxies.
   package var isOutsideMesh = false

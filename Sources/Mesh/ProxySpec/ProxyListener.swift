@@ -133,9 +133,9 @@ package struct CallerPolicy: Record {
   package var intentions: [Intention] = []
   /// The trust domains of the peers that may call, by peer.
   package var peers = StringMap()
-  /// The partitions of those peers that are not in their default one, by peer.
+  /// The partition of each peer that is not in its default partition, by peer name.
   package var peerPartitions = StringMap()
-  /// The partition of the service, and the others that it is exported to. Empty on an agent without tenancy.
+  /// The service's partition, followed by the partitions to which it is exported. Empty on an agent without tenancy.
   package var partitions: [String] = []
   /// Whether default deny is in audit mode.
   package var auditsDefaultDeny = false
@@ -159,7 +159,7 @@ extension CallerPolicy {
   /// The partition of the service.
   package var partition: String { partitions.first ?? Scope.defaultName }
 
-  /// The service that an intention names, as its certificate does.
+  /// The source service of an intention, named as in that service's certificate.
   package func source(of intention: Intention) -> ServiceName {
     if intention.sourcePeer.isEmpty { return intention.source }
     return ServiceName(

@@ -122,7 +122,7 @@ package struct ProxyCertificate: Record {
 /// An Envoy extension, and the service that configured it.
 package struct ProxyExtension: Record {
   package var settings = EnvoyExtension()
-  /// The label of the upstream whose config entry lists it; "" for the proxy's own service.
+  /// The label of the upstream whose config entry lists this extension; "" for the proxy's own service.
   package var upstream = ""
 
   package init() {}

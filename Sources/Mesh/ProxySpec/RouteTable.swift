@@ -53,8 +53,8 @@ package struct ProxyRoute: Record {
   package var rewritesHost = false
   /// Replaces the `Host` header; "" keeps it.
   package var hostRewrite = ""
-  /// Answers requests instead of forwarding them. It always has a scheme. Only the built-in proxy knows it, so the cluster of
-  /// such a route has no endpoints.
+  /// A redirect that answers requests instead of forwarding them. It always has a scheme. Only the built-in proxy
+  /// supports it, so the cluster of such a route has no endpoints.
   package var redirect: RouteRedirect?
   /// The parts of a request that select the endpoint.
   package var hashPolicies: [HashPolicy] = []

@@ -32,7 +32,7 @@ package struct EnvoyConfiguration: Sendable {
     self.init(resources, translation)
   }
 
-  /// For a snapshot of which all parts could be encoded.
+  /// Creates the configuration of a snapshot whose parts could all be encoded.
   private init(_ resources: [EnvoyResource], _ translation: Translation) {
     let snapshot = translation.snapshot
     self.resources = resources

@@ -24,7 +24,7 @@ package struct EnvoyResource: Sendable, Equatable {
     self.version = version
   }
 
-  /// - Parameter message: it has the name.
+  /// - Parameter message: the resource, which includes its name.
   init(_ type: EnvoyResourceType, _ message: Dynamic) throws(EnvoyMessageError) {
     self.init(type, message["name"]?.string ?? "", try EnvoyMessages.encode(message, as: type.rawValue))
   }

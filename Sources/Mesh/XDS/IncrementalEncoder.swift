@@ -6,10 +6,11 @@ import Synchronization
 /// Encodes the successive snapshots of a large proxy. It keeps the bytes of each cluster, filter chain and virtual host, and
 /// translates only those that have changed. The result equals that of translating the whole snapshot, byte for byte.
 package struct IncrementalEncoder: Sendable {
-  /// With fewer clusters, a snapshot is cheap to translate, and keeping it would add to the memory of every small proxy.
+  /// The minimum number of clusters for incremental encoding. A smaller snapshot is cheap to translate, and keeping it
+  /// would add to the memory of every small proxy.
   static let clustersMin = 16
 
-  /// Results by name, each with what it was made of.
+  /// Cached results by name, each with the input from which it was computed.
   private struct Cache<Key: Hashable & Sendable, Input: Equatable & Sendable, Output: Sendable>: Sendable {
     private final class Entry: Sendable {
       let input: Input
@@ -34,7 +35,7 @@ package struct IncrementalEncoder: Sendable {
       return output
     }
 
-    /// Removes what has not been used since the last call.
+    /// Removes the entries that have not been used since the last call.
     mutating func sweep() {
       for key in entries.filter({ !$0.value.isUsed.exchange(false, ordering: .relaxed) }).keys { entries[key] = nil }
     }
@@ -49,7 +50,7 @@ package struct IncrementalEncoder: Sendable {
 
   private struct ChainInput: Equatable {
     let chain: ListenerChain
-    /// The chain has filters for what its routes require.
+    /// The route table is an input too, because the chain's filters depend on what its routes require.
     let table: [RouteTable]
   }
 
@@ -68,7 +69,8 @@ package struct IncrementalEncoder: Sendable {
 
   package init() {}
 
-  /// The clusters, listeners, routes and secrets. Nil if the snapshot is small, or something in it needs more than a translation.
+  /// The clusters, listeners, routes and secrets. Nil if the snapshot is small, or if any part of it needs more than a
+  /// plain translation.
   mutating func resources(of translation: Translation) -> [EnvoyResource]? {
     let snapshot = translation.snapshot
     guard snapshot.clusters.count >= Self.clustersMin, snapshot.isTranslatedAsItIs else {
@@ -100,7 +102,8 @@ package struct IncrementalEncoder: Sendable {
     return resources
   }
 
-  // A message in protobuf is its fields, one after the other. `EnvoyMessages` writes them in the order of their numbers.
+  // A protobuf message is the concatenation of its fields. `EnvoyMessages` writes them in the order of their field
+  // numbers.
 
   private mutating func encode(_ listener: ProxyListener, _ translation: Translation) throws -> EnvoyResource {
     let id = listener.id
@@ -134,7 +137,7 @@ package struct IncrementalEncoder: Sendable {
 }
 
 extension ProxySnapshot {
-  /// Extensions change whole messages, and JSON of users replaces them.
+  /// Whether a plain translation is enough. Extensions modify whole messages, and user-supplied JSON replaces them.
   fileprivate var isTranslatedAsItIs: Bool {
     extensions.isEmpty && clusters.allSatisfy { $0.envoyJSON.isEmpty } && listeners.allSatisfy { $0.envoyJSON.isEmpty }
   }

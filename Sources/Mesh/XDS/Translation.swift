@@ -27,7 +27,7 @@ struct Translation {
     for secret in secrets { add(.secret, secret, direction: .unspecified) }
   }
 
-  /// A translation that has no `messages`, and makes those of single parts on request.
+  /// A translation without `messages`, which builds the messages of individual parts on demand.
   init(partsOf snapshot: ProxySnapshot, abilities: EnvoyAbilities) {
     self.abilities = abilities
     self.snapshot = snapshot

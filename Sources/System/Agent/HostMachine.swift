@@ -4,7 +4,7 @@
   import Glibc
 #endif
 
-/// The machine that this process runs on. What the system does not tell is empty, or 0.
+/// The machine that this process runs on. Values that the system does not report are empty or 0.
 package enum HostMachine {
   package static var name: String? {
     var buffer = [CChar](repeating: 0, count: 256)
@@ -31,12 +31,12 @@ package enum HostMachine {
     return facts
   }
 
-  /// The files that may hold an id of the machine, the best first.
+  /// The files that may hold a machine id, in order of preference.
   package static var identifierFiles: [String] {
     SystemInterface.isLinux ? ["/sys/class/dmi/id/product_uuid", "/etc/machine-id"] : []
   }
 
-  /// machine-id(5)
+  /// The id from machine-id(5).
   package static var installationID: String { String(ProcFile.text("/etc/machine-id").prefix { !$0.isWhitespace }) }
 
   package static func userID(named name: String) -> UInt32? {
@@ -49,7 +49,7 @@ package enum HostMachine {
 
   // MARK: Booting
 
-  /// Differs after each start of the machine.
+  /// An id that changes with each boot.
   package static var bootID: String {
     #if canImport(Darwin)
       return bootSeconds == 0 ? "" : String(bootSeconds)
@@ -80,7 +80,7 @@ package enum HostMachine {
     let page = Double(sysconf(Int32(_SC_PAGESIZE)))
     #if canImport(Darwin)
       let free = Double(setting("vm.page_free_count", UInt32(0)))
-      // The pages of files can be dropped.
+      // File-backed pages count as available, because they can be dropped.
       let available = free + Double(setting("vm.page_pageable_external_count", UInt32(0)))
     #else
       let free = Double(sysconf(Int32(_SC_AVPHYS_PAGES)))
@@ -119,7 +119,7 @@ package enum HostMachine {
     }
   }
 
-  /// How a processor has spent its time since the boot, in clock ticks.
+  /// The time that a processor has spent in each mode since boot, in clock ticks.
   package struct ProcessorTimes: Sendable {
     package let name: String
     package let user: Double
@@ -148,7 +148,7 @@ package enum HostMachine {
   }
 
   #if canImport(Darwin)
-    /// sysctlbyname(3); `fallback` if the name is unknown.
+    /// Reads a value with sysctlbyname(3). Returns `fallback` if the name is unknown.
     private static func setting<Value: BitwiseCopyable>(_ name: String, _ fallback: Value) -> Value {
       var value = fallback
       var size = MemoryLayout<Value>.size

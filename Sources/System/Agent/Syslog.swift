@@ -5,7 +5,7 @@
 #endif
 
 package enum Syslog {
-  /// May block.
+  /// Sends a line to syslog. May block.
   ///
   /// - Parameter priority: the facility times eight, plus the severity (RFC 5424, section 6.2.1).
   package static func send(_ line: String, priority: Int32) {

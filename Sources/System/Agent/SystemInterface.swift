@@ -1,9 +1,9 @@
-/// Which calls this process makes where Linux has better ones than POSIX.
+/// Selects the system calls that this process uses where Linux has better ones than POSIX.
 package enum SystemInterface: String, Sendable {
   case linux
-  /// Only what POSIX and the BSDs have, too. On Linux, `PROCONSUL_SYSTEM=posix` selects it, so that it can be tested there.
+  /// Uses only calls that POSIX and the BSDs also have. On Linux, `PROCONSUL_SYSTEM=posix` selects it for testing.
   case posix
-  /// Like `posix`, with Darwin's own calls for syncing files and for the figures of processes and the machine.
+  /// Like `posix`, but with Darwin's own calls for syncing files and for process and machine statistics.
   case darwin
 
   #if canImport(Darwin)
@@ -15,7 +15,7 @@ package enum SystemInterface: String, Sendable {
 
   package static var isLinux: Bool { current == .linux }
 
-  /// As Go names it.
+  /// The name of the operating system, as Go spells it.
   package static var operatingSystem: String { current == .darwin ? "darwin" : "linux" }
 
   /// Whether systemd manages this host: only then does this directory exist (sd_booted(3)).

@@ -5,7 +5,7 @@
 #endif
 
 extension Platform {
-  /// Since 1970. It may be some milliseconds behind, where that makes it cheaper.
+  /// The time in seconds since 1970. It may lag by a few milliseconds on systems that have a cheaper, coarse clock.
   package static func coarseRealSeconds() -> Int {
     #if os(Linux)
       if SystemInterface.isLinux {
@@ -18,7 +18,7 @@ extension Platform {
   }
 }
 
-/// An instant in UTC, by the fields of the calendar.
+/// An instant in UTC, split into calendar fields.
 package struct CalendarTime {
   private var fields = tm()
 
@@ -28,10 +28,10 @@ package struct CalendarTime {
   }
 
   package var year: Int { Int(fields.tm_year) + 1900 }
-  /// From 1, like the day.
+  /// The month, counted from 1 like the day.
   package var month: Int { Int(fields.tm_mon) + 1 }
   package var day: Int { Int(fields.tm_mday) }
-  /// 0 is Sunday.
+  /// The day of the week, where 0 is Sunday.
   package var weekday: Int { Int(fields.tm_wday) }
   package var hour: Int { Int(fields.tm_hour) }
   package var minute: Int { Int(fields.tm_min) }

@@ -12,7 +12,7 @@ package enum FileSystem {
     return FileStatus(status)
   }
 
-  /// Follows symbolic links. Nil if there is nothing at the path, or it cannot be reached.
+  /// The kind of file at a path, following symbolic links. Nil if the path does not exist or is not accessible.
   package static func kind(of path: String) -> FileStatus.Kind? { try? status(of: path).kind }
 
   /// The names in a directory, sorted, without `.` and `..`.
@@ -36,7 +36,7 @@ package struct FileStatus: Sendable, Equatable {
   package enum Kind: Sendable { case regular, directory, socket, other }
 
   package let kind: Kind
-  /// The lowest nine bits of its mode.
+  /// The permission bits: the lowest nine bits of the mode.
   package let permissions: UInt32
   /// In bytes.
   package let size: Int64

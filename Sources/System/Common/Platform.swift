@@ -101,7 +101,7 @@ extension Platform {
   @inlinable package static func decimalLogarithm(_ value: Double) -> Double { log10(value) }
   @inlinable package static func exponential(_ value: Double) -> Double { exp(value) }
 
-  /// Rounded to a number of decimals, never with an exponent.
+  /// Formats a number with a fixed number of decimals, never with an exponent.
   package static func format(_ value: Double, decimals: Int32) -> String {
     // The largest value has 309 digits.
     withUnsafeTemporaryAllocation(of: CChar.self, capacity: 312 + Int(decimals)) { buffer in

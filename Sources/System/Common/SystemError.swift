@@ -9,7 +9,7 @@ package import SystemPackage
 /// A failed system call: `open ca.pem: no such file or directory`.
 package struct SystemError: Error, Equatable, CustomStringConvertible {
   package let operation: String
-  /// Or whatever else the call was about; may be empty.
+  /// The path or other object that the call operated on. May be empty.
   package let path: String
   package let code: Errno
 
@@ -31,9 +31,9 @@ package struct SystemError: Error, Equatable, CustomStringConvertible {
     [.tooManyOpenFiles, .tooManyOpenFilesInSystem, .noMemory, .noBufferSpace].contains(code)
   }
 
-  /// The system's message, as it writes it: `No such file or directory`.
+  /// The system's message, unchanged, such as `No such file or directory`.
   package var message: String { code.description }
-  /// The same, beginning in lower case.
+  /// The system's message, beginning in lower case.
   package var reason: String { errnoText(code.rawValue) }
   package var description: String { "\(operation)\(path.isEmpty ? "" : " " + path): \(reason)" }
 }
@@ -44,7 +44,7 @@ package func errnoText(_ code: Int32) -> String {
   return sentence.prefix(1).lowercased() + sentence.dropFirst()
 }
 
-/// Makes a call that returns -1 if it fails. It is repeated when a signal has interrupted it.
+/// Makes a system call that returns -1 on failure. Retries the call if a signal interrupts it.
 @discardableResult
 func systemCall<Result: FixedWidthInteger>(
   _ operation: String, _ path: String = "", _ call: () -> Result

@@ -1,13 +1,13 @@
 import Model
 
-/// What an HTTP check expects of a response.
+/// The status codes and body text that an HTTP check expects in a response.
 struct ExpectedResponse: Sendable {
-  /// Empty for the usual ones.
+  /// The accepted status codes. If empty, the default mapping of codes to statuses applies.
   var codes: [Int] = []
-  /// Empty for any body.
+  /// Text that the body must contain. If empty, any body is accepted.
   var text = ""
 
-  /// The status of the check, and what was missed if the status line does not tell.
+  /// Returns the status of the check, and the unmet expectation if the status line does not show it.
   func judge(code: Int, hasText: Bool) -> (status: CheckStatus, reason: String?) {
     guard codes.isEmpty || codes.contains(code) else {
       return (
@@ -22,7 +22,7 @@ struct ExpectedResponse: Sendable {
 /// Looks for a text in a body that arrives in pieces.
 struct TextSearch: Sendable {
   private let text: [UInt8]
-  /// The last bytes, in which the text may have begun.
+  /// The last bytes seen so far, which may contain the start of the text.
   private var tail: [UInt8] = []
   private(set) var isFound: Bool
 

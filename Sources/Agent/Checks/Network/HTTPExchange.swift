@@ -35,7 +35,7 @@ struct HTTPExchange: Sendable {
   let outputLimit: Int
   /// Whether the body of a successful response is a multiplexed Docker stream.
   var isDockerStream = false
-  /// What the whole body is searched for.
+  /// The text to search for in the whole response body.
   var expectedText = ""
   let progress = HTTPProgress()
 

@@ -1,19 +1,19 @@
 package import Model
 package import ProconsulOutbound
 
-/// Gets a token from Microsoft Entra ID with the first credentials that are complete: a client secret from the query or the
-/// `ARM_` variables, one from the `AZURE_` variables, a workload identity, a managed identity. What is given
-/// explicitly takes precedence over any variable.
+/// Gets a token from Microsoft Entra ID with the first complete set of credentials, in this order: a client secret from
+/// the query or the `ARM_` variables, a client secret from the `AZURE_` variables, a workload identity, a managed
+/// identity. Explicit values take precedence over environment variables.
 package struct AzureCredentials: Sendable {
   private let tenant: String?
   private let client: String?
   private let secret: Secret?
-  /// Of those three, for errors.
+  /// The option names of the tenant, client and secret, as error messages show them.
   private var names = "tenant_id, client_id and secret_access_key"
 
   private var authority = "https://login.microsoftonline.com"
 
-  /// Empty texts count as absent.
+  /// Empty strings are treated as absent values.
   ///
   /// - Parameter authority: the URL of Entra ID in the cloud that is used.
   package init(tenant: String, client: String, secret: Secret, authority: String) {

@@ -27,8 +27,8 @@ package struct GoogleEnvironment {
   }
 
   /// - Parameters:
-  ///   - scope: the last part of its URL. A token of the machine has the machine's scopes instead.
-  ///   - file: credentials that take precedence over those of the environment.
+  ///   - scope: the last part of the OAuth scope's URL. A token issued to the machine has the machine's scopes instead.
+  ///   - file: a credentials file, which takes precedence over credentials from the environment.
   func accessToken(scope: String, file: String?) async throws -> Secret {
     if let path = file ?? lookup.variable("GOOGLE_APPLICATION_CREDENTIALS") {
       return try await accessToken(Array(lookup.text(ofFile: path).utf8), path, scope: Self.scopes + scope)
@@ -82,7 +82,8 @@ package struct GoogleEnvironment {
     return try await lookup.accessToken(in: lookup.json(.post(url, form: form)))
   }
 
-  /// Exchanges the token of another identity provider, and with that may act as a service account (AIP-4117).
+  /// Exchanges another identity provider's token for a Google token, and optionally impersonates a service account with
+  /// it (AIP-4117).
   private func federatedToken(_ file: Dynamic, _ path: String, scope: String) async throws -> Secret {
     let impersonation = file["service_account_impersonation_url"]?.text
     let form: Parameters = [

@@ -17,7 +17,7 @@ final class Lookup: Sendable {
   private let secrets: Mutex<Set<String>>
   private let retry: RetryRule?
 
-  /// - Parameter retry: nil for a query for servers, which is soon repeated as a whole.
+  /// - Parameter retry: nil when discovering servers, because the caller soon repeats the whole query.
   init(_ host: any DiscoveryHost, secrets: [Secret], retry: RetryRule? = nil) {
     self.retry = retry
     self.host = host
@@ -27,7 +27,7 @@ final class Lookup: Sendable {
   /// Nil if unset or empty.
   func variable(_ name: String) -> String? { host.variables[name].flatMap { $0.isEmpty ? nil : $0 } }
 
-  /// Runs the steps. Their error shows no secret.
+  /// Runs `steps`, and removes secrets from any error that they throw.
   func run<Value>(_ steps: (Lookup) async throws -> Value) async throws(DiscoveryError) -> Value {
     do {
       return try await steps(self)
@@ -74,7 +74,7 @@ final class Lookup: Sendable {
     var request = request
     request.answerLimit = Self.pageSizeMax
     request.timeout = .seconds(30)
-    // The POST requests of a query only read, or ask for a token.
+    // The POST requests of a query only read data or request a token, so they are safe to retry.
     request.retry = retry ?? RetryRule()
     return try await successfulBody(of: request)
   }
@@ -83,7 +83,7 @@ final class Lookup: Sendable {
     try Self.object(await body(of: request), from: request)
   }
 
-  /// The body of a successful response of a metadata service.
+  /// Returns the body of a successful response from a metadata service.
   func metadata(_ request: OutboundRequest) async throws -> [UInt8] {
     var request = request
     // Outside of its cloud, nothing answers.

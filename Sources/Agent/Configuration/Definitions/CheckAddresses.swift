@@ -4,7 +4,7 @@ package import Model
 package enum CheckAddresses {
   private static let holders: Set = ["service", "services", "connect", "sidecarservice", "sidecar_service"]
 
-  /// - Parameter definition: a configuration file, or a service as the API takes it.
+  /// - Parameter definition: a configuration file, or a service definition in the API's format.
   package static func warnings(in definition: Dynamic) -> [String] {
     (definition.object ?? DynamicObject()).flatMap { key, value -> [String] in
       let blocks = value.array ?? [value]

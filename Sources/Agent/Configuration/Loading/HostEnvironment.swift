@@ -38,7 +38,7 @@ package struct HostEnvironment: Sendable {
     variable: { CurrentProcess.variable($0) })
 }
 
-/// The files of this host, as the loader needs them.
+/// The configuration loader's access to the files of this host.
 private enum HostFiles {
   @Sendable static func kind(_ path: String) -> HostEnvironment.PathKind {
     guard let kind = FileSystem.kind(of: path) else { return .missing }

@@ -76,7 +76,7 @@ extension RuntimeConfiguration {
       raft.snapshotThreshold = new.raft.snapshotThreshold
       raft.snapshotInterval = new.raft.snapshotInterval
       raft.trailingLogs = new.raft.trailingLogs
-    // They are read from `settings`.
+    // Subjects read their options directly from `settings`, so there is nothing to copy.
     case .subjects: break
     case .configEntries: configEntriesToBootstrap = new.configEntriesToBootstrap
     case .definitions:

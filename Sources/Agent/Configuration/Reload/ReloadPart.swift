@@ -18,7 +18,7 @@ package enum ReloadPart: String, Sendable, CaseIterable {
   case checks
   /// The agent's cache.
   case cache
-  /// What a client agent keeps for an outage of the servers.
+  /// The options for the last good answers, which a client agent serves during a server outage.
   case lastGoodAnswers
   /// RPCs between agents and servers.
   case calls

@@ -128,7 +128,8 @@ struct RuntimeBuilder {
 
   private func validate(_ scope: Scope, of definition: String) throws(ConfigurationError) {
     if scope.isDefault { return }
-    // The servers tell an enrolled agent its partition, and whether there are namespaces. It is validated again then.
+    // An enrolled agent learns from the servers its partition, and whether namespaces are enabled. The configuration is
+    // validated again at that point.
     if enrollment.isInUse, !knowsServerSettings { return }
     guard scope.isDefaultPartition || scope.isInSamePartition(as: self.scope) else {
       throw .invalid("\(definition): it names a partition other than the agent's; remove partition")

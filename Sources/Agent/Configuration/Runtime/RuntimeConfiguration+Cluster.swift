@@ -181,7 +181,7 @@ extension RuntimeConfiguration {
     }
   }
 
-  /// What a client agent keeps for the time when no server answers.
+  /// The options for the last good answers, which a client agent serves while no server is reachable.
   package struct LastGoodAnswers: Sendable, Equatable {
     package var enabled: Bool
     package var ageMax: GoDuration

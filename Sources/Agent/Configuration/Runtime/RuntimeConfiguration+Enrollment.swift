@@ -6,13 +6,13 @@ extension RuntimeConfiguration {
     package var createsDatacenter: Bool
     package var joinToken: Secret
     package var joinTokenFile: String
-    /// A snapshot, or a directory of snapshots.
+    /// The snapshot to restore, or a directory of snapshots.
     package var backup: String
     package var backupIdentityFile: String
     package var certificateLifetime: GoDuration
-    /// Where the machine keeps what it has got; nil in development mode.
+    /// The file in which the machine stores its credentials; nil in development mode.
     package var path: String?
-    /// Whether that file existed when the configuration was loaded.
+    /// Whether the file at `path` existed when the configuration was loaded.
     private let hasFile: Bool
 
     /// Whether the agent is enrolled, or is about to be.
@@ -37,10 +37,10 @@ extension RuntimeConfiguration {
 
   /// The snapshots that a server saves on its own disk.
   package struct LocalSnapshots: Sendable, Equatable {
-    /// Zero for none.
+    /// The time between snapshots. Zero disables them.
     package var interval: GoDuration
     package var retain: Int
-    /// "" for the default.
+    /// The directory for the snapshots; "" selects the default directory.
     package var path: String
 
     init(_ reader: inout SettingReader) {

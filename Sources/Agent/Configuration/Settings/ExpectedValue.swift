@@ -1,10 +1,10 @@
 import Model
 
-/// What an option takes, for the message about something else.
+/// The kind of value that an option accepts. Used to explain a value of the wrong type.
 enum ExpectedValue {
   case bool, int, double, text, duration, list, block
 
-  /// Says what was found, and how to write it instead.
+  /// Returns a message that says which value was found, and how to write it correctly.
   func mismatch(_ path: String, _ value: Dynamic) -> String {
     "'\(path)' must be \(words), not \(Self.words(for: value))" + (remedy(for: value).map { ": \($0)" } ?? "")
   }
@@ -39,7 +39,7 @@ enum ExpectedValue {
     }
   }
 
-  /// A query of cloud auto-join may contain credentials.
+  /// Whether the value must be hidden in messages. A cloud auto-join query may contain credentials.
   private static func isSecret(_ value: Dynamic) -> Bool {
     value.string.map { $0.contains("provider=") || $0.contains("exec=") } ?? false
   }

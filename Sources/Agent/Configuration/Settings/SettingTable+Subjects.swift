@@ -4,7 +4,7 @@ import ProconsulSubjectAPI
 import ProconsulSubjects
 
 extension SettingTable {
-  /// The options that subjects declare, in a section for each.
+  /// The options that subjects declare, with one section per subject.
   static let subjects: [(title: String, settings: [Setting])] = Subjects.settings.map { block in
     (block.title, block.options.map { Setting($0, traits: .ours, reload: .subjects) })
   }
@@ -27,7 +27,7 @@ extension Setting {
 extension SettingReader: OptionReader {
   func blocks(_ path: String) -> [Dynamic] { values.list(path) }
 
-  /// The `SubjectSettings` of all subjects, by their types.
+  /// Builds the `SubjectSettings` of all subjects, keyed by type.
   @discardableResult
   mutating func subjectSettings() -> Components {
     var components = Components()
@@ -37,7 +37,7 @@ extension SettingReader: OptionReader {
 }
 
 extension RuntimeConfiguration {
-  /// They were validated when this configuration was built.
+  /// The settings of the subjects, which were already validated when this configuration was built.
   package var subjectSettings: Components {
     var reader = SettingReader(settings, interfaces: [])
     return reader.subjectSettings()

@@ -25,7 +25,8 @@ enum EnterpriseSettings {
 }
 
 extension SettingValues {
-  /// `auto_config` brings the setting, but an agent has to name its partition when it asks for that.
+  /// Whether tenancy is enabled. With `auto_config` the servers supply `tenancy.enabled`, but the agent has to name its
+  /// partition in the request for it, so a configured partition counts too.
   var hasTenancy: Bool {
     bool("tenancy.enabled")
       || (bool("auto_config.enabled") && !Scope(partition: self["partition"]?.string ?? "").isDefault)

@@ -12,7 +12,7 @@ package final class BackendCatalog: DNSCatalog {
   private let cache: AgentCache?
   private let other: (any DNSCatalog)?
   private let token: @Sendable () -> String
-  /// Is told of lookups that the token may be to blame for.
+  /// Called when a lookup finds nothing, which may be because the token lacks permissions.
   private let foundNothing: @Sendable () -> Void
   /// The agent's node, for prepared queries "near" it.
   private let nodeName: String
@@ -249,7 +249,7 @@ extension Duration {
 }
 
 extension CatalogLookup {
-  /// Nil for the partition of the caller.
+  /// The scope to look in; nil selects the caller's partition.
   fileprivate var scope: Scope? {
     switch self {
     case .service(let lookup): lookup.place.scope

@@ -56,7 +56,7 @@ package struct ServiceLookup: Hashable, Sendable {
     self.place = place
   }
 
-  /// The lookups of one query nearly always differ in their names.
+  /// Hashes only the name, because the lookups of one query nearly always have different names.
   package func hash(into hasher: inout Hasher) { hasher.combine(name) }
 }
 
@@ -66,7 +66,7 @@ package struct CatalogPlace: Hashable, Sendable {
   package var datacenter: String
   /// The peer from which the entries were imported; "" for none.
   package var peer: String
-  /// The sameness group whose first member with healthy instances answers; "" for none.
+  /// The sameness group to look in; "" for none. Its first member with healthy instances provides the result.
   package var group = ""
   package var scope = Scope.default
 
@@ -116,7 +116,7 @@ package enum CatalogAnswer: Sendable {
   case notFound
   /// No server was reachable, or the token is invalid.
   case failed(String)
-  /// No server answers, and this is what one last said.
+  /// No server is reachable, so this is the last response that a server gave.
   indirect case lastGood(CatalogAnswer)
 }
 

@@ -47,7 +47,7 @@ struct AnswerDraft {
   private(set) var answers: [AnswerRecord] = []
   private(set) var authorities: [AnswerRecord] = []
   private(set) var extras: [Extra] = []
-  /// Whether it comes from a last good answer.
+  /// Whether the response is based on a last good answer.
   var isStale = false
   private var seenAnswers = SeenRecords()
   private var seenExtras = SeenRecords()

@@ -15,11 +15,11 @@ package enum NamespaceLabels: Sendable, Equatable {
 
   /// Removes the labels that name a namespace or a partition.
   ///
-  /// - Parameter usual: for what they do not name.
-  /// - Returns: nil if they name one that cannot exist.
+  /// - Parameter usual: supplies the namespace or partition if the labels do not name it.
+  /// - Returns: nil if the labels name a namespace or partition that cannot exist.
   func takeScope(from labels: inout [String], usual: Scope) -> Scope? {
     if self == .refused { return .default }
-    // From the end, since a namespace may be named like a keyword.
+    // Parse from the end, because a namespace may have the same name as a keyword.
     var pairs: [String: String] = [:]
     var end = labels.count
     while end >= 2, ["ns", "ap", "dc", "peer", "sg"].contains(labels[end - 1]), pairs[labels[end - 1]] == nil,
@@ -29,7 +29,7 @@ package enum NamespaceLabels: Sendable, Equatable {
       if labels[end - 1] == "ns" || labels[end - 1] == "ap" { labels.removeSubrange((end - 2)..<end) }
       end -= 2
     }
-    // Resolvers that minimise their questions ask for each name on the way (RFC 9156).
+    // Resolvers that use QNAME minimisation also query each parent of a name (RFC 9156).
     if end == 1, labels[0] == "ns" || labels[0] == "ap" { labels.removeFirst() }
     let namespace = pairs["ns"] ?? (pairs.isEmpty ? takeUnlabelled(from: &labels) : nil)
     let scope = usual.changed(namespace: namespace ?? "", partition: pairs["ap"] ?? "")

@@ -2,10 +2,11 @@ import Model
 import ProconsulBaseSubjects
 
 extension Resolver {
-  /// So many places of each group are drawn by weight. Each costs a pass over the group, and clients use the first few.
+  /// The number of positions in each group that are drawn by weight. Each draw costs a pass over the group, and clients
+  /// use only the first few records.
   private static var drawsMax: Int { 16 }
 
-  /// That of the node with the client's address, or else the agent's.
+  /// The locality of the node that has the client's address, or the agent's locality as a fallback.
   mutating func askersLocality() -> Locality? {
     dependsOnClient = true
     let own = configuration.settings.locality
@@ -19,7 +20,7 @@ extension Resolver {
     return own
   }
 
-  /// Sorts `order` into the asker's zone, its region and the rest, and each of those groups at random.
+  /// Sorts `order` into three groups: the client's zone, the client's region and the rest. Each group is shuffled.
   mutating func rank(_ instances: [ServiceInstance], near asker: Locality?) {
     let groups = Dictionary(grouping: order) { instances[$0].distance(to: asker) }
     order.removeAll(keepingCapacity: true)
@@ -48,7 +49,7 @@ extension Resolver {
 }
 
 extension ServiceInstance {
-  /// 0 in the same zone, 1 in the same region, otherwise 2.
+  /// Returns 0 for the client's zone, 1 for the client's region, and 2 otherwise.
   fileprivate func distance(to asker: Locality?) -> Int {
     guard let asker, let own = service.value.locality ?? node.value.locality, own.region == asker.region else {
       return 2

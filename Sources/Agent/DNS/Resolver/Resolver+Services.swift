@@ -153,7 +153,7 @@ extension Resolver {
     }
   }
 
-  /// "" if the name of the node needs none.
+  /// The partition label for the node's DNS name; "" if the name needs no such label.
   private func partitionLabel(of node: Node) -> String {
     if node.partition.isEmpty { return configuration.settings.scope.isDefault ? "" : Scope.defaultName }
     return configuration.settings.namespaceLabels == .refused ? "" : node.partition

@@ -33,7 +33,7 @@ final class ResolverConfiguration: Sendable {
     self.recursors = recursors
   }
 
-  /// The same settings, for a caller with a token or a namespace of its own.
+  /// Copies the settings for a caller that has its own token or namespace.
   init(_ other: ResolverConfiguration, token: String?, in scope: Scope) {
     settings = other.settings
     primary = other.primary

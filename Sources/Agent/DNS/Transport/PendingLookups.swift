@@ -7,7 +7,7 @@ final class PendingLookups {
   }
 
   private let loop: any EventLoop
-  /// Most queries have only one lookup, which is then never hashed.
+  /// The first lookup is stored inline. Most queries have only one, so they avoid hashing.
   private var first: (lookup: CatalogLookup, slot: Slot)?
   private var others: [CatalogLookup: Slot] = [:]
   private var missing = 0
@@ -15,9 +15,9 @@ final class PendingLookups {
 
   init(on loop: any EventLoop) { self.loop = loop }
 
-  /// Nil if the answer is yet to come.
+  /// Returns the result of a lookup; nil if it has not arrived yet.
   ///
-  /// - Parameter ask: begins the lookup, unless that has been done.
+  /// - Parameter ask: starts the lookup. It is not called if the lookup has already started.
   func answer(to lookup: CatalogLookup, ask: (@escaping @Sendable (CatalogAnswer) -> Void) -> Void) -> CatalogAnswer? {
     if let first, first.lookup == lookup { return first.slot.answer }
     if let slot = others[lookup] { return slot.answer }

@@ -198,7 +198,7 @@ final class QueryEngine {
   }
 
   private func fetch(_ needs: [ResolverNeed], to waitingQuery: WaitingQuery) {
-    // All lookups in the catalog count as one.
+    // All catalog lookups together count as one missing result.
     waitingQuery.missing = 1
     for case .upstream(let question) in needs {
       waitingQuery.missing += 1

@@ -131,7 +131,8 @@ enum AgentChecks {
     }
   }
 
-  /// A client may name its namespace with every request, also for a check of the node.
+  /// The local agent that owns a check. Node checks are found from any namespace, because a client may send its
+  /// namespace with every request.
   private static func local(for id: String, _ exchange: Exchange) -> LocalAgent {
     let own = exchange.local
     return own.check(id) == nil && exchange.api.local.check(id)?.serviceID.isEmpty == true ? exchange.api.local : own

@@ -71,7 +71,7 @@ enum ProxySnapshots {
       let permission = Permission.serviceWrite(service.representedService ?? service.service)
       try exchange.permissions.require(permission)
       if service.representedService == nil { throw .notFound("service \(wanted.id) is not a proxy") }
-      // At its start, a proxy looks up its registration.
+      // A proxy looks up its own registration when it starts.
       exchange.permissions.authorizer.willNeed { [.serviceRead(service.service)] }
       var request = wanted
       if let report {

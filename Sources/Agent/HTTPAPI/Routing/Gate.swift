@@ -30,7 +30,7 @@ struct AdmittedRequest {
   let endpoint: Int
   let route: Route
   var observer: RequestObserver?
-  /// What its parameters or headers name.
+  /// The namespace and partition that the request's parameters or headers specify.
   var askedScope = AskedScope()
 }
 
@@ -241,20 +241,21 @@ final class Gate: Sendable {
       duration: admitted.route.duration, calls: calls[admitted.endpoint])
   }
 
-  /// Takes the first namespace and the first partition that are given: in the body, in the parameters or headers, or by the token.
+  /// Chooses the request's namespace and partition. Each comes from the first source that specifies it: the body, then
+  /// the parameters or headers, then the token.
   private func chooseScope(of admitted: inout AdmittedRequest, token: String) throws(HTTPError) {
     let level = admitted.route.level
     if level == .datacenter { return }
     var named = admitted.askedScope
     let path = router.endpoints[admitted.endpoint].path
-    // The value of a key is no record, and each operation of a transaction names its own.
+    // Skip other kinds of body: a KV value is not a record, and each operation of a transaction names its own scope.
     if admitted.route.bodyLimit == .standard, admitted.request.body.readableBytes > 0,
       let body = try? admitted.request.json(), body.object != nil
     {
       named = try Namespaces.asked(inBody: body, skipsExpressions: path.hasPrefix("/v1/query")).completed(by: named)
     }
     if level == .partition { named.namespace = Scope.defaultName }
-    // Servers configure the proxies of any partition that are registered in the catalog.
+    // Servers configure catalog-registered proxies of any partition.
     let isOfCatalog = path == "/v1/agent/connect/proxy/" && admitted.request.query.has("node-name")
     if path.hasPrefix("/v1/agent/"), level != .partition, !isOfCatalog {
       if let other = named.partition, other != api.ownScope.partition {
@@ -301,7 +302,7 @@ final class Gate: Sendable {
     case .open, .servers: return nil
     case .requires, .handler: break
     }
-    // The agent itself, and so what its own routes show, is in a partition.
+    // The agent belongs to a partition, and so does the data that its own routes return.
     let scope = admitted.route.level == .datacenter ? api.ownScope : admitted.request.scope
     return ResolvedToken(
       resolver: api.resolver, token: token, in: scope, unknownToken: admitted.route.unknownToken,
@@ -326,7 +327,7 @@ final class Gate: Sendable {
         let permission = permission(api, admitted.request)
       {
         let isAcross = admitted.request.scope.isAllNamespaces
-        // The servers check this one in each namespace. Any other is needed in the default.
+        // The servers check `acl:read` in each namespace. Any other permission is required in the default namespace.
         if !isAcross || permission != .aclRead {
           let permissions =
             isAcross ? exchange.permissions.in(admitted.request.scope.defaultNamespace) : exchange.permissions

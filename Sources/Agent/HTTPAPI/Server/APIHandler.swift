@@ -89,7 +89,7 @@ final class APIHandler: RequestHandler {
     return response
   }
 
-  /// Continues with a request once its address is within its throttle, and a blocking one once it has its turn.
+  /// Continues with a request once the throttle of its address allows it. A blocking query also waits for its turn.
   private func begin(_ admitted: consuming AdmittedRequest, _ response: ResponseWriter) {
     switch admission(of: admitted) {
     case .now:
@@ -117,7 +117,7 @@ final class APIHandler: RequestHandler {
     return throttles.admit(address: address, to: route)
   }
 
-  /// - Returns: what continues with the request, unless its client is gone by then.
+  /// - Returns: a closure that resumes the request, unless its client has disconnected by then.
   private func postpone(_ admitted: AdmittedRequest, _ response: ResponseWriter) -> () -> Void {
     let postponed = PostponedRequest(admitted, response)
     response.deferred(to: postponed)

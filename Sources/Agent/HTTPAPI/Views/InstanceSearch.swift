@@ -1,7 +1,8 @@
 import Model
 import ProconsulBaseSubjects
 
-/// Finds the local and imported instances in whose name, ID, address, tags and metadata every word of a text occurs.
+/// Searches local and imported instances. An instance matches if every search word occurs in its name, ID, address,
+/// tags or metadata.
 struct InstanceSearch {
   static let textBytesMax = 256
   private static let matchesMax = 50

@@ -23,8 +23,9 @@ struct ExternalCheck: Sendable, Equatable {
   private static let outputInterval = GoDuration.minutes(1)
   /// As for the checks of an agent's own services.
   private static let deregistrationDelayMin = GoDuration.minutes(1)
-  /// Whoever may write to the catalog must not be able to run programs on an agent. A TTL cannot be watched, since a write that
-  /// changes nothing leaves no trace in the catalog.
+  /// The supported kinds of check. Kinds that run programs are excluded, because write access to the catalog must not
+  /// allow running programs on an agent. TTL checks are excluded, because a write that changes nothing leaves no trace
+  /// in the catalog.
   private static let kinds: Set<CheckKind> = [.http, .tcp, .udp, .grpc, .h2ping]
 
   /// As in the catalog; without indexes if it is not there yet.
@@ -90,7 +91,7 @@ struct ExternalCheck: Sendable, Equatable {
 }
 
 extension ExternalCheck {
-  /// Nil for a check without a definition, which something else updates.
+  /// Returns nil for a check without a definition. Something else updates such checks.
   private init?(_ check: HealthCheck) {
     let given = check.definition.value
     guard CheckKind(given.options) != nil else { return nil }
@@ -105,7 +106,7 @@ extension ExternalCheck {
 }
 
 extension ExternalCheck {
-  /// Decides what the results of one check mean for the catalog. Times are monotonic nanoseconds.
+  /// Decides which catalog changes the results of one check require. Times are monotonic nanoseconds.
   struct Results: Sendable {
     enum Action: Equatable {
       case write(HealthCheck)
@@ -118,7 +119,7 @@ extension ExternalCheck {
 
     init(_ check: ExternalCheck) { self.check = check }
 
-    /// - Returns: nil if the catalog says enough already.
+    /// - Returns: the change to make; nil if the catalog needs no update.
     mutating func record(_ status: CheckStatus, output: String, now: UInt64) -> Action? {
       func elapsed(since start: UInt64) -> GoDuration { GoDuration(nanoseconds: Int64(clamping: now - start)) }
       if status == .critical {

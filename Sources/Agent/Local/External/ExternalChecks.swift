@@ -11,7 +11,7 @@ import Synchronization
 package final class ExternalChecks: Sendable {
   package struct Settings: Sendable {
     var pingInterval: GoDuration
-    /// All namespaces of the agent's partition, if it has tenancy.
+    /// The scope to watch. With tenancy, it covers all namespaces of the agent's partition.
     package var scope = Scope.default
     var token: @Sendable () -> String
     var agents: @Sendable () -> [String]
@@ -36,7 +36,8 @@ package final class ExternalChecks: Sendable {
     var results: ExternalCheck.Results
     let runner: Runner
 
-    /// A check that cannot run must not look as if it passed. Nil if the catalog says so already.
+    /// The update that marks the check as failed, because a check that cannot run must not appear to pass. Nil if the
+    /// catalog already shows the failure.
     var failure: HealthCheck? {
       guard case .failed(let reason) = runner else { return nil }
       return results.check.update(.critical, output: reason, sinceLastWrite: nil)
@@ -57,7 +58,7 @@ package final class ExternalChecks: Sendable {
 
   /// The pause after each read of the catalog. Without it, every change of any check would cause another read.
   private static let readInterval = TimeAmount.seconds(1)
-  /// How often the list of agents is compared, and failures are written again.
+  /// How often the list of agents is checked for changes, and failures are written again.
   private static let pollInterval = TimeAmount.seconds(1)
   private static let warningInterval = TimeAmount.minutes(1)
 

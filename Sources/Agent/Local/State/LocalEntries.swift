@@ -20,7 +20,7 @@ struct LocalService: Sendable, Equatable {
   var configuration: ServiceConfiguration?
   /// The definition has new or changed tags that are not synced to the catalog yet.
   var hasNewTags = false
-  /// Why its namespace did not take the last registration, if it did not.
+  /// The reason why the namespace rejected the last registration; nil if it did not.
   var refusal: String?
   /// The hash of `service`, see `ContentHash`.
   var contentHash = ""

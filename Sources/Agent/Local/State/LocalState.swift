@@ -11,7 +11,7 @@ struct LocalState: Sendable {
   var node: LocalNode
   let scope: Scope
   let hasTenancy: Bool
-  /// Outside the default namespace, the checks of the node. They are not synced from here.
+  /// In a non-default namespace, a copy of the node's checks. This state does not sync them.
   private var inheritedNodeChecks: [HealthCheck] = []
   /// The catalog is assumed to have `node`.
   var isNodeInSync = false

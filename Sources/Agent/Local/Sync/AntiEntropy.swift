@@ -34,7 +34,7 @@ final class AntiEntropy: Sendable {
     var isNodeRefused = false
     /// Whether the last response about the node was a rejection.
     var wasNodeRefused = false
-    /// Whether a write has failed since the last full sync that may still reach the catalog.
+    /// Whether a write that failed since the last full sync may still reach the catalog.
     var hasUncertainWrite = false
   }
 
@@ -114,7 +114,8 @@ final class AntiEntropy: Sendable {
       return exchange(&state.hasUncertainWrite, with: false)
     }
     guard isUncertain else { return reconcile(periodic: periodic) }
-    // Otherwise the catalog could agree with the agent now, and the late write would stay until the next full sync.
+    // Write first. Otherwise the catalog could match the agent now, and the late write would then remain until the next
+    // full sync.
     perform(.updateNode) { [self] _ in reconcile(periodic: periodic) }
   }
 
@@ -325,7 +326,7 @@ protocol SyncHost: AnyObject, Sendable {
   /// Whether the catalog had another node with this one's name at the last full sync.
   var isNodeForeign: Bool { get }
   func changeState(_ body: (inout LocalState) -> Void)
-  /// A full sync begins once `completion` is told true. It runs on the loop of the synchronisation.
+  /// Prepares a full sync, which begins if `completion` receives true. `completion` runs on the sync's event loop.
   func prepareComparison(_ completion: @escaping @Sendable (Bool) -> Void)
   /// The request for an action; nil if it is no longer needed.
   func write(for action: SyncAction) -> SyncWrite?

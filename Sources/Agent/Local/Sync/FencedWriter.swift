@@ -4,7 +4,7 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import Synchronization
 
-/// Carries a write to the leader of the agent's datacenter.
+/// Sends a write to the leader of the agent's datacenter.
 protocol CatalogWriter: Sendable {
   func write<Write: NodeWrite>(
     _ request: Fenced<Write>, in scope: Scope, token: String, on loop: any EventLoop,
@@ -20,19 +20,20 @@ struct BackendWriter: CatalogWriter {
   ) { backend.write(request, in: scope, datacenter: backend.datacenter, token: token, on: loop, completion) }
 }
 
-/// Sends the agent's writes under an epoch, and gives the epoch up when the outcome of a write is unknown. The leader then refuses
-/// that write if it arrives after a later one (`WriteFences`).
+/// Sends the agent's writes under an epoch, and abandons the epoch when the outcome of a write is unknown. The leader
+/// then rejects that write if it arrives after a later one (`WriteFences`).
 final class FencedWriter: Sendable {
   typealias Completion = @Sendable (Result<Bool, ServerError>) -> Void
 
   private struct Epoch: Equatable {
-    /// 0 asks the leader for one.
+    /// The current epoch; 0 asks the leader for a new one.
     var number: UInt64 = 0
     /// Counts the changes of `number`. A response to a request from before a change may carry an older epoch.
     var version = 0
   }
 
-  /// A second attempt is normal after an election. More are needed only if other writes fail meanwhile.
+  /// The maximum number of attempts per write. A second attempt is normal after an election. More are needed only if
+  /// other writes fail in the meantime.
   private static let attemptsMax = 4
 
   private let servers: any CatalogWriter
@@ -71,7 +72,7 @@ final class FencedWriter: Sendable {
 }
 
 extension ServerError {
-  /// Whether the write may still be carried out. Broken connections and timeouts are among the rejections.
+  /// Whether the write may still be applied. Broken connections and timeouts are also reported as rejections.
   var leavesWriteUncertain: Bool {
     switch self {
     case .rejected(let text): !NamespaceRefusal.isDescription(text)

@@ -13,8 +13,8 @@ import ProconsulSystem
 ///     something changed ───────────▶ sync changes only (after the first full sync); if that fails, a full sync soon
 package struct SyncSchedule: Sendable {
   static let retryInterval: UInt64 = 15_000_000_000
-  /// After the first full sync failed. Until one succeeds nobody finds this agent's services, and the news that servers are ready
-  /// may come too early or not at all.
+  /// The retry interval until the first full sync succeeds, in nanoseconds. It is short because nobody can discover
+  /// this agent's services until then, and the signal that servers are ready may come too early or not at all.
   static let startInterval: UInt64 = 1_000_000_000
   /// After a change could not be sent. Mostly its server has just died, and another one has taken over.
   static let resendInterval: UInt64 = 250_000_000
@@ -24,8 +24,8 @@ package struct SyncSchedule: Sendable {
   static let denialInterval: UInt64 = 1_000_000_000
   /// The time over which agents spread their full syncs after the servers become available.
   static let serversUpSpread: UInt64 = 3_000_000_000
-  /// The spread for each node, if that is longer. Agents that are in sync then cause at most 50 full syncs a second, and a third
-  /// of those need a new connection after a failover.
+  /// The spread per node in nanoseconds, used if it gives a longer total. Agents that are in sync then cause at most 50
+  /// full syncs a second, and a third of those need a new connection after a failover.
   private static let spreadPerNode: UInt64 = 20_000_000
   /// Beyond this cluster size, intervals grow by one step with every doubling.
   static let clusterUnit = 128

@@ -13,8 +13,8 @@ import ProconsulSystem
 import ProconsulTelemetry
 import Synchronization
 
-/// Saves snapshots on a server's own disk, with the names and the retention of the snapshot agent. Every server saves its own, so
-/// any one disk is enough to recover the datacenter.
+/// Saves snapshots on a server's own disk, with the same file names and retention as the snapshot agent. Every server
+/// saves its own snapshots, so any one disk is enough to recover the datacenter.
 final class LocalSnapshots: Sendable {
   private static let retryPause = GoDuration.seconds(30)
 
@@ -26,7 +26,7 @@ final class LocalSnapshots: Sendable {
   private let isRequested = Atomic(false)
   private let logger = LogOutput.logger("agent.local_snapshots")
 
-  /// Nil on a client agent, and if no snapshots are wanted.
+  /// Returns nil on a client agent, or if local snapshots are disabled.
   init?(_ configuration: RuntimeConfiguration, _ server: ServerNode?, findings: FindingBoard, on loop: any EventLoop) {
     guard let server, configuration.localSnapshots.interval > .zero else { return nil }
     self.server = server
@@ -36,7 +36,8 @@ final class LocalSnapshots: Sendable {
     self.loop = loop
   }
 
-  /// Asks for a snapshot ahead of the schedule, because the earlier ones have keys that the agents no longer accept.
+  /// Requests a snapshot ahead of schedule, because the earlier snapshots contain keys that the agents no longer
+  /// accept.
   func request() { isRequested.store(true, ordering: .relaxed) }
 
   /// Runs until the task is cancelled.
@@ -52,7 +53,7 @@ final class LocalSnapshots: Sendable {
       due = min(due, now.adding(options.interval))
       earliest = min(earliest, now.adding(Self.retryPause))
       MetricsRegistry.shared.gauge("local_snapshots.overdue").set(max(now.since(due).inSeconds, 0))
-      // An old or empty state must not push out good snapshots.
+      // A snapshot of an old or empty state must not replace good snapshots.
       guard now >= due, now >= earliest, server.raft.leader != nil, await server.catchUpWithLeader() else { continue }
       do {
         reportSuccess(try await save())
@@ -74,7 +75,8 @@ final class LocalSnapshots: Sendable {
   private func save() async throws -> ArchiveID {
     let pool = NIOThreadPool.singleton
     let id = ArchiveID(nanoseconds: WallClock.nanoseconds)
-    // Servers may share a network volume. A crash leaves one such file, which the next attempt replaces.
+    // The name includes the Raft ID, because servers may share a network volume. A crash leaves one partial file, which
+    // the next attempt replaces.
     let partial = "\(folder.folder)/\(server.raftID).partial"
     let output = try await pool.runIfActive { [self] in
       // A configured directory is not created, since that would hide a volume that is not mounted.

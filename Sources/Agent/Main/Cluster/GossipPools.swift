@@ -26,9 +26,9 @@ final class GossipPools: Sendable {
   let members: MemberTable
   private let gateways: GatewayFederation?
   private let events: UserEvents
-  /// Set on a client agent of another partition than the default.
+  /// The partition's gossip key. Set only on a client agent in a non-default partition.
   private let partitionKey: PartitionKey?
-  /// Empty except on servers.
+  /// The gossip pools of the non-default partitions. Empty except on servers.
   let partitions: PartitionPools
   private let leaderElected: @Sendable () -> Void
   private let shutDown: @Sendable () -> Void
@@ -207,7 +207,7 @@ final class GossipPools: Sendable {
   /// Whether the servers manage the keys, so that `consul keyring` must not change them.
   var hasManagedKeys: Bool { setup.keyrings.areManaged }
 
-  /// Gives the running pools the keys that the machine has got from the servers.
+  /// Installs in the running pools the keys that the machine has received from the servers.
   func useStoredKeys() {
     let stored = setup.keyrings.gossipKeys
     guard hasManagedKeys, let keyring = try? GossipKeyring(keys: setup.keyrings.keys(wan: false)) else { return }
@@ -217,7 +217,7 @@ final class GossipPools: Sendable {
     }
   }
 
-  /// Joins a server that gossip does not have as alive.
+  /// Joins a server that gossip does not report as alive.
   ///
   /// - Parameter all: the servers that may know the key of this agent's partition.
   func rejoin(_ pool: GossipPool, at server: ServerAddresses, among all: [ServerAddresses]) async {

@@ -12,10 +12,10 @@ import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 
-/// The gossip key of a client agent in a partition other than the default. The servers give it only to a token that may
-/// register the agent's node there, so naming a partition is not enough to join it.
+/// The gossip key of a client agent in a non-default partition. The servers give it only to a token that is allowed to
+/// register the agent's node in that partition, so naming a partition is not enough to join it.
 final class PartitionKey: Sendable {
-  /// Between attempts to get the key while gossip knows no live server.
+  /// The pause between attempts to get the key while gossip knows no live server.
   private static let retryPause = Duration.seconds(5)
 
   private let configuration: RuntimeConfiguration
@@ -26,7 +26,7 @@ final class PartitionKey: Sendable {
   private let loop: any EventLoop
   private let known = Mutex<[UInt8]?>(nil)
 
-  /// Nil in the default partition.
+  /// Returns nil in the default partition.
   init?(
     _ configuration: RuntimeConfiguration, dataDirectory: String?, servers: ClusterBackend, members: MemberTable,
     credentials: AgentCredentials, on loop: any EventLoop
@@ -40,7 +40,8 @@ final class PartitionKey: Sendable {
     self.loop = loop
   }
 
-  /// The key of the last run, or else one that nobody shares. A damaged file is no error, since the servers have the key.
+  /// The key from the last run, or else a key that no other agent has. A damaged file is not an error, because the
+  /// servers have the key.
   func initial() -> [UInt8] {
     guard let path, let text = try? SmallFile.read(path), let key = Self.decode(text) else {
       return (0..<32).map { _ in UInt8.random(in: 0...255) }
@@ -57,7 +58,7 @@ final class PartitionKey: Sendable {
     keys.revealed.split(separator: ",").compactMap { decode(String($0)) }
   }
 
-  /// Takes each step of a rotation, until the task is cancelled.
+  /// Applies each step of a key rotation, until the task is cancelled.
   func follow(_ pool: GossipPool) async {
     let query = RepeatedQuery(
       PartitionGossipKey(node: configuration.nodeName), in: configuration.scope, backend: servers, on: loop,
@@ -88,15 +89,17 @@ final class PartitionKey: Sendable {
     return true
   }
 
-  /// Gives the pool the current key, which differs after a rotation, or if the partition was deleted and created again.
+  /// Installs the current key in the pool. The key changes with a rotation, or if the partition was deleted and created
+  /// again.
   ///
-  /// - Parameter addresses: those to join. Until gossip knows a server, they are asked at this agent's `ports.server`.
-  /// - Returns: why the agent has no key; nil if it has one.
+  /// - Parameter addresses: the join addresses. Until gossip knows a server, they are queried at this agent's
+  ///   `ports.server`.
+  /// - Returns: the reason why the agent has no key; nil if it has one.
   func refresh(_ pool: GossipPool, from addresses: [String]) async -> String? {
     await refresh(pool, fromServers: ClusterConnections.serverAddresses(addresses, configuration))
   }
 
-  /// - Parameter addresses: of server ports.
+  /// - Parameter addresses: the RPC addresses of the servers.
   func refresh(_ pool: GossipPool, fromServers addresses: [String]) async -> String? {
     if !members.servers.contains(where: { $0.status == .alive }) { servers.servers.update(addresses) }
     let partition = configuration.scope.partition.goQuoted

@@ -10,24 +10,24 @@ import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 
-/// A server's membership in the gossip pool of each partition besides the default. They share the port of the LAN pool, and
-/// each has a label and a key of its own. So the agents of two partitions never hear of each other.
+/// A server's membership in the gossip pools of all non-default partitions. The pools share the port of the LAN pool,
+/// but each has its own label and key, so agents in different partitions never learn of each other.
 final class PartitionPools: Sendable {
   private struct Running {
     let id: String
     let pool: GossipPool
   }
 
-  /// Between attempts to meet the other servers in a pool, while any is missing there.
+  /// The pause between attempts to join the other servers, while any of them is missing from a pool.
   private static let retryPause = Duration.seconds(1)
-  /// Up to this size, agents use their shortest intervals anyway.
+  /// Smaller datacenter sizes are not announced, because agents use their shortest intervals up to this size anyway.
   private static let smallestAnnouncedSize = 128
 
   private let setup: GossipSetup
   private let members: MemberTable
   private let running = Mutex<[Scope: Running]>([:])
   private let task = Mutex<Task<Void, Never>?>(nil)
-  /// What the pools were last told in `MemberTable.sizeTag`.
+  /// The datacenter size that was last announced to the pools in `MemberTable.sizeTag`.
   private let announcedSize = Mutex(0)
   private let logger = LogOutput.logger("agent.gossip")
 
@@ -40,7 +40,7 @@ final class PartitionPools: Sendable {
 
   subscript(scope: Scope) -> GossipPool? { running.withLock { $0[scope]?.pool } }
 
-  /// Keeps the pools equal to the partitions in the state, until `stop`.
+  /// Keeps one pool for each partition in the state, until `stop` is called.
   func follow(_ store: StateStore, beside host: GossipPool?) {
     guard let host else { return }
     let (changes, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -74,13 +74,13 @@ final class PartitionPools: Sendable {
   func stop() async {
     let following = task.withLock { $0.take() }
     following?.cancel()
-    // That ends the joins that the task waits for.
+    // Stopping the pools ends any joins that the task is waiting for.
     for pool in all { await pool.stop() }
     await following?.value
     for pool in all { await pool.stop() }
   }
 
-  /// - Returns: whether all are open.
+  /// - Returns: whether all pools are open.
   private func open(_ partitions: [Partition], beside host: GossipPool) async -> Bool {
     let wanted = Dictionary(uniqueKeysWithValues: partitions.map { ($0.scope, $0.id) })
     for (scope, old) in running.withLock({ $0 }) where wanted[scope] != old.id {
@@ -131,8 +131,9 @@ final class PartitionPools: Sendable {
     }
   }
 
-  /// An agent in a small partition would otherwise call the servers as often as one in a small datacenter. The size is rounded up
-  /// to two binary digits, since every change is gossiped to all agents.
+  /// Announces the size of the datacenter. Without it, an agent in a small partition would call the servers as often as
+  /// an agent in a small datacenter. The size is rounded up to two significant bits, because every change is gossiped
+  /// to all agents.
   private func announceSizeIfChanged() {
     let exact = members.datacenterSize
     let shift = max(0, Int.bitWidth - exact.leadingZeroBitCount - 2)
@@ -144,14 +145,14 @@ final class PartitionPools: Sendable {
     for pool in pools where size > 0 {
       var tags = pool.settings.tags
       tags[MemberTable.sizeTag] = String(size)
-      // Without room for the tag, agents go by the size of their own pool.
+      // If the tag does not fit, agents use the size of their own pool.
       try? pool.setTags(tags)
     }
   }
 
   /// Joins each pool to the other servers of the LAN pool.
   ///
-  /// - Returns: whether none is missing.
+  /// - Returns: whether every pool has all of those servers.
   private func meetServers() async -> Bool {
     let others = members.servers.filter { $0.status == .alive }.compactMap { members.member(named: $0.name) }
     return await withTaskGroup(of: Bool.self) { joins in

@@ -15,7 +15,7 @@ struct RetryJoin: Sendable {
   let attempts: Int
   /// If set, the primary datacenter is joined through them instead.
   var gateways: GatewayFederation?
-  /// Set for the pool of a partition.
+  /// The partition's gossip key. Set only when joining the pool of a partition.
   var key: PartitionKey?
   private let logger = LogOutput.logger("agent")
 

@@ -38,7 +38,7 @@ extension LastGoodSettings {
 }
 
 extension AnswerKeeper {
-  /// Nil on a server, which removes the answers that it has kept as a client.
+  /// Returns nil on a server, after removing any answers that it kept when it was a client agent.
   static func make(
     _ configuration: RuntimeConfiguration, dataDirectory: String?, servers: ClusterBackend, on loop: any EventLoop
   ) -> AnswerKeeper? {
@@ -53,10 +53,11 @@ extension AnswerKeeper {
 }
 
 extension Agent: KeeperEnvironment {
-  /// So many agents of the cluster try to join in each round. A join exchanges the whole list of members, and gossip tells the others.
+  /// The number of agents in the whole cluster that try to join in each round. A join exchanges the whole member list,
+  /// and gossip informs the other agents.
   private static let joinsPerRound = 8
 
-  /// Whether this is a client agent whose servers are away.
+  /// Whether this is a client agent whose servers are unreachable.
   var isCutOff: Bool { lastGood.map { $0.contact.isLost && $0.knowsServers } ?? false }
 
   package var nodeCount: Int { members.count }
@@ -109,7 +110,8 @@ extension Agent: KeeperEnvironment {
     access.find(token) { if (try? access.authorizer(for: token).identity) != before { changed() } }
   }
 
-  /// By itself, gossip tries a failed member only every 30 seconds, and forgets it in a restart.
+  /// Tries to rejoin former servers. On its own, gossip retries a failed member only every 30 seconds, and forgets it
+  /// after a restart.
   package func findServers(at addresses: [String]) {
     guard let pool = pools.lan, !members.servers.contains(where: { $0.status == .alive }),
       Int.random(in: 0..<max(members.count, 1)) < Self.joinsPerRound

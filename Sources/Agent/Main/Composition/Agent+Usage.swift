@@ -13,9 +13,9 @@ import ProconsulSubjects
 import ProconsulTelemetry
 import Synchronization
 
-/// An agent's reports of the use of tokens and of audited calls.
+/// An agent's reports of token usage and audited calls.
 struct UsageReports: Sendable {
-  /// How long the last report may hold up the agent's exit.
+  /// The longest that the final report may delay the agent's exit.
   private static let lastReportTime = Duration.milliseconds(500)
 
   fileprivate let reporter: UsageReporter

@@ -49,9 +49,9 @@ package final class Agent: Sendable {
     var remoteExecutor: RemoteExecutor?
     /// Runs the checks of external nodes, if enabled.
     var externalChecks: ExternalChecks?
-    /// Reports the use of tokens and audited calls, once started.
+    /// Reports token usage and audited calls; nil until it is started.
     var usage: UsageReports?
-    /// Keep the credentials of an enrolled machine up to date, and save local snapshots.
+    /// The tasks that keep an enrolled machine's credentials up to date, and that save local snapshots.
     var enrollmentTasks: [Task<Void, Never>] = []
   }
 
@@ -59,7 +59,8 @@ package final class Agent: Sendable {
   enum ExitMode: Sendable, Equatable {
     /// Leave the cluster first.
     case leave
-    /// A signal asked it to leave, but no server answers. They would learn of it later, and remove the node that is back by then.
+    /// A signal asked the agent to leave, but no server is reachable. The servers would learn of the leave later, and
+    /// would remove a node that has returned by then.
     case stay
     /// The servers no longer accept this machine, so there is nothing to hand over or to wait for.
     case expelled
@@ -73,10 +74,10 @@ package final class Agent: Sendable {
   let loader: Mutex<ConfigurationLoader>
   /// The configuration from the servers; nil without `auto_config`.
   let automatic: AutoConfiguration?
-  /// Empty unless the machine is enrolled.
+  /// The enrollment credentials. Empty unless the machine is enrolled.
   let enrollment: CredentialsFile
   let installer: CredentialsInstaller
-  /// Nil on client agents, and if none are wanted.
+  /// Saves local snapshots; nil on client agents, or if they are disabled.
   let localSnapshots: LocalSnapshots?
   let findings = FindingBoard()
   let state: Mutex<State>
@@ -89,9 +90,9 @@ package final class Agent: Sendable {
   let audit: AuditLog?
   let cluster: ClusterConnections
   let server: ServerNode?
-  /// The servers, through the cache. The agent's own syncing uses `cluster.backend`.
+  /// Access to the servers through the cache. The agent's own sync uses `cluster.backend` instead.
   let backend: any Backend
-  /// Nil on servers.
+  /// Keeps the last good answers; nil on servers.
   let lastGood: AnswerKeeper?
   /// The addresses of former servers that the agent is trying to join.
   let serversBeingJoined = Mutex<Set<String>>([])
@@ -113,7 +114,7 @@ package final class Agent: Sendable {
   let auditedCalls = AuditJournal()
   let tokenStore: AgentTokenStore
   let credentials: AgentCredentials
-  /// Nil unless ACLs are enforced.
+  /// Checks the permissions of the DNS token; nil unless ACLs are enforced.
   let dnsToken: DNSTokenCheck?
   let dns: DNSServer?
   let watches = AgentWatches(logger: LogOutput.logger("agent.watches"))
@@ -233,7 +234,8 @@ package final class Agent: Sendable {
     let configuration = configuration
     try await load(configuration)
     try await cluster.start()
-    // Before gossip starts: an observer that is added while a server joins may be called before that server can be used.
+    // Add the observer before gossip starts. If it were added while a server joins, it could be called before that
+    // server is usable.
     cluster.observeServers { [local] in local.serversAvailable() }
     try await pools.start(on: loops.gossip)
     cluster.backend.gossip.set(pools)

@@ -89,7 +89,7 @@ struct ClusterConnections: Sendable {
         settings.candidates = { Array(Set(await configured() + Self.addresses(members))) }
         settings.token = { credentials.agent }
         settings.nextManualAuthorities = { [backend] in
-          // All agents together ask about 25 times a second at most.
+          // The pause grows with the datacenter, so that all agents together send at most about 25 requests a second.
           let pause = Duration.seconds(10 + members.datacenterSize / 25) * Double.random(in: 0.8...1)
           return (try? await Task.sleep(for: pause)) == nil ? nil : await backend.manualAuthorities()
         }

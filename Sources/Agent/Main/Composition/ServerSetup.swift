@@ -20,7 +20,8 @@ import ProconsulTelemetry
 
 /// Creates the server of an agent from its configuration.
 enum ServerSetup {
-  /// - Parameter isFirstServer: whether `-init` is creating the cluster. A server that has lost its log later must not do so again.
+  /// - Parameter isFirstServer: whether `-init` is creating the cluster. A server that later loses its log must not
+  ///   create it again.
   static func make(
     _ configuration: RuntimeConfiguration, nodeID: String, members: MemberTable, usesTLS: Bool,
     dataDirectory: String?, attachment: AttachmentFile?, autoConfiguration: AutoConfigService?,

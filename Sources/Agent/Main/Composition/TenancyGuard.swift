@@ -5,7 +5,8 @@ import ProconsulLocalAgent
 import ProconsulServer
 import ProconsulStore
 
-/// Keeps `tenancy.enabled` from being left out by accident. A file in the data directory says that the agent depends on it.
+/// Prevents `tenancy.enabled` from being omitted by accident. A marker file in the data directory records that the
+/// agent depends on the setting.
 struct TenancyGuard: Sendable {
   private static let interval = Duration.seconds(1)
 
@@ -26,7 +27,7 @@ struct TenancyGuard: Sendable {
       """)
   }
 
-  /// Keeps the file true until the task is cancelled, and once more then.
+  /// Keeps the marker file up to date until the task is cancelled, and then updates it one last time.
   func follow(_ local: LocalAgent, _ server: ServerNode?, _ logger: Logger) async {
     var recorded: Bool?
     while true {

@@ -5,8 +5,8 @@ import ProconsulAuthorization
 import ProconsulTelemetry
 import Synchronization
 
-/// Notices that DNS is asked for services while its token can find none. Such answers look as if the service did not exist, and the
-/// servers do not tell the anonymous token that they have left something out.
+/// Detects that DNS receives service queries while its token cannot read any service. The responses then look as if the
+/// service did not exist, and the servers do not tell the anonymous token that they have filtered the results.
 final class DNSTokenCheck: Sendable {
   static let remedy =
     "Create a token with `consul acl token create -templated-policy=builtin/dns`, and run `consul acl set-agent-token dns TOKEN`."
@@ -16,7 +16,8 @@ final class DNSTokenCheck: Sendable {
   private let credentials: AgentCredentials
   private let node: String
   private let scope: Scope
-  /// Nil until a lookup has found nothing. An agent whose DNS nobody uses needs no token for it.
+  /// When the token was last checked; nil until a lookup has found nothing. An agent whose DNS is unused needs no DNS
+  /// token.
   private let checkedAt = Mutex<ContinuousClock.Instant?>(nil)
 
   init(_ resolver: any AuthorizerResolver, _ credentials: AgentCredentials, node: String, in scope: Scope) {
@@ -40,7 +41,7 @@ final class DNSTokenCheck: Sendable {
     }
   }
 
-  /// Nil if the token can find some service, or DNS has not been asked.
+  /// The problem with the token; nil if it can find some service, or if DNS has not been queried.
   var currentProblem: String? {
     get async {
       guard checkedAt.withLock({ $0 != nil }) else { return nil }
@@ -52,7 +53,7 @@ final class DNSTokenCheck: Sendable {
       do throws(AccessControlError) {
         let own = try resolver.authorizer(for: token)
         let permissions = own.in(own.ownScope.isDefault ? scope : own.ownScope)
-        // Whoever may read any service may read some intention.
+        // A token that can read any service can also read some intention.
         let readsServices = [.intentionRead("*"), .serviceRead("consul")].contains(where: permissions.wouldAllow)
         if !readsServices { return "\(holder) is not allowed to read any service" }
         return permissions.reachesPartition || permissions.wouldAllow(.nodeRead(node))

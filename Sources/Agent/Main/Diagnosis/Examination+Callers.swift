@@ -3,11 +3,11 @@ import ProconsulKernel
 import ProconsulOperator
 
 extension Examination {
-  /// Requests per second, below which the samples of a caller say little.
+  /// The rate in requests per second below which a caller's samples are too few to be meaningful.
   private static let busyRate = 10
   private static let namedMax = 3
 
-  /// The tokens and the addresses that send the servers most requests; no finding if none sends many.
+  /// Reports the tokens and addresses that send the most requests to the servers. Empty if no caller sends many.
   var callers: [Finding] {
     let all = reports.flatMap { $0.vitals?.busiest ?? [] }
     let named = busiest("token", among: all, by: \.accessorID) + busiest("address", among: all, by: \.address)
@@ -26,7 +26,7 @@ extension Examination {
     }
   }
 
-  /// A throttle lasts until it is deleted, so it is a warning.
+  /// Reports active throttles as a warning, because a throttle lasts until it is deleted.
   var throttles: [Finding] {
     let all = Set(
       reports.flatMap { $0.vitals?.throttles ?? [] }.map { "\($0.target?.description ?? "") to \($0.rate)/s" })

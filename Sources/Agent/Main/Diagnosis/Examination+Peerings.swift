@@ -35,10 +35,7 @@ extension Examination {
       return Finding(
         "peerings", .warning, "\(name) has not used its token yet.",
         remedy:
-          """
-          Run `consul peering establish` in that cluster, or remove the peering with `consul peering delete \
-          \(flags)`.
-          """)
+          "Run `consul peering establish` on the peer, or remove the peering with `consul peering delete \(flags)`.")
     case .pending where peering.isDialer:
       return Finding("peerings", .warning, "The attempt to establish the peering with \(name) failed.", remedy: renew)
     case _ where !peering.isDialer:

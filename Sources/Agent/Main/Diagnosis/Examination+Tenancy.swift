@@ -1,7 +1,7 @@
 import ProconsulOperator
 import ProconsulServer
 
-// Namespaces and partitions. A datacenter without any has no such findings.
+// Findings about namespaces and partitions. A datacenter that uses neither has none of these findings.
 extension Examination {
   var tenancyFindings: [Finding] {
     if statuses.isEmpty { return partitionFindings }
@@ -23,7 +23,7 @@ extension Examination {
   }
 
   private var limits: [Finding] {
-    // Only the leader knows of refusals for the rate.
+    // Use the longest list, because only the leader knows about rejections due to the write rate.
     guard let reached = statuses.map(\.reachedLimits).max(by: { $0.count < $1.count }), !reached.isEmpty else {
       return []
     }

@@ -1,7 +1,7 @@
 import ProconsulOperator
 
 extension Examination {
-  /// Agents whose own tokens are missing or too weak; no finding otherwise.
+  /// Reports agents whose own tokens are missing or lack permissions. Empty if there are none.
   var tokens: [Finding] {
     var findings: [Finding] = []
     let blocked = Set(measured.flatMap(\.vitals.blockedNodes))

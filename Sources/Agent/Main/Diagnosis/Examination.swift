@@ -24,7 +24,7 @@ struct Examination {
   var reports: [ServerReport] = []
   /// The LAN pool.
   var members: [ClusterMember] = []
-  /// By name, the client agents of the other partitions; none on a client agent.
+  /// The client agents of the other partitions, by partition name. Empty on a client agent.
   var partitions: [String: [ClusterMember]] = [:]
   /// What the examining agent's queries for servers last returned.
   var discoveries: [ServerDiscovery.Report] = []
@@ -37,9 +37,9 @@ struct Examination {
   var remoteServers: [ClusterMember] = []
   /// By datacenter: why the last connection through mesh gateways failed.
   var gatewayProblems: [String: String] = [:]
-  /// Nil if the examining agent keeps no answers.
+  /// The status of the last good answers; nil if the examining agent keeps none.
   var lastGood: AnswerKeeper.Status?
-  /// Why the examining agent's token for DNS finds nothing.
+  /// The reason why the examining agent's DNS token finds nothing.
   var dnsProblem: String?
 
   var diagnosis: Diagnosis {

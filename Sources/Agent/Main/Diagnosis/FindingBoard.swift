@@ -1,7 +1,7 @@
 import ProconsulOperator
 import Synchronization
 
-/// Where an agent's background work leaves its latest findings for `diagnose`.
+/// Holds the latest findings of an agent's background tasks for `diagnose`.
 final class FindingBoard: Sendable {
   private let findings = Mutex<[String: [Diagnosis.Finding]]>([:])
 
@@ -12,7 +12,8 @@ final class FindingBoard: Sendable {
 }
 
 extension Examination {
-  /// For each check that the agents make themselves: all problems, or else one passing finding.
+  /// The findings of the checks that agents run themselves. Each check contributes all its problems, or else one
+  /// passing finding.
   var reportedFindings: [Finding] {
     Dictionary(grouping: measured.flatMap(\.vitals.findings), by: \.check).sorted { $0.key < $1.key }.flatMap {
       _, all in

@@ -8,7 +8,7 @@ package import ProconsulOutbound
 import ProconsulSystem
 import ProconsulTelemetry
 
-/// This machine and its network.
+/// Gives discovery providers access to the real machine and its network.
 package struct SystemDiscoveryHost: DiscoveryHost {
   /// In bytes. A kubeconfig has some kilobytes for each cluster.
   private static let fileMax = 4 << 20

@@ -5,7 +5,7 @@ import ProconsulServer
 import Synchronization
 
 extension Agent {
-  /// Finishes `-init`, and starts to keep the credentials up to date. Raft and gossip must be running.
+  /// Finishes `-init`, and starts keeping the credentials up to date. Raft and gossip must be running.
   func startEnrollment() async throws {
     guard isServer || enrollment.current?.grant != nil else { return }
     let wasFounding = enrollment.current?.founding != nil
@@ -16,21 +16,22 @@ extension Agent {
     var tasks = [Task { await keeper.run() }]
     if let localSnapshots { tasks.append(Task { await localSnapshots.run() }) }
     state.withLock { [tasks] in $0.enrollmentTasks = tasks }
-    // A client agent that finds its servers at once can answer its first requests. One that does not must start anyway.
+    // Wait briefly, so that a client agent that finds its servers quickly can answer its first requests. An agent that
+    // does not find them must start anyway.
     let deadline = ContinuousClock.now + .seconds(1)
     while !isServer, members.servers.isEmpty, ContinuousClock.now < deadline {
       try await Task.sleep(for: .milliseconds(5))
     }
   }
 
-  /// An agent that is leaving must not join the servers again.
+  /// Stops the enrollment tasks, because an agent that is leaving must not rejoin the servers.
   func stopEnrollment() async {
     let tasks = state.withLock { exchange(&$0.enrollmentTasks, with: []) }
     for task in tasks { task.cancel() }
     for task in tasks { await task.value }
   }
 
-  /// Puts new credentials to use in the running agent. It must not run on an event loop.
+  /// Applies new credentials to the running agent. Must not run on an event loop.
   func use(_ credentials: MachineCredentials) throws {
     let former = installer.certificate?.pem
     try installer.install(credentials)

@@ -5,9 +5,10 @@ import ProconsulEnrollment
 import ProconsulTelemetry
 
 extension CredentialsFile {
-  /// The credentials of this machine. If it has none yet, `-init` creates a datacenter, and a join token waits for the servers.
+  /// Returns this machine's credentials. If it has none yet, `-init` creates a datacenter, or a join token is used to
+  /// enroll, which waits for the servers.
   ///
-  /// - Parameter loader: gets the settings that follow from the credentials.
+  /// - Parameter loader: receives the settings that are derived from the credentials.
   static func obtain(for configuration: RuntimeConfiguration, _ loader: inout ConfigurationLoader) async throws
     -> CredentialsFile
   {
@@ -55,7 +56,7 @@ extension CredentialsFile {
     return file
   }
 
-  /// A machine that has lost its credentials may enroll anew, unless it still has the state of a server.
+  /// A machine that has lost its credentials is allowed to enroll again, unless it still has the state of a server.
   private func requireCredentialsIfLost(_ configuration: RuntimeConfiguration) throws(AgentError) {
     guard isLost, let path else { return }
     let options = configuration.enrollment
@@ -73,7 +74,8 @@ extension CredentialsFile {
     }
   }
 
-  /// The token with which it joined before does not bring it back, so that a restart cannot undo an expulsion.
+  /// Enrolls an expelled machine again. Its previous join token is not accepted, so that a restart cannot undo an
+  /// expulsion.
   private func joinAgain(
     _ held: MachineCredentials, _ configuration: RuntimeConfiguration, _ loader: ConfigurationLoader
   )
@@ -114,7 +116,7 @@ extension MachineCredentials {
 }
 
 extension JoinToken {
-  /// The token of the options, or of the file that they name.
+  /// Reads the join token from the options, or from the file that they name.
   init(_ options: RuntimeConfiguration.Enrollment) throws(AgentError) {
     let path = options.joinTokenFile
     guard let text = path.isEmpty ? options.joinToken.revealed : try SmallFile.read(path) else {

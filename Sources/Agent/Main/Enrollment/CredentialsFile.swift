@@ -3,13 +3,14 @@ import NIOPosix
 import ProconsulSystem
 import Synchronization
 
-/// `enrollment.json` in the data directory. The agent's security settings come from it, so a second file beside it keeps the agent
-/// from starting without them if it is lost.
+/// The file `enrollment.json` in the data directory, which provides the agent's security settings. A marker file next
+/// to it prevents the agent from starting without those settings if `enrollment.json` is lost.
 final class CredentialsFile: Sendable {
-  /// In bytes. The file has a dozen certificates at most, besides the CAs of a datacenter that adopts enrollment.
+  /// The maximum file size in bytes. The file has at most a dozen certificates, plus the CAs of a datacenter that
+  /// adopts enrollment.
   private static let sizeMax = 1 << 20
 
-  /// Nil in development mode, which persists nothing.
+  /// The path of the file; nil in development mode, which persists nothing.
   let path: String?
   private let content: Mutex<MachineCredentials?>
 
@@ -21,23 +22,23 @@ final class CredentialsFile: Sendable {
 
   private static func read(_ path: String) throws(AgentError) -> MachineCredentials? {
     guard let text = try SmallFile.read(path, limit: sizeMax) else { return nil }
-    // The reason could quote a secret.
+    // Discard the decoding error, because it could quote a secret.
     guard let found = try? MachineCredentials(from: Dynamic(json: Array(text.utf8)), DecodingContext(.api)),
       !found.secret.isEmpty
     else { throw .damagedFile(path: path, reason: "it does not contain the credentials of a machine") }
     return found
   }
 
-  /// Nil if the machine has never tried to enroll.
+  /// The stored credentials; nil if the machine has never tried to enroll.
   var current: MachineCredentials? { content.withLock { $0 } }
 
-  /// The path of the second file.
+  /// The path of the marker file.
   var markPath: String? { path.map { FileSystem.parent(of: $0) + "/uses-enrollment" } }
 
   /// Whether the machine was enrolled, and has lost its credentials.
   var isLost: Bool { current?.grant == nil && markPath.map(FileSystem.exists) == true }
 
-  /// Writes the second file, unless it exists. It must not run on an event loop.
+  /// Writes the marker file, unless it exists. Must not run on an event loop.
   func mark() throws(AgentError) {
     guard let markPath, !FileSystem.exists(markPath) else { return }
     try SmallFile.replace(markPath, with: "This agent needs enrollment.json.\n")

@@ -12,9 +12,9 @@ final class CredentialsInstaller: Sendable {
     var chain: String
     var key: Secret
     var certificate: SignedCertificate
-    /// The CA with which a server has signed it.
+    /// The CA with which a server signed its own certificate.
     var signer: String?
-    /// Seconds by which the renewal is put off, so that machines that joined together do not renew together.
+    /// The number of seconds by which renewal is delayed, so that machines that joined together do not renew together.
     var delay: Int64
   }
 
@@ -33,7 +33,7 @@ final class CredentialsInstaller: Sendable {
     self.tokens = tokens
   }
 
-  /// Nil unless the machine is enrolled.
+  /// The installed certificate; nil unless the machine is enrolled.
   var certificate: SignedCertificate? { installed.withLock { $0?.certificate } }
 
   var isCertificateDue: Bool {

@@ -9,22 +9,22 @@ import ProconsulServer
 import ProconsulStore
 import TransportSecurity
 
-/// How far a server has followed its own state.
+/// A server's progress in applying the enrollment data from its own copy of the state.
 struct OwnStateProgress {
   var watch: StateWatch?
   /// Whether the datacenter adopts enrollment, and this server has no grant yet.
   var isAdopting = false
-  /// The revision whose expelled machines are refused, and since when it has been the present one.
+  /// The revision whose expulsions are being enforced. `revisionSince` is when it became the current revision.
   var revision = ""
   var revisionSince = ContinuousClock.now
   var nextRequestToLeader = ContinuousClock.now
 }
 
 extension EnrollmentKeeper {
-  /// After this time at one step, a rotation counts as stalled.
+  /// A rotation counts as stalled once it has spent this long at one step.
   private static let stepTimeMax = Duration.seconds(60)
 
-  /// Takes this server's grant from its own copy of the state.
+  /// Reads and applies this server's grant from its own copy of the state.
   func followState(of server: ServerNode) async throws {
     guard let host = agent.cluster.enrollmentHost, let service = agent.cluster.enrollmentService else { return }
     let state = server.store.current
@@ -68,7 +68,7 @@ extension EnrollmentKeeper {
     if let watch = ownState.watch.take() { agent.server?.store.cancel(watch) }
   }
 
-  /// Each expulsion makes a new revision.
+  /// Refuses the machines that the state lists as expelled. Each expulsion creates a new revision.
   private func refuseExpelledMachines(of state: StateSnapshot, revision: String) {
     guard exchange(&ownState.revision, with: revision) != revision else { return }
     ownState.revisionSince = .now
@@ -76,7 +76,7 @@ extension EnrollmentKeeper {
     agent.cluster.listener?.closeRevokedConnections()
   }
 
-  /// Only the leader knows for whom a rotation waits.
+  /// The finding for a stalled rotation. Only the leader knows which agents a rotation is waiting for.
   var stalledChange: Diagnosis.Finding? {
     guard ContinuousClock.now > ownState.revisionSince + Self.stepTimeMax,
       let waitingFor = agent.server?.enrollmentLeader?.waitingFor, !waitingFor.isEmpty

@@ -16,27 +16,30 @@ import ProconsulServer
 import ProconsulStore
 import ProconsulTelemetry
 
-/// Keeps the credentials of a machine up to date: it renews the certificate, follows rotations, and finds the servers again after
-/// an absence. A server reads its own state. A client agent, and a server without a leader, asks the servers.
+/// Keeps a machine's credentials up to date: it renews the certificate, applies rotations, and finds the servers again
+/// after being offline. A server reads its own state. A client agent, or a server without a leader, queries the
+/// servers.
 actor EnrollmentKeeper {
   private static let roundInterval = Duration.seconds(1)
-  /// Even without a sign of change, the servers are asked this often. That brings back a token that was deleted.
+  /// How often the servers are queried even if nothing seems to have changed. This restores a token that was deleted.
   private static let refreshInterval = Duration.seconds(3600)
 
   let agent: Agent
   let logger = LogOutput.logger("agent.enrollment")
   private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
   private let discovery: ServerDiscovery
-  /// The first request is due at once, since the keys may have changed while the agent was off.
+  /// When the next request is due. The first is due immediately, because the keys may have changed while the agent was
+  /// stopped.
   private var nextRefresh = ContinuousClock.now
-  /// No request is sent earlier, whatever the reason.
+  /// The earliest time at which a request may be sent, for any reason.
   private var earliestRefresh = ContinuousClock.now
   private var failures = 0
   private var problem: String?
-  /// False while stored credentials could not be put to use, as when a configured TLS file has disappeared.
+  /// False while the stored credentials could not be applied, for example because a configured TLS file has
+  /// disappeared.
   private var usesStoredCredentials = true
   private var acknowledged: (revision: String, at: ContinuousClock.Instant)?
-  /// The servers' settings with which a client agent has started.
+  /// The settings from the servers that a client agent started with.
   private let initialSettings: AutoConfigSettings?
   private var serversBeingJoined: Set<String> = []
   /// Used only on servers.
@@ -60,7 +63,7 @@ actor EnrollmentKeeper {
         timer?.cancel()
         await round()
         if credentials?.isExpelled == true { break }
-        // A server of a datacenter without enrollment only waits for a change of its state.
+        // In a datacenter without enrollment, a server only waits for its state to change.
         guard credentials?.grant != nil || ownState.isAdopting else { continue }
         timer = Task {
           try await Task.sleep(for: Self.roundInterval)
@@ -90,7 +93,8 @@ actor EnrollmentKeeper {
     report()
   }
 
-  /// Stores the credentials, and then puts them to use. A restart therefore never falls behind what the leader was told.
+  /// Stores the credentials, and then applies them. This order ensures that a restart never reverts to credentials
+  /// older than those acknowledged to the leader.
   func take(_ new: MachineCredentials) async throws {
     let former = credentials?.grant
     try await agent.enrollment.write(new)
@@ -111,7 +115,7 @@ actor EnrollmentKeeper {
     guard var held = credentials else { return }
     logger.critical("\(held.expulsionNotice)")
     held.isExpelled = true
-    // Without the mark, the servers tell it again after the next start.
+    // If this write fails, the servers report the expulsion again after the next start.
     try? await agent.enrollment.write(held)
     agent.exitContinuation.yield(.expelled)
   }
@@ -128,13 +132,14 @@ actor EnrollmentKeeper {
     Set(agent.members.servers.filter { $0.status == .alive && $0.id != agent.nodeID }.map(\.rpcAddress))
   }
 
-  /// Those that gossip or the grant knows.
+  /// The other servers that gossip or the grant lists.
   private var otherServers: [ServerAddresses] {
     var seen = Set([agent.members.server(id: agent.nodeID)?.rpcAddress])
     return (agent.members.serverAddresses + (credentials?.grant?.servers ?? [])).filter { seen.insert($0.rpc).inserted }
   }
 
-  /// Makes the next round ask the servers. All agents learn of a rotation at once, so they spread out.
+  /// Schedules a request to the servers. All agents learn of a rotation at the same time, so their requests are spread
+  /// out.
   private func refreshSoon() {
     let spread = Duration.milliseconds(Int.random(in: 0...4 * agent.members.datacenterSize))
     nextRefresh = min(nextRefresh, .now + (spread < Self.roundInterval / 10 ? .zero : spread))
@@ -147,13 +152,14 @@ actor EnrollmentKeeper {
     let known = otherServers.map(\.rpc).shuffled()
     var servers = known.filter(live.contains) + known.filter { !live.contains($0) }
     if failures > 0 {
-      // A server that was recovered from a snapshot may have an older gossip key. Asking a stranger is safe, since TLS verifies it.
+      // A server that was recovered from a snapshot may have an older gossip key. Querying an unknown address is safe,
+      // because TLS verifies the server.
       let caller = agent.pools.lan?.lastCallerWithOtherKey.map { [$0.description] } ?? []
       let configured = live.isEmpty ? await discovery.addresses() : []
       servers += ClusterConnections.serverAddresses(caller + configured, agent.configuration)
         .filter { !known.contains($0) }
     }
-    // Whatever is announced from now on may be missing from the answer.
+    // Schedule before sending, because any change that is announced from now on may be missing from the response.
     nextRefresh = .now + Self.refreshInterval * Double.random(in: 0.75...1)
     do {
       try await take(GrantRequest(held, nodeID: agent.nodeID, agent.configuration).send(to: servers))
@@ -178,7 +184,8 @@ actor EnrollmentKeeper {
     joinServers()
   }
 
-  /// A short-lived certificate has less time to spare, and a large datacenter must not overrun servers that have just returned.
+  /// The pause before a retry. A short-lived certificate needs earlier retries, while a large datacenter must not
+  /// overload servers that have just returned.
   private var pauseAfterFailure: Duration {
     let longest = min(Duration.seconds(5 + agent.members.datacenterSize / 100), .seconds(60))
     let lifetime = agent.installer.certificate?.agentLifetime ?? longest
@@ -186,7 +193,7 @@ actor EnrollmentKeeper {
       .delay(after: max(failures, 1), jitter: 0.75...1)
   }
 
-  /// Learns of each new revision. A failure may mean that the servers no longer accept this machine's certificate.
+  /// Watches for new revisions. A failure may mean that the servers no longer accept this machine's certificate.
   private func watchRevision() async {
     var position = ReadPosition.start
     var announced: String?
@@ -204,14 +211,15 @@ actor EnrollmentKeeper {
         pause = .zero
         continue
       }
-      // The server that is asked for the grant may be behind, so this compares again instead of waiting for the next revision.
+      // The server that provides the grant may lag, so compare the revisions again instead of waiting for the next one.
       refreshSoon()
       position = .start
       pause = isRepeated ? min(max(pause * 2, .seconds(1)), .seconds(8)) : .milliseconds(250)
     }
   }
 
-  /// A new leader has not heard the earlier acknowledgements, so they are repeated until the next step.
+  /// Acknowledges the current step. This repeats until the next step, because a new leader has not received the earlier
+  /// acknowledgements.
   private func acknowledge() async {
     guard let held = credentials, let grant = held.grant, grant.awaitsAcknowledgement, !held.isExpelled,
       usesStoredCredentials
@@ -222,7 +230,7 @@ actor EnrollmentKeeper {
     }
     acknowledged = (grant.revision, .now)
     let request = RevisionAcknowledge(grant.revision, by: held.machine(nodeID: agent.nodeID))
-    // Without a leader the request is held, and the rounds must go on meanwhile.
+    // Do not wait for the response: without a leader the request is held, and the rounds must continue.
     agent.cluster.backend.write(request, in: .default, datacenter: "", token: "", on: agent.group.next()) { _ in }
   }
 
@@ -239,7 +247,7 @@ actor EnrollmentKeeper {
     }
   }
 
-  /// After a restart, these may be the only addresses that still work.
+  /// Stores the current server addresses. After a restart, they may be the only addresses that still work.
   private func rememberServers() async throws {
     guard var held = credentials, let grant = held.grant, !held.isExpelled, !liveServers.isEmpty else { return }
     let present = agent.members.serverAddresses

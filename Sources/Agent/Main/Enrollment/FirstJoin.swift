@@ -10,7 +10,7 @@ struct FirstJoin {
   private static let backoff = Backoff(from: .seconds(1), upTo: .seconds(10))
 
   private let token: JoinToken
-  /// With the token's name, partition and datacenter as defaults.
+  /// The configuration, with the token's node name, partition and datacenter as defaults.
   private let configuration: RuntimeConfiguration
   private let logger = LogOutput.logger("agent.enrollment")
 
@@ -30,11 +30,11 @@ struct FirstJoin {
     if let problem = Machine.problem(withName: configuration.nodeName) { throw AgentError.configuration(problem) }
   }
 
-  /// Tries until a server has granted or refused.
+  /// Retries until a server has granted or rejected the enrollment.
   func run(storingIn file: CredentialsFile) async throws {
     let nodeID = try NodeIdentity.load(for: configuration, dataDirectory: DataDirectory.prepare(configuration))
     var pending = MachineCredentials(configuration)
-    // The servers may have enrolled this machine in an earlier start, whose answer it has not stored.
+    // The servers may have enrolled this machine during an earlier start, without the agent storing their response.
     if let earlier = file.current, earlier.grant == nil, earlier.difference(from: configuration) == nil {
       pending = earlier
     }
@@ -73,7 +73,7 @@ struct FirstJoin {
     }
   }
 
-  /// The servers forget a token some time after it has expired.
+  /// Explains a rejection to the user. The servers forget a token some time after it has expired.
   private func explanation(of refusal: EnrollmentRefusal) -> String {
     guard refusal.kind == .unknownToken, WallClock.now() >= token.expiresAt else { return refusal.description }
     return

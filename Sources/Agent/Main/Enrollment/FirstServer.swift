@@ -13,15 +13,16 @@ import ProconsulServer
 import ProconsulStore
 import ProconsulTelemetry
 
-/// `-init`. All keys are made and written to one file first. The steps after that can be repeated, so a start that is cut off at any
-/// point is finished by the next.
+/// Implements `-init`. All keys are first generated and written to one file. The later steps are idempotent, so if a
+/// start is interrupted at any point, the next start completes it.
 ///
 ///     enrollment.json ─▶ Raft ─▶ restore, if any ─▶ enrollment and tokens in the state ─▶ management-token ─▶ enrollment.json
 enum FirstServer {
-  /// How many agents of a backup are told of the new server at a time.
+  /// The number of agents from a backup that are told about the new server concurrently.
   private static let invitationsMax = 32
 
-  /// The credentials of the first server of a new datacenter, or of the one in a backup.
+  /// Returns the credentials for the first server of a new datacenter, or of a datacenter that is recovered from a
+  /// backup.
   static func credentials(_ given: RuntimeConfiguration, _ loader: ConfigurationLoader, _ logger: Logger) async throws
     -> MachineCredentials
   {
@@ -52,7 +53,7 @@ enum FirstServer {
     credentials.founding = founding
     credentials.grant = Grant(
       for: credentials.machine(nodeID: ""), founding.datacenter, StateStore().current, setup, servers: [])
-    // Before anything is written, so that the same command can run again once it is corrected.
+    // Validate before anything is written, so that the same command can run again once it is corrected.
     loader.automatic = credentials.values
     if let difference = credentials.difference(from: try loader.load().configuration) {
       throw AgentError.configuration(
@@ -78,7 +79,7 @@ enum FirstServer {
     return settings
   }
 
-  /// Takes the remaining steps, if there are any. Raft and gossip must be running.
+  /// Performs any remaining steps. Raft and gossip must be running.
   static func finish(_ agent: Agent) async throws {
     guard var credentials = agent.enrollment.current, let founding = credentials.founding, let server = agent.server,
       let leader = server.enrollmentLeader
@@ -115,7 +116,8 @@ enum FirstServer {
     while !server.isLeader { try await Task.sleep(for: .milliseconds(10)) }
   }
 
-  /// The agents know only the addresses of the lost servers. Their gossip port is assumed to be the same as this server's.
+  /// Contacts the agents, which know only the addresses of the lost servers. Assumes that they use the same gossip port
+  /// as this server.
   private static func inviteAgents(of state: StateSnapshot, _ agent: Agent) {
     let (pools, port) = (agent.pools, agent.configuration.ports.serfLAN)
     for scope in state.tables.partitions {
@@ -133,7 +135,8 @@ enum FirstServer {
               joins.addTask { _ = await pool.join([HostAndPort.join(node.address, port)]) }
             }
           }
-          // One agent tells of all that have the same key. An agent with a newer key refuses, but then asks this server for keys.
+          // Joining one agent reveals all agents that have the same key. An agent with a newer key rejects the join,
+          // but then asks this server for keys.
           let known = Set(pool.members.map(\.name))
           nodes = nodes.dropLast(invitationsMax).filter { !known.contains($0.node) }
         }

@@ -7,7 +7,7 @@ import ProconsulRPC
 
 /// Asks the servers for a grant and a certificate, at the first start or later.
 struct GrantRequest: Sendable {
-  /// No server has given a grant, or refused one for good.
+  /// No server has issued a grant or definitively rejected the request.
   struct Unanswered: Error, CustomStringConvertible {
     /// By address.
     var failures: [(server: String, error: any Error)] = []
@@ -17,7 +17,7 @@ struct GrantRequest: Sendable {
     }
   }
 
-  /// The server belongs to another datacenter than the join token, or poses as a server.
+  /// The server belongs to a different datacenter than the join token, or is impersonating a server.
   struct OtherAuthority: Error, CustomStringConvertible {
     var description: String { "its CA is not the one that the join token names" }
   }
@@ -27,7 +27,7 @@ struct GrantRequest: Sendable {
     case patienceEnded
   }
 
-  /// After this time without an answer, the next server is asked as well.
+  /// How long to wait for a response before also querying the next server.
   private static let patience = Duration.seconds(1)
 
   private let held: MachineCredentials
@@ -35,7 +35,7 @@ struct GrantRequest: Sendable {
   private let token: JoinToken?
   private let dialer: EnrollmentDialer
 
-  /// - Parameter token: for a machine that has no grant yet.
+  /// - Parameter token: the join token, for a machine that has no grant yet.
   init(_ held: MachineCredentials, nodeID: String, token: JoinToken? = nil, _ configuration: RuntimeConfiguration) {
     precondition((held.grant == nil) == (token != nil), "either the token or the grant says which CA to trust")
     self.held = held

@@ -4,9 +4,10 @@ import ProconsulCA
 import ProconsulEnrollment
 import TransportSecurity
 
-/// The content of `enrollment.json`: who this machine is, and what it has got from the servers.
+/// The content of `enrollment.json`: this machine's identity, and the credentials that it has received from the
+/// servers.
 struct MachineCredentials: Record {
-  /// What the first server still has to store in the state.
+  /// The data that the first server still has to store in the state.
   struct Founding: Record {
     var datacenter = EnrolledDatacenter()
     var managementToken = Secret()
@@ -21,26 +22,27 @@ struct MachineCredentials: Record {
   }
 
   var node = ""
-  /// "" for the default.
+  /// The machine's partition; "" for the default partition.
   var partition = ""
   var isServer = false
-  /// Proves to the servers that this is the machine that has enrolled. It is on disk before they first hear of it.
+  /// The secret that proves to the servers that this is the machine that enrolled. It is written to disk before it is
+  /// first sent.
   var secret = Secret()
   var joinTokenID = ""
-  /// Nil until the servers have answered.
+  /// The grant from the servers; nil until they have responded.
   var grant: Grant?
-  /// The chain and its key, in PEM. A server signs a new certificate at each start instead.
+  /// The certificate chain and its key are in PEM. Servers sign a new certificate at each start instead.
   var certificate = ""
   var key = Secret()
-  /// The settings with which a server has joined or created the datacenter. Its own configuration overrides them. A client agent
-  /// follows the present settings of the servers instead.
+  /// The settings with which a server joined or created the datacenter. The server's own configuration overrides them.
+  /// A client agent uses the servers' current settings instead.
   var serverDefaults: AutoConfigSettings?
   var founding: Founding?
   var isExpelled = false
 
   init() {}
 
-  /// A machine with a new secret.
+  /// Creates the credentials of a new machine, with a new secret.
   init(_ configuration: RuntimeConfiguration) {
     node = configuration.nodeName
     partition = configuration.scope.partitionOrEmpty
@@ -71,12 +73,12 @@ struct MachineCredentials: Record {
     for option in ["verify_incoming", "verify_outgoing", "verify_server_hostname"] {
       values["tls.internal_rpc.\(option)"] = true
     }
-    // A server that was removed on purpose is expelled, so its age need not keep it out.
+    // A server that is removed on purpose is expelled, so there is no need to reject servers by age.
     values["server_rejoin_age_max"] = "876000h"
     return values
   }
 
-  /// How the configuration contradicts what the machine is enrolled as; nil if it does not.
+  /// Describes how the configuration contradicts the machine's enrolled identity; nil if they agree.
   func difference(from configuration: RuntimeConfiguration) -> String? {
     if isServer != configuration.isServer { return isServer ? "a server" : "a client agent" }
     if node != configuration.nodeName { return "the node \(node)" }
@@ -105,7 +107,7 @@ struct MachineCredentials: Record {
 }
 
 extension SettingValues {
-  /// - Parameter node: "" leaves the name to the agent.
+  /// - Parameter node: the node name; "" lets the agent choose it.
   mutating func place(node: String, partition: String, datacenter: String, domain: String) {
     self["datacenter"] = .string(datacenter)
     self["domain"] = .string(domain + ".")
@@ -117,7 +119,7 @@ extension SettingValues {
 }
 
 extension EnrolledCertificate {
-  /// A certificate with the requirements of the grant's stage.
+  /// Combines a certificate with the TLS requirements of the grant's stage.
   init(chain: String, key: Secret, _ grant: Grant) {
     self.init(
       chain: chain, key: key.revealed, authorities: grant.authorities + grant.otherAuthorities, domain: grant.domain)

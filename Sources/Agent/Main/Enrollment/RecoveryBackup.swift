@@ -12,17 +12,17 @@ import ProconsulStore
 import ProconsulSubjects
 import ProconsulSystem
 
-/// The snapshot of `-restore`, verified and decrypted, with what a first server has to know before it restores it.
+/// The verified and decrypted snapshot of `-restore`, with the facts that the first server needs before restoring it.
 struct RecoveryBackup: Sendable {
-  /// As servers take it.
+  /// The snapshot archive, in the format that servers accept.
   let archive: SpoolFile
-  /// Nil if the datacenter did not use enrollment.
+  /// The datacenter's enrollment data; nil if it did not use enrollment.
   let enrolled: EnrolledDatacenter?
   let hasNamespaces: Bool
-  /// The RPC addresses of its servers.
+  /// The RPC addresses of the servers in the snapshot.
   let servers: [String]
 
-  /// The file that `-restore` means.
+  /// Resolves the value of `-restore` to a snapshot file.
   static func path(_ options: RuntimeConfiguration.Enrollment) throws(AgentError) -> String {
     guard FileSystem.kind(of: options.backup) == .directory else { return options.backup }
     let folder = ArchiveFolder(options.backup)
@@ -47,7 +47,8 @@ struct RecoveryBackup: Sendable {
     servers = state.catalogServers.map { HostAndPort.join($0.node.address, $0.port) }
   }
 
-  /// A second server for a running datacenter would get its client agents, as in a drill on the same network.
+  /// Throws if the snapshot's datacenter still has running servers. A second server would take over its client agents,
+  /// for example during a recovery drill on the same network.
   func requireStoppedServers(_ configuration: RuntimeConfiguration) async throws(AgentError) {
     guard let authority = enrolled?.authority.certificate else { return }
     let dialer = EnrollmentDialer(

@@ -11,9 +11,9 @@ import ProconsulStore
 import Synchronization
 import TransportSecurity
 
-/// Tells the enrollment of a server what its agent knows.
+/// Provides a server's enrollment component with information from its agent.
 final class ServerEnrollmentHost: EnrollmentHost {
-  /// They are created after this object, and own it.
+  /// The parts of the agent that are created after this object, and that own it.
   private struct Parts {
     weak var server: ServerNode?
     weak var pools: GossipPools?
@@ -76,17 +76,17 @@ final class ServerEnrollmentHost: EnrollmentHost {
   }
 
   func forceLeave(_ member: GossipMember) {
-    // It may have been reaped meanwhile.
+    // Ignore errors, because the member may have been reaped in the meantime.
     try? parts.withLock { $0.pools }?.forceLeave(member.name, in: member.scope, wan: false, prune: false)
   }
 }
 
 extension HostSetup {
-  /// Without what only a running agent knows.
+  /// Derives the setup from the configuration, leaving out values that only a running agent knows.
   init(_ configuration: RuntimeConfiguration) {
     self.init()
     settings = AutoConfigSettings(configuration, key: nil, servers: [])
-    // The stage of enrollment says how strict TLS is, and a grant has the gossip keys.
+    // The enrollment stage determines how strict TLS is, and the grant carries the gossip keys.
     settings.gossip = nil
     settings.tls?.verifyOutgoing = false
     settings.tls?.verifyServerHostname = false

@@ -8,8 +8,8 @@ import ProconsulServer
 import ProconsulSystem
 import Synchronization
 
-/// Persists agent tokens set at runtime in `acl-tokens.json` in the data directory, if `acl.enable_token_persistence` is set.
-/// They take precedence over configured tokens, and those over the tokens of an enrolled machine.
+/// Persists agent tokens set at runtime in `acl-tokens.json` in the data directory, if `acl.enable_token_persistence`
+/// is set. These tokens take precedence over configured tokens, which take precedence over the tokens from enrollment.
 final class AgentTokenStore: Sendable {
   private struct Kept {
     var tokens: [AgentTokenKind: String] = [:]
@@ -22,7 +22,7 @@ final class AgentTokenStore: Sendable {
 
   private let path: String?
   private let kept = Mutex(Kept())
-  /// The tokens from enrollment, and all that it has given since the start.
+  /// The current tokens from enrollment, and all tokens that enrollment has provided since the agent started.
   private let enrolled = Mutex<(agent: String, dns: String, all: Set<String>)>(("", "", []))
 
   init(_ configuration: RuntimeConfiguration, dataDirectory: String?) {
@@ -36,7 +36,8 @@ final class AgentTokenStore: Sendable {
 
   func setEnrolled(agent: String, dns: String) { enrolled.withLock { $0 = (agent, dns, $0.all.union([agent, dns])) } }
 
-  /// Puts the present tokens of enrollment where the operator has set none. DNS stays with a default token, which may reveal less.
+  /// Fills in the current tokens from enrollment where the operator has set none. DNS keeps using a default token if
+  /// there is one, because that token may reveal less.
   func complete(_ tokens: inout RuntimeConfiguration.ACL.Tokens) {
     let (agent, dns, all) = enrolled.withLock { $0 }
     if all.contains(tokens.agent) || tokens.agent.isEmpty { tokens.agent = agent }

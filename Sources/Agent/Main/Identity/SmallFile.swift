@@ -45,7 +45,8 @@ enum SmallFile {
     synchronizeDirectory(of: path)
   }
 
-  /// Until then, a power failure would undo the change. Not every directory can be synced, and the change is made anyway.
+  /// Syncs the directory, because a power failure could otherwise undo the change. Errors are ignored: not every
+  /// directory can be synced, and the change has been made anyway.
   private static func synchronizeDirectory(of path: String) {
     try? FileSystem.synchronizeDirectory(FileSystem.parent(of: path))
   }

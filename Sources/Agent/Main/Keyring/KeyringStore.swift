@@ -15,7 +15,7 @@ final class KeyringStore: Sendable {
     var remote: [String]?
     var verifiesIncoming: Bool
     var verifiesOutgoing: Bool
-    /// Whether the keys are those of the enrollment.
+    /// Whether the keys are managed by enrollment.
     var areManaged = false
   }
 
@@ -106,9 +106,10 @@ final class KeyringStore: Sendable {
 
   var areManaged: Bool { state.withLock { $0.areManaged } }
 
-  /// Takes the keys of a grant for all pools.
+  /// Installs the keys of a grant in all pools.
   ///
-  /// - Parameter areManaged: false while the operator still manages the keys. Only an agent without a key takes them then.
+  /// - Parameter areManaged: false while the operator still manages the keys. In that case, only an agent without a key
+  ///   installs them.
   func take(_ gossip: GossipKeys, areManaged: Bool) {
     let keys = gossip.keys.map(\.revealed)
     let isNew = state.withLock { state in

@@ -66,7 +66,7 @@ extension Agent {
     }
     for await _ in end {}
     limit.cancel()
-    // The writes that were held during the transfer go to the successor, once it has made contact.
+    // Writes that were held during the transfer are forwarded to the new leader once it has made contact.
     let deadline = ContinuousClock.now + Self.transferTimeout
     while server.raft.leader == nil, ContinuousClock.now < deadline { try? await Task.sleep(for: .milliseconds(5)) }
   }

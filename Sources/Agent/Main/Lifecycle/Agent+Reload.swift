@@ -49,8 +49,8 @@ extension Agent {
     logger.info("configuration reloaded")
   }
 
-  /// Refuses certificates that servers with the same files would not accept. If those in force are no better, other options must
-  /// still be reloadable.
+  /// Rejects certificates that other servers with the same files would not accept. The check is skipped if the current
+  /// certificates fail it too, so that other options can still be reloaded.
   private func rehearse(_ next: TransportSecurity, in datacenter: String) throws {
     let now = Int(WallClock.seconds)
     guard security.refusal(by: security, datacenter: datacenter, now: now) == nil else { return }

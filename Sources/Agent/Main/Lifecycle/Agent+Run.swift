@@ -15,7 +15,8 @@ extension Agent {
   ///   stopped it; else 1.
   /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
   package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
-    // Until they are trapped, which may be long after: `auto_config` and a join token wait for servers.
+    // Ignore these signals until their handlers are installed. That can take long, because `auto_config` and join
+    // tokens wait for the servers.
     for signal in [Signal.hangup, .user1] { signal.ignore() }
     var loader = loader
     var loaded = try loader.load()
@@ -137,7 +138,8 @@ extension Agent {
       case .sighup:
         reloadCount += 1
         await reloadAndReport(number: reloadCount)
-      // A restart: the services of an agent that leaves would lose their callers meanwhile.
+      // This signal means a restart. Leaving the cluster would cut the agent's services off from their callers until it
+      // is back.
       case .sigusr2: exitContinuation.yield(.terminate)
       case .sigterm: exitContinuation.yield(configuration.leaveOnTerminate ? leave : .terminate)
       default: exitContinuation.yield(configuration.skipLeaveOnInterrupt ? .terminate : leave)

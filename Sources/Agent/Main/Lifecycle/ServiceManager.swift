@@ -22,7 +22,8 @@ enum ServiceManager {
     }
   }
 
-  /// A unit without `Type=notify` has no socket. Its other variables are inherited by every shell that a service starts.
+  /// Whether a service manager expects notifications. Only the socket shows this: a unit without `Type=notify` has
+  /// none, while systemd's other variables are inherited by every shell that a service starts.
   static var isPresent: Bool {
     Environment["NOTIFY_SOCKET"]?.isEmpty == false || Environment["SYSTEMD_EXEC_PID"] == String(CurrentProcess.id)
   }

@@ -6,7 +6,8 @@ import NIOHTTP1
 package import ProconsulOutbound
 import Synchronization
 
-/// Sends every HTTP request to another service, so that all follow the same rules for proxies, trust, deadlines and retries.
+/// Sends all HTTP requests to external services, so that they follow the same rules for proxies, trust, deadlines and
+/// retries.
 package final class OutboundClient: ProviderTransport {
   package typealias Outcome = Result<OutboundResponse, OutboundFailure>
 
@@ -23,7 +24,7 @@ package final class OutboundClient: ProviderTransport {
     Task { completion(await send(request)) }
   }
 
-  /// The last response, whatever its status. Cancelling the task ends the request.
+  /// Returns the last response, whatever its status. Cancelling the task aborts the request.
   package func send(_ request: OutboundRequest) async -> Outcome {
     let name = "\(request.method.rawValue) \(request.url)"
     if request.retry.count > 0, let last = held.withLock({ $0[name] }), last.until > .now {
@@ -65,7 +66,7 @@ package final class OutboundClient: ProviderTransport {
         return .failure(OutboundFailure(ProviderFailure(request.url).describe(error)))
       }
       let place = HostAndPort.join(proxy.host, proxy.port)
-      // Connections are dialled to the proxy, but certificates are those of the service.
+      // The connection goes to the proxy, but the certificates belong to the service.
       let reason = ProviderFailure(request.url, dialled: (proxy.host, proxy.port)).describe(error)
       return .failure(OutboundFailure("through the proxy \(place): \(reason)"))
     }
@@ -75,7 +76,8 @@ package final class OutboundClient: ProviderTransport {
     _ request: OutboundRequest, to address: WebAddress, _ key: OutboundPools.Key
   ) -> HTTPClientRequest {
     var message = HTTPClientRequest(url: request.url)
-    // The client verifies the host of the URL. So that becomes the expected name, which the pool maps back to the real host.
+    // The HTTP client verifies the URL's host. So put the expected server name in the URL; the pool maps it back to the
+    // real host.
     if let name = key.route.serverName {
       message.url = "https://\(HostAndPort.join(name, address.port))\(address.target)"
       message.headers.add(name: "Host", value: address.authority)
@@ -97,7 +99,7 @@ package final class OutboundClient: ProviderTransport {
     answer.location = response.headers.first(name: "location")
     answer.range = response.headers.first(name: "range")
     do {
-      // The library's deadline ends with the head of the response.
+      // The library's deadline covers only the response head, so the body needs its own.
       answer.body = try await withThrowingTaskGroup(of: [UInt8].self) { tasks in
         defer { tasks.cancelAll() }
         tasks.addTask { Array(try await response.body.collect(upTo: request.answerLimit).readableBytesView) }

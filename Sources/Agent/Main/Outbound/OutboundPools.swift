@@ -9,8 +9,8 @@ import ProconsulSystem
 import Synchronization
 import TransportSecurity
 
-/// The connections of `OutboundClient`, in a pool for each way to connect. TLS files are read again after a failure and every few
-/// minutes, so renewed certificates need no reload.
+/// The connections of `OutboundClient`, with one pool for each set of connection settings. TLS files are read again
+/// after a failure and every few minutes, so renewed certificates need no reload.
 final class OutboundPools: Sendable {
   struct Key: Hashable {
     let route: OutboundRoute
@@ -63,7 +63,7 @@ final class OutboundPools: Sendable {
     if !key.route.followsRedirects { settings.redirectConfiguration = .disallow }
     settings.timeout = .init(connect: .seconds(10))
     settings.decompression = .disabled
-    // Retries are up to the request's rule.
+    // The request's own retry rule decides about retries.
     settings.connectionPool.retryConnectionEstablishment = false
     settings.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 32
     if let name = key.route.serverName, let host = key.realHost { settings.dnsOverride = [name: host] }
@@ -101,7 +101,7 @@ final class OutboundPools: Sendable {
     return tls
   }
 
-  /// Reading a pipe or a device might never end.
+  /// Requires a regular file, because reading a pipe or a device might never end.
   private static func regular(_ path: String) throws(OutboundFailure) -> String {
     guard let kind = FileSystem.kind(of: path), kind != .regular else { return path }
     throw OutboundFailure("\(path) is not a regular file")

@@ -6,33 +6,34 @@ struct ResolvedBackend {
   static let invalid = ResolvedBackend(details: RouteDetails.Backend(.invalid))
   static let empty = ResolvedBackend(details: RouteDetails.Backend(.empty))
 
-  /// A config entry needs a name even for a backend that leads nowhere.
+  /// The backend's service. The default is a placeholder, because a config entry needs a name even for an unresolved
+  /// backend.
   var service = ServiceName("unresolved-backend", in: .default)
   var details = RouteDetails.Backend()
-  /// Nil unless it has no sidecar.
+  /// Set only for a backend without a sidecar.
   var plain: PlainBackend?
-  /// For the status of the route: what the controller cannot check.
+  /// A note for the route's status, about a requirement that the controller cannot check.
   var advice: String?
 
-  /// For the config entry.
+  /// The namespace as it is written in the config entry.
   var namespace: String { service.scope.isDefaultNamespace ? "" : service.namespace }
 }
 
-/// Finds what is behind a `backendRef`. Only the pods of a Service say which service of the mesh it stands for, because anybody can
-/// give a Service any name or annotation. Pure.
+/// Resolves a `backendRef`, without doing I/O. Only a Service's pods determine which mesh service it represents,
+/// because anybody can give a Service any name or annotation.
 struct BackendResolver {
   private typealias ValidPod = (pod: MeshPod, options: PodOptions)
 
   private let inputs: GatewayInputs
   private let placement: Placement
   private let services: [String: KubernetesService]
-  /// By the key of their Service.
+  /// The EndpointSlices, by the key of their Service.
   private let slices: [String: [ServiceEndpoints]]
-  /// By namespace.
+  /// The pods, by namespace.
   private let pods: [String: [ValidPod]]
   /// The Kubernetes namespaces that have pods of each service, by its folded name.
   private var owners: [ServiceName: Set<String>] = [:]
-  /// Nil if backends without a sidecar are not allowed.
+  /// The addresses that require mutual TLS; nil if backends without a sidecar are not allowed.
   private let guarded: GuardedAddresses?
 
   init(_ inputs: GatewayInputs, _ placement: Placement) {
@@ -72,7 +73,7 @@ struct BackendResolver {
     }
     let selected = (pods[service.namespace] ?? []).filter { service.selects($0.pod.labels) }
     if !selected.isEmpty {
-      // While a rollout adds sidecars, the former pods serve until a new one is ready.
+      // While a rollout adds sidecars, the old pods serve until a new pod is ready.
       if !selected.contains(where: \.pod.readiness.isReady), let former = try? plainBackend(port, of: service, kind),
         former.plain?.hasReadyEndpoint == true
       {
@@ -108,8 +109,8 @@ struct BackendResolver {
     return name
   }
 
-  /// A service of the mesh can have more pods than a Service selects: those of a canary, and without mirroring those of other
-  /// namespaces. A route must not get these.
+  /// The backend for a Service's pods. A mesh service can have more pods than the Service selects: canary pods and,
+  /// without mirroring, pods in other namespaces. The route must not reach those pods.
   private func backend(_ name: String, behind service: KubernetesService) -> ResolvedBackend {
     let namespace = service.namespace
     var backend = ResolvedBackend(service: ServiceName(name, in: placement.scope(of: namespace)))

@@ -1,14 +1,14 @@
 import Basics
 import Model
 
-/// The addresses that a gateway must not call without mutual TLS. An EndpointSlice that is written by hand can name any address,
-/// and so lead past intentions and ReferenceGrants. Pure.
+/// The addresses that a gateway must not call without mutual TLS. A hand-written EndpointSlice can name any address,
+/// and could otherwise bypass intentions and ReferenceGrants. It does no I/O.
 struct GuardedAddresses {
   enum Verdict {
     case allowed(ServiceAddress, isPod: Bool)
-    /// Completes "which …".
+    /// The address must not be called. The reason is phrased to follow the word "which".
     case refused(String)
-    /// The endpoint has arrived before its pod, or has outlasted it.
+    /// The endpoint was seen before its pod, or has outlived it.
     case unknownPod
   }
 
@@ -25,7 +25,7 @@ struct GuardedAddresses {
     meshPorts = inputs.meshPorts.union(inputs.allPods.filter(\.isInMesh).flatMap(\.hostPorts))
   }
 
-  /// - Parameter namespace: of the endpoint's Service.
+  /// - Parameter namespace: the namespace of the endpoint's Service.
   func verdict(on endpoint: ServiceEndpoints.Endpoint, port: Int, in namespace: String) -> Verdict {
     guard let address = IPAddress(endpoint.address), address.isReachableFromPods else {
       return .refused("is not a routable IP address")
@@ -43,7 +43,7 @@ struct GuardedAddresses {
     return .allowed(target, isPod: false)
   }
 
-  /// Where the services listen that have a sidecar on a node as `/v1/internal/ui/nodes` lists it.
+  /// The addresses of the services that have a sidecar, for a node from `/v1/internal/ui/nodes`.
   static func meshPorts(on node: Dynamic) -> [ServiceAddress] {
     let instances = node.items("Services")
     let byName = Dictionary(grouping: instances) { $0.text("Service").lowercased() }
@@ -54,7 +54,7 @@ struct GuardedAddresses {
         ([instance] + instance.items("Ports")).map { $0.integer("Port") }
         + [instance.member("Proxy").integer("LocalServicePort")]
       let tagged = (instance["TaggedAddresses"]?.object?.members ?? []).map { $0.value.text("Address") }
-      // The node of a pod is not where that pod listens.
+      // A pod does not listen on the address of its node.
       let isPod = instance.texts("Meta")[MetaKey.podName.rawValue] != nil
       let ofNode = isPod ? [] : [node.text("Address")] + node.texts("TaggedAddresses").values
       return ServiceAddress.all([instance.text("Address")] + tagged + ofNode, ports: ports.compactMap(\.self))
@@ -62,16 +62,16 @@ struct GuardedAddresses {
   }
 }
 
-/// Where any pod of the cluster can be reached.
+/// The addresses of a pod anywhere in the cluster.
 struct PodAddresses: Sendable, Equatable {
   let namespace: String
   let addresses: [IPAddress]
   let hostPorts: [ServiceAddress]
   let usesHostNetwork: Bool
-  /// Whether it has a sidecar or is a gateway, of any installation or of consul-k8s.
+  /// Whether the pod has a sidecar or is a gateway, in any installation, including consul-k8s.
   let isInMesh: Bool
 
-  /// Nil for a pod that has ended, since another may have its address by now.
+  /// Returns nil for a pod that has ended, because another pod may now have its address.
   init?(_ pod: KubernetesObject) {
     if pod.hasEnded { return nil }
     func listed(_ key: String) -> [String] {
@@ -89,7 +89,7 @@ struct PodAddresses: Sendable, Equatable {
 }
 
 extension ServiceAddress {
-  /// Each IP address in its canonical form, with each port.
+  /// All combinations of the IP addresses, in canonical form, and the ports.
   fileprivate static func all(_ addresses: [String], ports: [Int]) -> [ServiceAddress] {
     addresses.compactMap { IPAddress($0)?.description }.flatMap { address in
       ports.map { ServiceAddress(address: address, port: $0) }

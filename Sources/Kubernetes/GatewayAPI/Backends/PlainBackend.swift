@@ -3,18 +3,19 @@ import Model
 
 /// One port of a Service whose endpoints have no sidecar. Gateways follow those endpoints in the catalog.
 struct PlainBackend: Sendable, Equatable {
-  /// In the catalog. A service account cannot have an underscore in its name, so no pod can add an instance.
+  /// The backend's name in the catalog. It has an underscore, which service accounts cannot have, so no pod can add an
+  /// instance.
   let name: String
-  /// Whether an endpoint is not a pod of this cluster, and so could be a machine of the mesh.
+  /// Whether any endpoint is not a pod of this cluster, and so could be a machine in the mesh.
   private(set) var leavesCluster = false
   private let namespace: String
   private let service: String
   /// Whether each endpoint is ready.
   private var endpoints: [ServiceAddress: Bool] = [:]
 
-  /// Leaves out the endpoints that a gateway must not call.
+  /// Omits the endpoints that a gateway must not call.
   ///
-  /// - Throws: if that leaves none.
+  /// - Throws: if no endpoint remains after that.
   init(
     _ port: KubernetesService.Port, of service: KubernetesService, _ slices: [ServiceEndpoints],
     _ guarded: GuardedAddresses

@@ -3,7 +3,7 @@ import Model
 extension PlannedGateway {
   /// The positions of the listeners that a `parentRef` attaches a route to, whether or not they are served.
   ///
-  /// - Parameter labels: of the route's namespace.
+  /// - Parameter labels: the labels of the route's namespace.
   func listeners(for route: KubernetesObject, _ kind: RouteKind, _ reference: Dynamic, labels: [String: String])
     throws(Condition) -> [Int]
   {
@@ -34,7 +34,7 @@ extension PlannedGateway {
     return matching
   }
 
-  /// - Parameter positions: of listeners.
+  /// - Parameter positions: the positions of the listeners.
   mutating func attach(
     _ route: KubernetesObject, _ kind: RouteKind, _ translation: RouteTranslation, to positions: Set<Int>
   ) {

@@ -25,7 +25,7 @@ struct RouteEntry {
     return ConfigEntry(entry)
   }
 
-  /// - Parameter listeners: those of the port that the route is attached to.
+  /// - Parameter listeners: the listeners of this port that the route is attached to.
   func http(_ rules: [TranslatedRule], at listeners: [GatewayListener]) -> ConfigEntry {
     assert(!listeners.isEmpty && listeners.allSatisfy { $0.port == port && $0.problem == nil })
     var details = RouteDetails()
@@ -36,7 +36,8 @@ struct RouteEntry {
     var entry = HTTPRoute(name: name)
     entry.parents = [gateway.reference(to: port)]
     entry.rules = rules.map(\.entry)
-    // `Hostnames` cannot have wildcards. For an agent that knows no details, one of the matching names stands for each.
+    // `Hostnames` cannot contain wildcards. For agents that do not read the details, each wildcard is replaced by one
+    // name that matches it.
     let hosts = Set(listeners.flatMap { $0.hosts(among: route.hostnames) })
     if !hosts.contains(gateway.hostname(of: port)) {
       entry.hostnames = Set(hosts.map { $0.replacing("*", with: "x") }).sorted()
@@ -47,6 +48,6 @@ struct RouteEntry {
 }
 
 extension KubernetesObject {
-  /// Of a route.
+  /// The host names, if this object is a route.
   var hostnames: [String] { spec.items("hostnames").compactMap(\.string) }
 }

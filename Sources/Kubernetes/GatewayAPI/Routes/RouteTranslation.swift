@@ -1,16 +1,16 @@
 import Model
 import ProconsulMeshRules
 
-/// Turns the rules of one route into those of a config entry. Pure.
+/// Translates the rules of one route into the rules of a config entry, without doing I/O.
 ///
-/// A rule that cannot be carried out keeps its matches, and answers with status 500. Dropping it would pass its requests on to a
-/// wider rule, without the filters that were meant to protect them.
+/// A rule that cannot be implemented keeps its matches, and responds with status 500. Dropping it would pass its
+/// requests on to a wider rule, without the filters that were meant to protect them.
 struct RouteTranslation {
   private(set) var rules: [TranslatedRule] = []
-  /// Of a TCP route.
+  /// The backend, if this is a TCP route.
   private(set) var tcpBackend = ResolvedBackend.invalid
   private(set) var plainBackends: [PlainBackend] = []
-  /// The first reference that leads nowhere.
+  /// The first reference that cannot be resolved.
   private var unresolved: Condition?
   private var advice: String?
   /// Set if no rule is supported.
@@ -82,7 +82,7 @@ struct RouteTranslation {
     var rule = try TranslatedRule(filters: json.items("filters"))
     rule.entry.filters.timeoutFilter = Self.timeout(json.member("timeouts"))
     for reference in rule.details.redirect == nil ? json.items("backendRefs") : [] {
-      // Also without a weight, so that the status tells of a mistake before the backend gets requests.
+      // Resolve backends with weight 0 too, so that the status reports a mistake before the backend receives requests.
       let backend = resolve(reference)
       let weight = reference.integer("weight") ?? 1
       if weight <= 0 { continue }
@@ -96,7 +96,8 @@ struct RouteTranslation {
     return rule
   }
 
-  /// There are no retries, so a request is one request to a backend. Zero disables the timeout, as a negative one does in an entry.
+  /// There are no retries, so each request is exactly one backend request. Zero disables the timeout, which a config
+  /// entry expresses with a negative value.
   private static func timeout(_ json: Dynamic) -> TimeoutFilter? {
     let given = ["request", "backendRequest"].compactMap { json[$0]?.string }.compactMap { GoDuration($0) }
     if given.isEmpty { return nil }

@@ -4,10 +4,10 @@ import ProconsulMeshRules
 
 /// The matches of one rule of an HTTPRoute.
 ///
-/// A prefix of the Gateway API matches whole segments, and that of a config entry any text. So `/a` becomes the prefix `/a/` and
-/// its *stem*, the exact path `/a`.
+/// A Gateway API prefix matches whole path segments, but a config entry's prefix matches any text. So `/a` becomes the
+/// prefix `/a/` plus its *stem*, the exact path `/a`.
 struct RuleMatches {
-  /// Why a condition cannot be checked. The matches are then wider than they were written, and the rule has to fail.
+  /// The reason why a condition cannot be checked. The matches are then wider than written, so the rule has to fail.
   private(set) var problem: Condition?
   private var stems: [HTTPMatch] = []
   private var others: [HTTPMatch] = []
@@ -61,13 +61,14 @@ struct RuleMatches {
     } else if let kind = kind(type, of: path) {
       others.append(matching(kind, path))
     } else {
-      // Its literal beginning is all that is known of the paths that were meant. Closing `/` would break every other rule.
+      // Only the expression's literal prefix is known about the intended paths. Closing `/` instead would break every
+      // other rule.
       let start = path.trimmingPrefix("^").prefix { $0.isLetter || $0.isNumber || "/-_".contains($0) }
       if start.hasPrefix("/"), start.count > 1 { others.append(matching("prefix", String(start))) }
     }
   }
 
-  /// Of several conditions whose names have the same `key`, the first counts.
+  /// If several conditions have names with the same `key`, only the first is used.
   private mutating func conditions(_ all: [Dynamic], key: (String) -> String) -> [(String, String, String)] {
     var seen: Set<String> = []
     return all.filter { seen.insert(key($0.text("name"))).inserted }.map { json in
@@ -94,7 +95,7 @@ struct RuleMatches {
 }
 
 extension String {
-  /// Gateways decode these in a request's path before they compare it (RFC 3986 section 6.2.2.2).
+  /// The path without escapes that gateways decode in a request's path before matching it (RFC 3986 section 6.2.2.2).
   fileprivate var withoutNeedlessEscapes: String {
     guard contains("%") else { return self }
     return replacing(#/%([0-9A-Fa-f]{2})/#) { escape in

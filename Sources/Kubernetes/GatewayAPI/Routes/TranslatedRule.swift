@@ -1,7 +1,7 @@
 import Model
 import ProconsulMeshRules
 
-/// A rule of a config entry, with what Consul's fields cannot say about it.
+/// A rule of a config entry, plus the details that Consul's fields cannot express.
 struct TranslatedRule {
   var entry = HTTPRouteRule()
   var details = RouteDetails.Rule()
@@ -15,7 +15,7 @@ struct TranslatedRule {
     return rule
   }
 
-  /// - Parameter filters: has the filters for this backend alone.
+  /// - Parameter filters: a rule that holds the filters that apply only to this backend.
   mutating func add(_ backend: ResolvedBackend, weight: Int = 1, filters: HTTPRouteRule = HTTPRouteRule()) {
     var service = HTTPService()
     service.name = backend.service.name
@@ -89,7 +89,7 @@ extension TranslatedRule {
 }
 
 extension HTTPHeaderFilter {
-  /// Of several entries for one name, the first counts.
+  /// If there are several entries for one name, only the first is used.
   fileprivate init(_ json: Dynamic) throws(Condition) {
     self.init()
     for header in json.items("add") + json.items("set")

@@ -38,8 +38,8 @@ actor PrivateCAAPI {
     }
   }
 
-  /// The same as `call`, repeated while AWS is still working on the result or cannot be reached: giving up would waste a
-  /// certificate that is paid for.
+  /// Like `call`, but retries while AWS is still working on the result or is unreachable. Giving up would waste a
+  /// certificate that has been paid for.
   func result(of action: String, _ body: Dynamic) async throws -> Dynamic {
     try await Self.poll(for: action, upTo: .seconds(45)) { @Sendable in
       do {
@@ -51,7 +51,8 @@ actor PrivateCAAPI {
     }
   }
 
-  /// For five minutes, AWS answers requests with the same token with the same result: also those of the next leader.
+  /// For five minutes, AWS returns the same result for requests with the same token, including those from the next
+  /// leader.
   static func idempotencyToken(for purpose: String...) -> Dynamic {
     .string(Hexadecimal.text(SHA256.hash(data: Array(purpose.joined(separator: ",").utf8)).prefix(16)))
   }

@@ -6,17 +6,19 @@ struct TokenLease: Sendable, Equatable {
   let duration: Int64
   let isRenewable: Bool
   let start: UInt64
-  /// The renewals in a row that granted less than the one before. One may mean that the token's role has a shorter period now.
+  /// The number of consecutive renewals that granted less time than the one before. A single decline may only mean that
+  /// the token's role now has a shorter period.
   private var declines = 0
   /// The seconds that the next renewal is expected to grant.
   private var usual: Int64
 
   /// Longer leases are treated as this many seconds, ten years, which keeps the arithmetic in range.
   private static let longest: Int64 = 10 * 365 * 86400
-  /// After the first decline, a renewal this much later shows whether the token nears its maximum lifetime.
+  /// The delay after the first decline until the next renewal, which shows whether the token is nearing its maximum
+  /// lifetime.
   private static let recheck = Duration.seconds(5)
 
-  /// - Parameter usual: the duration of a full lease, if a part of this one has passed.
+  /// - Parameter usual: the duration of a full lease, if part of this lease has already passed.
   init(seconds: Int64, isRenewable: Bool, usual: Int64? = nil, now: UInt64) {
     duration = min(max(seconds, 0), Self.longest)
     self.isRenewable = isRenewable

@@ -38,13 +38,14 @@ struct VaultCall: Sendable {
 
 /// Sends calls to Vault, and turns its failures into a cause and a remedy.
 struct VaultAPI: Sendable {
-  /// Vault has not executed these: 412 comes from a standby that is behind the active node.
+  /// These statuses are safe to retry, because Vault has not executed the request. 412 comes from a standby that lags
+  /// behind the active node.
   private static let retry = RetryRule(longestPause: .seconds(2)) { [412, 429].contains($0.status) }
 
   private let address: String
   private let transport: any ProviderTransport
   private let route: OutboundRoute
-  /// For calls that name none.
+  /// The Vault namespace for calls that do not specify one.
   private let namespace: String
   /// Removed from Vault's messages, some of which repeat what was sent.
   var secrets: [String]

@@ -2,7 +2,7 @@ import ProconsulMeshRules
 import ProconsulOutbound
 
 extension OutboundRoute {
-  /// The way to Vault. What the options leave open comes from the variables of Vault's own client.
+  /// Builds the route to Vault. Unset options fall back to the environment variables of Vault's own client.
   init(_ options: VaultOptions.TLS, on machine: Machine) throws(CAOptionError) {
     self.init()
     trust = try Self.trust(options, machine)

@@ -58,8 +58,8 @@ actor VaultSession {
     _ = try await validToken()
     let wasKnown = lease != nil
     if !wasKnown { try await lookUp() }
-    // Nobody knows how much of a configured token's lease has passed.
-    // Without an auth method there is nothing better than to try, even if the last renewals gained no time.
+    // It is unknown how much of a configured token's lease has passed, so renew it on first use. Without an auth
+    // method, renewing is the only option, even if the last renewals gained no time.
     if let lease, method == nil ? lease.isRenewable : lease.isExtendable, !wasKnown || lease.isDue(at: now()) {
       do {
         try await renew()
@@ -70,7 +70,7 @@ actor VaultSession {
     if let method, lease?.isDue(at: now()) == true { _ = try await logIn(method) }
     guard let lease, let remaining = lease.remaining(at: now()) else { return upkeep }
     if method != nil || lease.isRenewable, let wait = lease.untilRenewal(at: now()), remaining > .zero {
-      // A renewal that has failed is tried again while there is time.
+      // A failed renewal is retried as long as the lease has time left.
       upkeep.next = wait > .zero ? wait : max(remaining / 2, .seconds(1))
     }
     if method == nil, !lease.isExtendable, remaining < Self.notice {

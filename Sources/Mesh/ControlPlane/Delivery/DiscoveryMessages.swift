@@ -69,9 +69,9 @@ struct EnvoyNode: ProtobufMessage {
 
   /// The catalog node on which the proxy is registered; "" for the agent's own.
   var nodeName: String { metadata["node_name"] }
-  /// "" for that of the token.
+  /// The proxy's namespace; "" selects the token's namespace.
   var namespace: String { metadata["namespace"] }
-  /// The same.
+  /// The proxy's partition; "" selects the token's partition.
   var partition: String { metadata["partition"] }
 }
 

@@ -89,7 +89,7 @@ final class Computation<Value: Sendable>: Dependent {
       return (Array(state.used.values), state.isRunning)
     }
     watches.release(used, self)
-    // A run holds the locks of the parts, and removes them when it ends.
+    // During a run, the run holds the locks of the parts, and removes the parts itself when it ends.
     if !isRunning { watches.dropLater(kept.removeAll()) }
   }
 }

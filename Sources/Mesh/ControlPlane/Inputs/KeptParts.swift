@@ -1,13 +1,14 @@
 import ProconsulProxyConfiguration
 import Synchronization
 
-/// The parts that one computation has built, each with the watches that it has read. A run builds only those that are new or
-/// outdated. Runs do not overlap, and only a run may call `parts` and `finishRun`.
+/// The parts that one computation has built, each with the watches that it has read. A run builds only the parts that
+/// are new or outdated. Runs do not overlap, and only a run is allowed to call `parts` and `finishRun`.
 final class KeptParts: Sendable {
-  /// Fewer are cheap to build, and keeping them would add to the memory of every small proxy.
+  /// The minimum number of parts worth keeping. Fewer are cheap to build, and keeping them would add to the memory of
+  /// every small proxy.
   static let countMin = 16
 
-  /// Hears of changes in what one part has read.
+  /// Is notified when a result that one part has read changes.
   private final class Reader: Dependent {
     let isOutdated = Atomic(false)
     private let computation: any Dependent
@@ -25,7 +26,7 @@ final class KeptParts: Sendable {
     let reader: Reader
     let watches: [any AnyQueryWatch]
     let isProvisional: Bool
-    /// The last run that has used it.
+    /// The number of the last run that used the part.
     let run = Atomic(0)
 
     init(_ part: Part, reader: Reader, _ inputs: WatchedInputs) {
@@ -35,10 +36,11 @@ final class KeptParts: Sendable {
       isProvisional = inputs.isProvisional || !inputs.missing.isEmpty
     }
 
-    /// A provisional part is not, since a query that begins to fail tells nobody.
+    /// Whether the part can be reused. A provisional part cannot, because a query that starts to fail sends no
+    /// notification.
     var isCurrent: Bool { !isProvisional && !reader.isOutdated.load(ordering: .acquiring) }
 
-    /// - Returns: the watches that it has read.
+    /// - Returns: the watches that the part has read.
     func unsubscribe() -> [any AnyQueryWatch] {
       for watch in watches { watch.release(reader) }
       return watches
@@ -46,8 +48,8 @@ final class KeptParts: Sendable {
   }
 
   private protocol AnyTable: AnyObject, Sendable {
-    /// Removes the entries that a run has not used, or all.
-    /// - Returns: the watches that they and the replaced ones have read.
+    /// Removes the entries that `run` has not used, or all entries if it is nil.
+    /// - Returns: the watches that the removed and the replaced entries have read.
     func sweep(keeping run: Int?) -> [any AnyQueryWatch]
   }
 
@@ -79,8 +81,8 @@ final class KeptParts: Sendable {
   private let run = Atomic(1)
 
   /// - Parameters:
-  ///   - computation: hears of changes in what the parts have read.
-  ///   - make: builds a part, for the reader that it is given.
+  ///   - computation: is notified when a result that the parts have read changes.
+  ///   - make: builds a part, using the given reader.
   func parts<Recipe: PartRecipe>(
     _ recipes: [Recipe], in context: Recipe.Context, for computation: any Dependent,
     make: (Recipe, any Dependent) -> (Recipe.Part, WatchedInputs)
@@ -116,7 +118,7 @@ final class KeptParts: Sendable {
   }
 
   /// Forgets the parts that the run has not used.
-  /// - Returns: the watches that those have read.
+  /// - Returns: the watches that the forgotten parts have read.
   func finishRun() -> [any AnyQueryWatch] {
     sweep(keeping: run.add(1, ordering: .relaxed).oldValue)
   }

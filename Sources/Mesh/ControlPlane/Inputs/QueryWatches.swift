@@ -101,7 +101,7 @@ final class QueryWatches: Sendable {
     dropLater(watches)
   }
 
-  /// Ends those of the watches that have no dependents, unless they get one soon.
+  /// Stops each of the watches that has no dependents, unless it gains one soon.
   func dropLater(_ watches: [any AnyQueryWatch]) {
     let unused = watches.filter { !$0.isNeeded }.map { (watch: $0, reads: $0.reads) }
     guard !unused.isEmpty, table.withLock({ $0 != nil }) else { return }

@@ -5,7 +5,7 @@ import ProconsulXDS
 /// What a token gets for a service.
 enum ServiceOutcome: Equatable, Sendable {
   case configured(ProxylessConfiguration)
-  /// The listener of a server.
+  /// The listener of a gRPC server.
   case served(EnvoyResource)
   case refused(GRPCStatus)
 }
@@ -105,7 +105,7 @@ struct ProxylessResources {
     type == .listener || type == .routes ? name : ProxylessConfiguration.service(ofCluster: name) ?? ""
   }
 
-  /// This also refuses the names of xDS federation, which have slashes.
+  /// Rejects invalid names. This includes xDS federation names, which contain slashes.
   private static func refusal(ofName name: String) -> ServiceOutcome? {
     let hasSlash = name.utf8.contains(UInt8(ascii: "/")) && ProxylessServer(listener: name) == nil
     guard name.isEmpty || name == "*" || hasSlash || name.utf8.count > nameBytesMax else { return nil }

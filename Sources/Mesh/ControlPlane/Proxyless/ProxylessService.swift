@@ -20,12 +20,12 @@ import Synchronization
 ///
 /// Services and endpoints are computed and encoded once for all clients with the same token.
 package final class ProxylessService: Sendable {
-  /// What a name stands for.
+  /// The client or server that a resource name refers to.
   struct Subject: Hashable, Sendable {
     let service: ServiceName
-    /// Nil for a client of the service.
+    /// The gRPC server; nil for a client of the service.
     let server: ProxylessServer?
-    /// Nil for a client without mutual TLS.
+    /// The certificate provider; nil for a client without mutual TLS.
     let provider: CertificateProvider?
   }
 

@@ -14,13 +14,13 @@ final class ProxylessStream: GRPCCallHandler, Sendable {
 
   /// In the metadata of the call, or in that of the node.
   static let tokenKey = "x-consul-token"
-  /// In the metadata of the node.
+  /// The key in the node's metadata that names the certificate provider.
   private static let providerKey = "x-consul-certificate-provider"
   /// How long to wait for the first request and for the servers. `check` adds up to 5 s, and after 15 s a client would
   /// conclude that its service does not exist.
   private static let patience = TimeAmount.seconds(8)
 
-  /// What only the event loop may touch.
+  /// State that only the event loop is allowed to access.
   private final class Confined {
     /// The client's own token; "" for the agent's default.
     var token: String

@@ -30,7 +30,7 @@ struct AccessLogMessage: ProtobufMessage {
 
   func calls(to destination: AuditedDestination, at now: Timestamp) -> [AuditedCall] {
     let requests = (httpLogs?.entries ?? []).compactMap { entry in
-      // Only behind a mesh gateway is the header logged.
+      // The header is logged only behind a mesh gateway.
       let forwarded = entry.request?.headers[ForwardedClientCert.header].flatMap {
         ForwardedClientCert.uris(in: $0).first
       }
@@ -104,7 +104,7 @@ extension AccessLogMessage {
       static let layout = ProtobufLayout<AlternativeName> { $0.field(1, \.uri) }
     }
 
-    /// `TcpPeriodic` and `DownstreamPeriodic`.
+    /// The access log types `TcpPeriodic` and `DownstreamPeriodic`.
     private static let periodicTypes = [2, 5]
 
     var tls: TLS?
@@ -114,7 +114,7 @@ extension AccessLogMessage {
       to destination: AuditedDestination, request: (method: String, target: String)?, forwarded: String?,
       at now: Timestamp
     ) -> AuditedCall? {
-      // The header names the caller only if the certificate is not that of a service.
+      // The header identifies the caller only if the certificate does not belong to a service.
       let uris = [tls?.peer?.names.first { !$0.uri.isEmpty }?.uri, forwarded]
       return uris.lazy.compactMap { uri in
         uri.flatMap { destination.call(from: $0, request: request, isNew: !Self.periodicTypes.contains(type), at: now) }

@@ -2,9 +2,9 @@ import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
 
-/// Decides when one Envoy may fail to report audited calls. A pure core.
+/// Determines the blind spots of one Envoy: the times when it may fail to report audited calls. A pure core.
 struct AuditCoverage {
-  /// Well within the time for which a blind spot holds.
+  /// How often a blind spot is reported again. This is well within the time for which a report stays valid.
   private static let reminderInterval = GoDuration.minutes(5)
 
   /// Whether Envoy has had listeners before, perhaps from another stream.
@@ -12,7 +12,7 @@ struct AuditCoverage {
   private var audits: [ServiceName: CallerPolicy] = [:]
   private var remindAt = Timestamp()
 
-  /// Call it for each configuration that Envoy is to get.
+  /// Call this for each configuration that is about to be sent to Envoy.
   mutating func blindSpots(changingTo next: [ServiceName: CallerPolicy], now: Timestamp) -> [AuditBlindSpot] {
     let changed = next.filter { audits[$0.key] != $0.value }.keys
     audits = next
@@ -21,7 +21,7 @@ struct AuditCoverage {
       ? changed.map { AuditBlindSpot(.openConnections, of: $0, now: now) } : []
   }
 
-  /// Call it regularly for an Envoy that is registered with no agent.
+  /// Call this regularly for an Envoy that is not registered with any agent.
   mutating func blindSpotsWithoutAgent(now: Timestamp) -> [AuditBlindSpot] {
     guard remindAt <= now else { return [] }
     remindAt = now.adding(Self.reminderInterval)

@@ -6,14 +6,14 @@ import ProconsulGRPC
 import ProconsulMeshRules
 import ProconsulProxySpec
 
-/// The access log in which an Envoy reports the calls that a denial in audit mode would cut.
+/// The access log stream on which an Envoy reports the calls that a denial in audit mode would block.
 final class AuditStream: GRPCCallHandler {
   static let path = "/envoy.service.accesslog.v3.AccessLogService/StreamAccessLogs"
 
   private let call: GRPCServerCall
   private let journal: AuditJournal
   private var access: ProxyAccess
-  /// From the first message.
+  /// The destination, taken from the first message of the stream.
   private var destination: AuditedDestination?
 
   init(_ call: GRPCServerCall, _ access: ProxyAccess, journal: AuditJournal) {

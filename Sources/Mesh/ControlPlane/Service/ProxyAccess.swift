@@ -7,10 +7,11 @@ import ProconsulGRPC
 struct ProxyAccess: Sendable {
   let resolver: any AuthorizerResolver
   let token: String
-  /// Where permissions are checked.
+  /// The scope in which permissions are checked.
   var scope = Scope.default
 
-  /// The same in the namespace that a client names, or else in that of its token, which `check` has fetched.
+  /// A copy for the namespace that the client specifies, or else for the namespace of its token, which `check` has
+  /// fetched.
   ///
   /// - Parameter agent: the default namespace of the agent's partition; nil without tenancy.
   func `in`(_ namespace: String, _ partition: String, agent: Scope?) -> ProxyAccess {

@@ -34,7 +34,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
     var encoded: EncodedResource?
   }
 
-  /// What only the event loop may touch.
+  /// State that only the event loop is allowed to access.
   private final class Confined {
     var node: EnvoyNode?
     var registration: (any PendingQuery)?
@@ -62,7 +62,7 @@ final class ProxyStream: GRPCCallHandler, EndpointReader, Sendable {
   private let caller: ProxyAccess
   private let openedAt = NIODeadline.now()
   private let shared = Mutex(Shared())
-  /// Only the runs of the computation use it.
+  /// The encoder, which only the runs of the computation use.
   private let encoder = Mutex(IncrementalEncoder())
   private let box: NIOLoopBoundBox<Confined>
   private var confined: Confined { box.value }

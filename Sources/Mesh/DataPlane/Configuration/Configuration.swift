@@ -16,7 +16,7 @@ struct Configuration: Sendable {
   private(set) var routeTables: [String: RouteTable] = [:]
   private(set) var adminAddresses: Set<ListenAddress> = []
   private(set) var clusterTLS: [String: NIOSSLContext] = [:]
-  /// The same with the offer of a `PersistentConnection`, for the clusters that may use one.
+  /// The TLS contexts that also offer a `PersistentConnection`, for the clusters that can use one.
   private(set) var persistentTLS: [String: NIOSSLContext] = [:]
   /// In the order of each listener's filter chains.
   private(set) var listenerTLS: [ListenAddress: [NIOSSLContext?]] = [:]
@@ -34,7 +34,7 @@ struct Configuration: Sendable {
   private(set) var closedAddresses: Set<ListenAddress> = []
   /// Whether it equals the previous configuration as far as workers are concerned.
   private(set) var isUnchanged = false
-  /// Whether certificate files are missing that are expected to appear.
+  /// Whether any expected certificate files are still missing.
   private(set) var awaitsFiles = false
   private var tlsContexts: [TLSParameters: NIOSSLContext] = [:]
 
@@ -59,7 +59,8 @@ struct Configuration: Sendable {
       && listenerContexts == previous.listenerContexts
   }
 
-  /// When files change, a chain can get a context that another chain already has.
+  /// The identities of the listeners' TLS contexts, by position. When files change, a chain can get a context that
+  /// another chain already has.
   private var listenerContexts: [ListenAddress: [ObjectIdentifier?]] {
     listenerTLS.mapValues { contexts in contexts.map { $0.map(ObjectIdentifier.init) } }
   }

@@ -52,7 +52,7 @@ struct TLSParameters: Hashable, Sendable {
   init(_ tls: ClusterTLS, of cluster: ProxyCluster, in snapshot: ProxySnapshot) throws {
     self.init(snapshot.identity, tls.versions, isServer: false)
     if !tls.roots.isEmpty { roots = tls.roots.joined(separator: "\n") }
-    // gRPC servers insist on it, also those that are native to the mesh.
+    // gRPC servers require `h2` in ALPN, including those that are native to the mesh.
     if cluster.speaksHTTP2 { protocols = ["h2"] }
     guard let files = tls.files else { return }
     roots = files.authorities.isEmpty ? nil : try contents(of: files.authorities)

@@ -47,9 +47,9 @@ final class DownstreamConnection {
   private(set) var tunnel: StreamInfo?
   private let worker: Worker
   private var state = State.accepted
-  /// Set if the caller may use the connection for one tunnel after the other.
+  /// Set if the caller can reuse this connection for successive tunnels.
   private var persistent: PersistentConnection?
-  /// The context of the handshake, which stands for this proxy's certificate and the roots that have verified the caller.
+  /// The TLS context of the handshake. It represents this proxy's certificate and the roots that verified the caller.
   private var handshakeContext: NIOSSLContext?
   /// Nil if the listener does not enforce intentions.
   private(set) var policy: RBACPolicy?
@@ -218,10 +218,11 @@ final class DownstreamConnection {
     return persistent.start()
   }
 
-  /// Only if a new connection would be accepted, too. Intentions are enforced on this one whenever they change.
+  /// Another tunnel is admitted only if a new connection would also be accepted. Intentions are enforced on this
+  /// connection whenever they change.
   private var admitsAnotherTunnel: Bool {
     guard case .proxying(let chain) = state, let certificate = connectionInfo.peerCertificate else { return false }
-    // Idle persistent connections would use up the limit of connections.
+    // With a connection limit, idle persistent connections would use it up.
     return chain.tls === handshakeContext && chain.settings.connectionsMax <= 0 && !worker.isDraining
       && worker.environment.unixSeconds < Int64(certificate.notValidAfter)
   }
@@ -288,7 +289,7 @@ final class DownstreamConnection {
     }
   }
 
-  /// Reports the tunnel or the requests that are open, if a denial in audit mode would cut them.
+  /// Reports the open tunnel or requests, if a denial in audit mode would block them.
   func auditOpenCalls() {
     guard let policy else { return }
     if tunnel != nil, let call = policy.auditedCall(nil, isNew: false) { worker.shared.note(call) }

@@ -181,7 +181,7 @@ struct HTTP1Parser {
     state = length == 0 ? .trailers : .chunk(remaining: length)
   }
 
-  /// RFC 9112 section 7.1.1.
+  /// Whether the bytes are valid chunk extensions (RFC 9112 section 7.1.1).
   private static func areChunkExtensions(_ bytes: Slice<UnsafeRawBufferPointer>) -> Bool {
     var rest = bytes
     func skip(_ character: Unicode.Scalar) -> Bool {

@@ -77,7 +77,8 @@ final class Head {
       && query.map(fitsTarget) != false
   }
 
-  /// Removes the trailers that a service could take for header fields which the filters have checked (RFC 9110 section 6.5.1).
+  /// Removes trailers that a service could mistake for header fields that the filters have checked (RFC 9110 section
+  /// 6.5.1).
   func removeImitations(from trailers: inout Headers) {
     trailers.fields.removeAll { name, _ in
       name.begins(with: "x-forwarded-") || ["forwarded", "authorization", "cookie"].contains(name)

@@ -42,9 +42,9 @@ extension String {
   /// Whether it has no spaces or control characters, and so fits into a request line.
   var isVisible: Bool { allBytes { $0 > 32 && $0 != 127 } }
 
-  /// Whether it has only the characters of a host and a port (RFC 3986 section 3.2.2).
+  /// Whether the string contains only characters that are valid in a host and port (RFC 3986 section 3.2.2).
   var isAuthority: Bool {
-    // The range has the dot, the digits and the colon.
+    // The range covers the hyphen, the dot, the digits and the colon.
     allBytes { $0.isASCIILetter || ($0 &- 45 < 14 && $0 != UInt8(ascii: "/")) || "_~%[]!$&'()*+,;=".utf8.contains($0) }
   }
 

@@ -10,9 +10,9 @@ final class FramedTunnel: TunnelEnd {
   /// Input that arrived while there was no delegate.
   private var unread: [ByteBuffer] = []
   private var hasOutputEnded = false
-  /// The program at this end is gone, so input is discarded until the other proxy ends the tunnel, too.
+  /// Whether the application at this end has gone. Input is then discarded until the other proxy also ends the tunnel.
   private var isAbandoned = false
-  /// Once it is set, the connection may belong to another tunnel.
+  /// Whether the tunnel is closed. Once it is, the connection may belong to another tunnel.
   private var isClosed = false
 
   init(on persistent: PersistentConnection) { self.persistent = persistent }
@@ -75,7 +75,7 @@ final class FramedTunnel: TunnelEnd {
   func backPressureChanged(_ isCongested: Bool) { delegate?.backPressureChanged(isCongested) }
 
   func tick(_ now: NIODeadline) {
-    // The other proxy may send without end, so an abandoned tunnel waits for it only until the next tick.
+    // The other proxy may keep sending forever, so an abandoned tunnel waits for it only until the next tick.
     if isAbandoned, persistent.connection.isOpen { return persistent.end() }
     delegate?.tick(now)
   }

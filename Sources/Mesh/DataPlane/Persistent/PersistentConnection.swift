@@ -9,9 +9,9 @@ import NIOCore
 /// The first tunnel begins with the connection. Tunnels never share it at the same time, so TCP alone controls their flow.
 final class PersistentConnection: ConnectionDelegate {
   enum Role {
-    /// The closure is told when another tunnel may be opened.
+    /// The calling side. `ready` is called when another tunnel can be opened.
     case caller(ready: (PersistentConnection) -> Void)
-    /// The closure says whether another tunnel may begin. If so, `begin` gets it.
+    /// The called side. `admits` decides whether another tunnel can begin. If so, `begin` receives the tunnel.
     case callee(admits: () -> Bool, begin: (FramedTunnel) -> Void)
   }
 
@@ -27,7 +27,7 @@ final class PersistentConnection: ConnectionDelegate {
 
   /// For ALPN.
   static let applicationProtocol = "proconsul-tunnels/1"
-  /// From this size on, copying data behind its header costs more than a TLS record for the header.
+  /// The size from which copying data after its header costs more than a separate TLS record for the header.
   private static let copiedSizeMax = 16 << 10
 
   let connection: Connection
@@ -50,9 +50,10 @@ final class PersistentConnection: ConnectionDelegate {
     return tunnel
   }
 
-  /// Asks for another tunnel on an idle connection.
+  /// Requests another tunnel on an idle connection.
   ///
-  /// - Parameter completion: gets nil if the callee has closed the connection instead, which costs no data.
+  /// - Parameter completion: receives nil if the callee has closed the connection instead. No data is lost in that
+  ///   case.
   func open(_ completion: @escaping (FramedTunnel?) -> Void) {
     state = .opening(completion)
     send(.open)
@@ -80,7 +81,7 @@ final class PersistentConnection: ConnectionDelegate {
 
   func send(_ signal: TunnelFrame.Signal) { connection.append { $0.writeInteger(TunnelFrame.header(of: signal)) } }
 
-  /// Both sides have ended their output.
+  /// Called when both sides have ended their output.
   func tunnelCompleted() {
     connection.setPaused(false)
     state = .settling
@@ -117,7 +118,7 @@ final class PersistentConnection: ConnectionDelegate {
     }
   }
 
-  /// - Returns: false if the frame may not come now.
+  /// - Returns: false if the frame is not allowed in the current state.
   private func take(_ frame: TunnelFrame) -> Bool {
     switch (state, frame, role) {
     case (.carrying(let tunnel), .data(let bytes), _) where !tunnel.hasInputEnded: tunnel.received(bytes)
@@ -163,7 +164,7 @@ final class PersistentConnection: ConnectionDelegate {
     if now > connection.lastActivity + Timeouts.downstreamIdle { connection.abort() }
   }
 
-  /// A tunnel goes on, since the proxy cannot tell when it is safe to interrupt.
+  /// An open tunnel continues, because the proxy cannot tell when it is safe to interrupt.
   func drain() {
     takesMoreTunnels = false
     if isIdle { end() }

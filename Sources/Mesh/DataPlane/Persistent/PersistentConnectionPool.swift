@@ -2,7 +2,8 @@ import NIOCore
 import NIOSSL
 import ProconsulProxySpec
 
-/// Gives TCP tunnels their connections to one instance: an idle `PersistentConnection` if there is one, or else a new connection.
+/// Provides TCP tunnels with connections to one instance: an idle `PersistentConnection` if there is one, or else a new
+/// connection.
 final class PersistentConnectionPool {
   typealias Completion = ((any TunnelEnd)?) -> Void
 
@@ -16,10 +17,10 @@ final class PersistentConnectionPool {
 
   private let cluster: Cluster
   private let endpoint: ProxyEndpoint
-  /// The latest last. They do not count towards the cluster's limit of connections.
+  /// The idle connections, with the most recently used last. They do not count towards the cluster's connection limit.
   private var idle: [Idle] = []
   private var isDraining = false
-  /// Whether the instance has refused a handshake that offers a protocol which it does not know, as programs in Go do.
+  /// Whether the instance has rejected a handshake because it offered an unknown protocol. Go programs do this.
   private var refusesOffer = false
 
   init(cluster: Cluster, endpoint: ProxyEndpoint) {
@@ -39,7 +40,7 @@ final class PersistentConnectionPool {
     dial(completion)
   }
 
-  /// Closes the idle connections, and the others after their tunnels.
+  /// Closes the idle connections now, and the others when their tunnels end.
   func drain() {
     isDraining = true
     closeIdle()
@@ -52,9 +53,10 @@ final class PersistentConnectionPool {
     }
   }
 
-  /// If one connection fails, the others are no better, and the instance may not be.
+  /// Opens a tunnel on an idle connection. If that fails, all idle connections are closed, because they are likely to
+  /// have failed too, and a new connection tests the instance.
   private func reuse(_ persistent: PersistentConnection, _ completion: @escaping Completion) {
-    // An instance that is gone without a word must not cost more than a moment before the attempt to connect to it.
+    // If the instance has disappeared silently, give up quickly and move on to a new connection attempt.
     persistent.connection.closeAtLatest(in: .seconds(1) + Worker.tickInterval)
     persistent.open { [self] tunnel in
       if let tunnel { return completion(tunnel) }
@@ -77,7 +79,7 @@ final class PersistentConnectionPool {
       }
       let expiry = Int64(connection.peerCertificate?.notValidAfter ?? 0)
       let persistent = PersistentConnection(connection, as: .caller { [self] in keep($0, until: expiry) })
-      // Before `ConnectAttempt` releases its count.
+      // Insert at the front, so that this runs before `ConnectAttempt` releases its count.
       connection.onClose.insert({ [self] in forget(persistent) }, at: 0)
       completion(persistent.start())
     }
@@ -97,8 +99,8 @@ final class PersistentConnectionPool {
 }
 
 extension ProxyCluster {
-  /// Whether its TCP connections end at the instance that the proxy has chosen. A gateway in between chooses one for each
-  /// connection, and would have no say in a connection that is used again.
+  /// Whether the cluster's TCP connections end at the instance that the proxy has chosen. A gateway in between chooses
+  /// an instance for each connection, and could not do so for a reused connection.
   var mayPersist: Bool {
     guard ["", "tcp"].contains(`protocol`), discovery == .followed, let tls, tls.files == nil, let source else {
       return false

@@ -1,19 +1,20 @@
 import NIOCore
 
-/// What two built-in proxies send on a `PersistentConnection`: one byte for the kind of a frame, three for its length, and that much data.
+/// A frame on a `PersistentConnection` between two built-in proxies: one byte for the kind, three bytes for the length,
+/// and then the data.
 enum TunnelFrame: Equatable {
   case data(ByteBuffer)
   case signal(Signal)
 
-  /// The raw values are those on the wire, where data is 0.
+  /// The raw values are the kinds on the wire. Kind 0 is a data frame.
   enum Signal: UInt8 {
     /// The caller asks for another tunnel.
     case open = 1
-    /// The callee has begun it.
+    /// The callee has begun the requested tunnel.
     case accept = 2
     /// No more data follows in this tunnel.
     case end = 3
-    /// The callee has read all of the last tunnel, and would take another.
+    /// The callee has read all of the last tunnel, and is ready for another.
     case ready = 4
   }
 
@@ -29,7 +30,7 @@ struct TunnelFrameDecoder {
 
   private var header: UInt32 = 0
   private var headerBytes = 0
-  /// Bytes of data until the next header.
+  /// The number of data bytes that remain before the next header.
   private var remaining = 0
 
   /// - Returns: nil once `input` is used up.

@@ -8,7 +8,8 @@ import ProconsulProxySpec
 final class ConnectAttempt {
   typealias Completion = (Connection?) -> Void
 
-  /// A TLS context that offers another protocol, and what to do instead of completing if the server refuses it for that.
+  /// A TLS context that offers an additional protocol, and the action to take instead of completing if the server
+  /// rejects the offer.
   struct Offer {
     let context: NIOSSLContext
     let refused: () -> Void
@@ -102,7 +103,7 @@ final class ConnectAttempt {
   private func closed(_ connection: Connection) {
     cluster.breakers.connections.release()
     guard case .handshaking = state else { return }
-    // The alert of RFC 7301 section 3.2, for which the TLS library has only a text.
+    // Detects the alert of RFC 7301 section 3.2, which the TLS library exposes only as text.
     if let offer, let error = connection.error, "\(error)".contains("NO_APPLICATION_PROTOCOL") {
       _ = finish()
       return offer.refused()

@@ -23,7 +23,7 @@ final class RBACPolicy {
   private let allowsByDefault: Bool
   /// For a mesh gateway: the policy of the caller that a request names.
   private var ofCaller: ((PeerIdentity) -> RBACPolicy)?
-  /// The policy once the denials in audit mode are enforced; nil without any.
+  /// The policy that would apply if the denials in audit mode were enforced; nil if there are no such denials.
   private var audit: (policy: RBACPolicy, destination: AuditedDestination, caller: String)?
 
   private init(allowsByDefault: Bool, jwt: IntentionJWTRequirement? = nil, permissions: [Permission] = []) {
@@ -57,7 +57,7 @@ final class RBACPolicy {
     self.init(allowsByDefault: allowsByDefault, jwt: intention.jwt, permissions: permissions)
   }
 
-  /// The same with the denials in audit mode.
+  /// Builds the policy together with its counterpart for the denials in audit mode.
   static func audited(_ rules: CallerPolicy, for peer: PeerIdentity, trustDomain: String) throws(Pattern.Invalid)
     -> RBACPolicy
   {
@@ -68,7 +68,7 @@ final class RBACPolicy {
     return policy
   }
 
-  /// The report of a call that this policy has allowed, if a denial in audit mode would cut it.
+  /// The report for a call that this policy has allowed, if a denial in audit mode would block it.
   ///
   /// - Parameter request: nil for a TCP connection.
   func auditedCall(_ request: Head?, claims: VerifiedClaims = [:], isNew: Bool) -> AuditedCall? {
@@ -118,7 +118,7 @@ extension StreamInfo {
 }
 
 extension CallerPolicy {
-  /// Whether it is a service of a partition or a peer that the proxy's service is exported to, or of its own partition.
+  /// Whether the caller is in the service's own partition, or in a partition or peer to which the service is exported.
   fileprivate func admits(_ peer: PeerIdentity, trustDomain: String) -> Bool {
     guard let service = peer.service else { return false }
     if trustDomain.asciiLowercased == peer.trustDomain {

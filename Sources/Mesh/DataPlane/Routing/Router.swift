@@ -78,7 +78,7 @@ final class Router {
   /// Only the routes of the most specific virtual host are considered.
   private func firstRoute(matching request: Head) -> Route? {
     var authority = (ignoresPorts ? request.host : request.authority).asciiLowercased
-    // Browsers accept the same certificate for `bank.test.`, so a wider pattern must not get that name.
+    // Browsers accept the same certificate for `bank.test.`, so that name must not fall through to a wider pattern.
     if ignoresPorts, authority.ends(with: ".") { authority.removeLast() }
     var best: (specificity: Int, routes: [Route]) = (-1, [])
     for host in virtualHosts {
@@ -90,7 +90,7 @@ final class Router {
 }
 
 extension Head {
-  /// Nil if the request has no host, or the redirect is not valid HTTP.
+  /// Returns nil if the request has no host, or the redirect is not valid HTTP.
   fileprivate convenience init?(_ redirect: RouteRedirect, of request: Head) {
     guard !request.host.isEmpty, redirect.scheme.isToken, (300..<400).contains(redirect.status) else { return nil }
     self.init(status: redirect.status)

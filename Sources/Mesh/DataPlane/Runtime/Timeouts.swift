@@ -11,7 +11,8 @@ enum Timeouts {
   static var streamIdle: TimeAmount { .minutes(5) }
   /// How long a downstream connection or a tunnel may be idle.
   static var downstreamIdle: TimeAmount { .hours(1) }
-  /// How long a caller keeps a `PersistentConnection` without a tunnel. Its callee waits twice as long, so that the two rarely cross.
+  /// How long a caller keeps a `PersistentConnection` without a tunnel. The callee waits twice as long, so that it
+  /// rarely closes a connection that the caller is about to reuse.
   static var idlePersistentConnection: TimeAmount { .seconds(15) }
   /// How long a pooled upstream connection may be idle.
   static var upstreamIdle: TimeAmount { .seconds(60) }

@@ -40,7 +40,7 @@ final class Worker {
   /// Stands in for the downstream connection of internal requests.
   let internalConnectionInfo = ConnectionInfo()
 
-  /// By the name of their route table.
+  /// The compiled routers, by the name of their route table.
   private var routers: [String: Router] = [:]
   private var flushQueue: [Connection] = []
   private var previousRouteStats: [String: TrafficStats] = [:]

@@ -35,12 +35,12 @@ struct Handover: Sendable {
     thread.detach()
   }
 
-  /// Blocks until the next successor has come.
+  /// Blocks until the next successor connects.
   ///
-  /// - Returns: whether it has taken over.
+  /// - Returns: whether the successor has taken over.
   private static func handOver(_ sockets: () -> [String: Socket], at listener: Socket) -> Bool {
     guard let peer = try? listener.accept() else {
-      // Descriptors have run out.
+      // The process has run out of file descriptors.
       SystemThread.sleep(for: .milliseconds(100))
       return false
     }

@@ -54,7 +54,7 @@ final class Connection: ChannelDuplexHandler {
   /// The first error on the channel.
   private(set) var error: (any Error)?
   private(set) var hasTimedOut = false
-  /// What ALPN has negotiated.
+  /// The protocol that ALPN has negotiated.
   private(set) var applicationProtocol: String?
 
   private var state = State.closed

@@ -1,6 +1,6 @@
 import NIOCore
 
-/// One side of a tunnel: a connection, or the use of a `PersistentConnection` for one.
+/// One side of a tunnel: either a whole connection, or one tunnel on a `PersistentConnection`.
 protocol TunnelEnd: AnyObject {
   var worker: Worker { get }
   var isOpen: Bool { get }

@@ -13,7 +13,7 @@ final class Cluster {
   private(set) var settings = ProxyCluster()
   /// Nil for plaintext, and also if TLS is required but its settings are unusable.
   private(set) var tlsContext: NIOSSLContext?
-  /// The same with the offer of a `PersistentConnection`; nil if the cluster may not use one.
+  /// The TLS context that also offers a `PersistentConnection`; nil if the cluster cannot use one.
   private(set) var persistentTLS: NIOSSLContext?
   /// In order of priority.
   var failoverTargets: [Cluster] = []

@@ -5,7 +5,7 @@ import NIOCore
 final class ServiceCall: HTTPStream, RequestSource {
   struct Response {
     var head = Head()
-    /// Cut off at `bodySizeMax`.
+    /// The response body, truncated at `bodySizeMax`.
     var body = ByteBuffer()
     var trailers: Headers = [:]
   }

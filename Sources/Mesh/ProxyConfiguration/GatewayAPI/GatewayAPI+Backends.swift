@@ -5,7 +5,7 @@ import ProconsulProxySpec
 extension ProxySnapshot {
   /// Adds the clusters of a backend of a Kubernetes route.
   ///
-  /// - Returns: a route to those clusters, which has at least one.
+  /// - Returns: a route to those clusters. It has at least one cluster.
   mutating func route(
     to service: ServiceName, _ backend: RouteDetails.Backend, _ context: APIContext,
     from inputs: inout some ProxyInputs
@@ -51,7 +51,7 @@ extension ProxyCluster {
 }
 
 extension ChainParts {
-  /// Restricts the targets to the pods that a backend stands for, in clusters of their own.
+  /// Restricts the targets to the pods that a backend represents, and gives them separate clusters.
   mutating func restrict(to backend: RouteDetails.Backend) {
     if backend.podNamespace.isEmpty, backend.selectedBy.isEmpty { return }
     prefix = "\(backend.podNamespace)/\(backend.selectedBy)~"
@@ -60,7 +60,8 @@ extension ChainParts {
       if !backend.podNamespace.isEmpty {
         conditions.append("Service.Meta[\"k8s-namespace\"] == \(backend.podNamespace.goQuoted)")
       }
-      // A subset, another service or another datacenter is the choice of a resolver or splitter, which outranks a selector.
+      // If a resolver or splitter has chosen a subset, another service or another datacenter, that choice takes
+      // precedence over the selector.
       let isUsual =
         target.serviceName == chain.service && target.serviceSubset.isEmpty && target.datacenter == scope.datacenter
       if isUsual, !backend.selectedBy.isEmpty { conditions.append(SelectingServices.filter(backend.selectedBy)) }

@@ -50,8 +50,9 @@ extension ProxySnapshot {
 }
 
 extension ProxyInputs {
-  /// The controller has already decided which routes attach. A leader that runs Consul would unbind a whole route because of one
-  /// backend, and pass its requests on to wider routes. So only routes that were written by hand depend on the binding.
+  /// The controller has already decided which routes attach. A leader that runs Consul would unbind a whole route
+  /// because of one backend, and pass its requests on to wider routes. So only hand-written routes depend on the
+  /// servers' binding.
   fileprivate mutating func routes(at port: APIPort, of gateway: Gateway, hostnames: [String]) -> [GatewayAPIRoute] {
     let all = answer(ConfigEntryList(.httpRoute), of: gateway.registration.identity.scope)?.entries ?? []
     let generated = all.compactMap { $0.as(HTTPRoute.self) }.filter(\.hasGatewayAPIDetails)

@@ -57,7 +57,7 @@ struct GatewayAPIRoute: PartRecipe {
     return details
   }
 
-  /// The redirect with a scheme, and with a port only if that is not the scheme's usual one.
+  /// The redirect with its scheme filled in. It has a port only if the port is not the scheme's default.
   private func completed(_ redirect: RouteRedirect) -> RouteRedirect {
     var redirect = redirect
     if redirect.scheme.isEmpty {

@@ -16,7 +16,7 @@ struct RankedHosts {
   /// By the host name of the listener, and then by the host name of the route.
   private var routes: [String: [String: [RankedRoute]]] = [:]
 
-  /// - Parameter listeners: their host names.
+  /// - Parameter listeners: the host names of the listeners.
   init(listeners: [String]) {
     for listener in listeners { routes[listener] = [:] }
   }

@@ -72,7 +72,7 @@ extension ProxySnapshot {
   }
 }
 
-/// What all services of an ingress gateway share.
+/// The context that all services of an ingress gateway share.
 private struct IngressContext: Equatable {
   let gateway: Gateway
   let defaults: IngressServiceConfig?
@@ -102,7 +102,7 @@ private final class IngressServiceParts: Sendable {
   let name: ServiceName
   let settings: IngressService
   let host: VirtualHost
-  /// Nil if its discovery chain needs HTTP.
+  /// The filter chain for a TCP listener; nil if the service's discovery chain needs HTTP.
   let tcpChain: ListenerChain?
 
   /// Whether the service has its own certificate for its hosts.

@@ -39,7 +39,7 @@ extension ProxySnapshot {
     }
   }
 
-  /// Leads local proxies to the gateways of the partitions that export to this one.
+  /// Routes local proxies to the gateways of the partitions that export services to this partition.
   private mutating func addPartitions(of gateway: Gateway, from inputs: inout some ProxyInputs) -> [ListenerChain] {
     (inputs.answer(ExportingPartitions(), of: scope) ?? []).map { partition in
       var source = EndpointSource()

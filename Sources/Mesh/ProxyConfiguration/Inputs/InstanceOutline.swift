@@ -14,12 +14,12 @@ package struct InstanceOutline: Sendable, Equatable {
   /// Where callers outside of the mesh would reach the instances, such as the cluster IP of a Kubernetes Service.
   let clusterAddresses: Set<ClusterAddress>
 
-  /// A tagged address `virtual`, which leads to the default port on any port, or `virtual-port-NAME`.
+  /// A tagged address: either `virtual`, for which every port leads to the default port, or `virtual-port-NAME`.
   struct ClusterAddress: Sendable, Hashable {
-    /// In lower case; "" for the default port.
+    /// The port name in lower case; "" for the default port.
     let portName: String
     let address: String
-    /// 0 for all.
+    /// The port to match; 0 matches all ports.
     let port: Int
 
     init?(tag: String, _ tagged: ServiceAddress) {

@@ -92,7 +92,8 @@ extension ProxyExtension {
 }
 
 extension ProxyInputs {
-  /// A config entry; nil if it does not exist or the query is still pending. Each namespace has those that hold in all, too.
+  /// A config entry; nil if it does not exist or the query is still pending. Entries that apply to all namespaces are
+  /// found in every namespace.
   mutating func entry<Kind: ConfigEntryRecord>(_ kind: Kind.Type, _ name: ServiceName) -> Kind? {
     (answer(ConfigEntryGet(Kind.kind, name.name), of: name.scope) ?? nil)?.as(kind)
   }

@@ -1,12 +1,12 @@
 import Model
 import ProconsulProxySpec
 
-/// Says how to build one of many similar parts of a snapshot, such as the clusters and routes of one upstream.
+/// Describes how to build one of many similar parts of a snapshot, such as the clusters and routes of one upstream.
 ///
 /// A part depends only on its recipe, its context and the results that it reads. So the control plane can keep it until one of them
 /// changes, and a new upstream does not rebuild thousands of others.
 package protocol PartRecipe: Hashable, Sendable {
-  /// What all parts of this kind share.
+  /// The inputs that all parts of this kind share.
   associatedtype Context: Equatable, Sendable
   associatedtype Part: Sendable
 
@@ -20,7 +20,8 @@ extension ProxyInputs {
 
   package var isWaiting: Bool { false }
 
-  /// Like `parts`, but none if the snapshot will be discarded. A new part takes several passes, one for each result that it needs.
+  /// Like `parts`, but returns none if the snapshot will be discarded. A new part takes several passes, one for each
+  /// result that it needs.
   mutating func partsToAdd<Recipe: PartRecipe>(_ recipes: [Recipe], in context: Recipe.Context) -> [Recipe.Part] {
     let parts = parts(recipes, in: context)
     return isWaiting ? [] : parts
@@ -36,7 +37,7 @@ struct SnapshotPart: Sendable {
   fileprivate let problems: [String]
   fileprivate let isIncomplete: Bool
 
-  /// - Parameter draft: made by `ProxySnapshot(draftFor:in:)`.
+  /// - Parameter draft: a snapshot created by `ProxySnapshot(draftFor:in:)`.
   init(_ draft: ProxySnapshot) {
     clusters = draft.clusters
     listeners = draft.listeners

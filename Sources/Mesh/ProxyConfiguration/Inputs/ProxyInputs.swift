@@ -25,7 +25,7 @@ package protocol ProxyInputs {
   /// - Parameter hosts: additional DNS names, which clients outside the mesh use.
   mutating func certificate(of service: ServiceName, hosts: [String]) -> IssuedCertificate?
 
-  /// One part for each recipe. Those of an earlier pass may be returned if nothing that they depend on has changed.
+  /// Returns one part for each recipe. Parts from an earlier pass may be reused if none of their inputs has changed.
   mutating func parts<Recipe: PartRecipe>(_ recipes: [Recipe], in context: Recipe.Context) -> [Recipe.Part]
 
   /// Whether a required result is pending, so that the snapshot of this pass will be discarded.
@@ -37,7 +37,7 @@ extension ProxyInputs {
     answer(query, of: scope, in: "", isRequired: true)
   }
 
-  /// The result of a query for which no proxy waits.
+  /// The result of a query, if it is known. The proxy does not wait for it.
   package mutating func answerIfKnown<Query: CacheableQuery>(_ query: Query, of scope: Scope) -> Query.Reply? {
     answer(query, of: scope, in: "", isRequired: false)
   }

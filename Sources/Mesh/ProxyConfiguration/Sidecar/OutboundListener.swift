@@ -55,7 +55,7 @@ struct OutboundListener {
 /// A filter chain of the outbound listener. A class, because thousands are sorted whenever one is added.
 final class OutboundChain: Sendable {
   fileprivate let filterChain: ListenerChain
-  /// Each of its destinations, with the port.
+  /// Each of the chain's destinations, including the port.
   fileprivate let claims: [String]
   fileprivate let order: String
 

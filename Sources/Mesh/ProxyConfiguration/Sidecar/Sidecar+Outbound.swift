@@ -6,7 +6,7 @@ import ProconsulProxySpec
 
 /// Something that a sidecar's service may call.
 private enum SidecarUpstream: PartRecipe {
-  /// By its position in the registration.
+  /// An upstream that the registration declares, identified by its position there.
   case declared(Int)
   case allowed(ServiceName)
   case imported(ServiceName, peer: String)
@@ -53,7 +53,8 @@ extension Sidecar {
     }
   }
 
-  /// The settings of an upstream. Those that the registration does not list get the ones from `service-defaults`.
+  /// The settings of an upstream. Upstreams that the registration does not list get their settings from
+  /// `service-defaults`.
   fileprivate func settings(of wanted: SidecarUpstream) -> Upstream {
     switch wanted {
     case .declared(let place):
@@ -159,7 +160,7 @@ extension ProxySnapshot {
     if !addresses.isEmpty { addVirtualPorts(parts, plan, tagged: tagged, of: sidecar, &outbound) }
   }
 
-  /// Those of the upstream's own instances in this partition. Others are in other networks.
+  /// The cluster addresses of the upstream's own instances in this partition. Other instances are in other networks.
   private func clusterAddresses(of parts: ChainParts, from inputs: inout some ProxyInputs) -> Set<
     InstanceOutline.ClusterAddress
   > {
@@ -172,7 +173,7 @@ extension ProxySnapshot {
       .clusterAddresses ?? []
   }
 
-  /// Leads the virtual IP and the cluster addresses of each named port of an upstream to that port.
+  /// Routes the virtual IP and the cluster addresses of each named port of an upstream to that port.
   private mutating func addVirtualPorts(
     _ parts: ChainParts, _ plan: UpstreamPlan, tagged: Set<InstanceOutline.ClusterAddress>, of sidecar: Sidecar,
     _ outbound: inout [OutboundChain]

@@ -14,7 +14,8 @@ struct ChainParts {
   var prefix = ""
   /// Whether the cluster of a failover has the `PassiveHealthCheck` too, as at Consul's ingress gateways.
   var checksAggregates = false
-  /// False for the callers of peers, whom other partitions do not know.
+  /// Whether targets can be in other partitions. False for callers from peers, because other partitions do not know
+  /// them.
   var leavesPartition = true
 
   /// The fully qualified name of the service.
@@ -158,7 +159,7 @@ extension ProxyCluster {
 }
 
 extension EndpointSource {
-  /// - Parameter home: where the caller is.
+  /// - Parameter home: the location of the caller.
   init(_ target: DiscoveryTarget, from home: MeshScope) {
     self.init()
     serviceName = target.serviceName

@@ -8,8 +8,8 @@ package struct DirectChain: Sendable {
   package let clusters: [ProxyCluster]
 
   /// - Parameters:
-  ///   - prefix: precedes the names of the clusters.
-  ///   - trustDomain: for a client with a mesh certificate, which dials sidecars and native instances.
+  ///   - prefix: the prefix of the cluster names.
+  ///   - trustDomain: set for a client with a mesh certificate, which dials sidecars and native instances.
   package init(_ chain: CompiledDiscoveryChain, prefix: String, trustDomain: String? = nil) {
     var parts = ChainParts(
       chain: chain, config: UpstreamConfig(),

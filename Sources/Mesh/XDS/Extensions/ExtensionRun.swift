@@ -13,7 +13,7 @@ struct ExtensionRun {
   let upstream: String
   /// One of `ServiceKind`.
   let proxyKind: String
-  /// The proxy's namespace, which a service in the arguments has unless it names another.
+  /// The proxy's namespace. It is the default for services that are named in the arguments.
   let scope: Scope
   var messages: [EnvoyMessage]
   /// Warnings about valid settings that have no effect.

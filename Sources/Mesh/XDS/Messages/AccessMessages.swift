@@ -137,7 +137,7 @@ extension Translation {
       as: "spiffe://\(snapshot.trustDomain)\(Self.path(ofPartition: callers.partition))/gateway/mesh/dc/[^/]+")
   }
 
-  /// All identities of partitions that the service is not exported to, here and at peers.
+  /// Matches all identities in partitions to which the service is not exported, both locally and at peers.
   private func otherPartitions(_ callers: CallerPolicy) -> Dynamic {
     func services(_ domain: String, _ partition: String) -> Dynamic {
       authenticated(as: "spiffe://\(domain)\(Self.path(ofPartition: partition))/ns/.+")
@@ -204,7 +204,7 @@ private struct Caller: Hashable {
 
   var isWildcard: Bool { service.name == "*" }
 
-  /// It, and the sources that include it.
+  /// This caller, and the wildcard sources that include it.
   var withWildcards: [Caller] {
     [service, ServiceName("*", in: service.scope), ServiceName("*", in: service.scope.allNamespaces)].map {
       Caller(service: $0, peer: peer)

@@ -1,14 +1,14 @@
 import Model
 import ProconsulProxySpec
 
-// A denial in audit mode is a shadow rule of an RBAC filter behind the one that enforces. It marks the calls that it would deny, and an
-// access log sends those to the agent.
+// A denial in audit mode becomes a shadow rule in an RBAC filter that follows the enforcing filter. The rule marks the
+// calls that it would deny, and an access log sends those calls to the agent.
 extension Translation {
   private static let auditPrefix = "audit_"
   /// How often a connection or request is reported while it stays open.
   private static let auditInterval = GoDuration.seconds(10)
 
-  /// The filters of a chain, with those that report its audited calls.
+  /// The filters of a chain, plus the filters that report its audited calls.
   func auditing(_ filters: [Dynamic], of rules: ListenerChain) -> [Dynamic] {
     guard let (policy, destination) = rules.callers?.audit else { return filters }
     var chain = FilterChain(filters: filters)
@@ -22,7 +22,7 @@ extension Translation {
         "statPrefix": chain.isHTTP ? nil : "connect_audit",
       ])
     try? chain.insert(shadow, FilterPlace(location: "AfterFirstMatch", filter: enforcing))
-    // A listener of the user may end in a filter that has no access log.
+    // A user-supplied listener may end in a filter that has no access log.
     guard chain.isHTTP || chain.forwarding["@type"]?.string?.hasSuffix(".TcpProxy") == true else {
       return chain.filters
     }

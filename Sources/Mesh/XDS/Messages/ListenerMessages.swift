@@ -7,7 +7,7 @@ extension Translation {
       by: fieldsAfterChains(of: listener))
   }
 
-  /// By their numbers in protobuf.
+  /// The listener's fields that precede its filter chains, in the order of protobuf field numbers.
   func fieldsBeforeChains(of listener: ProxyListener) -> Dynamic {
     .message(["name": .string(listener.id), "address": address(of: listener)])
   }

@@ -10,7 +10,7 @@ extension Translation {
     ]).followed(by: fieldsAfterHosts(of: table))
   }
 
-  /// By their numbers in protobuf.
+  /// The route table's fields that follow its virtual hosts, in the order of protobuf field numbers.
   func fieldsAfterHosts(of table: RouteTable) -> Dynamic {
     .message([
       "validateClusters": table.validatesClusters.map { .bool($0) },

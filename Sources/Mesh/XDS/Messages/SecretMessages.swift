@@ -3,12 +3,13 @@ import ProconsulProxySpec
 
 /// A certificate with its key, or a set of roots.
 ///
-/// Envoy drains the connections of a listener or cluster that changes, but not when a secret changes that they refer to by name.
+/// Envoy drains the connections of a listener or cluster that changes. It does not drain them when only a secret
+/// changes that the listener or cluster refers to by name.
 struct NamedSecret {
   static let rootsPrefix = "consul/roots"
 
   let name: String
-  /// Made only where it is sent; nil if nothing has the name.
+  /// Builds the secret's content only when it is sent. Returns nil if no secret has this name.
   let content: () -> Dynamic?
   /// File-based certificates are never inline, so that Envoy reloads them when they change.
   var canBeInline = true
@@ -41,7 +42,7 @@ extension Translation {
     NamedSecret(name: "consul/leaf") { .certificate(snapshot.identity.certificate, snapshot.identity.privateKey) }
   }
 
-  /// - Parameter names: of `ProxySnapshot.certificates`.
+  /// - Parameter names: names of `ProxySnapshot.certificates`.
   func certificates(named names: [String]) -> [NamedSecret] {
     let given = snapshot.certificates.filter { names.contains($0.name) && !$0.certificate.isEmpty }
     let inFiles = names.filter { name in !given.contains { $0.name == name } }.map { name in
@@ -90,7 +91,7 @@ extension Translation {
 
   /// Adds roots to a `CommonTlsContext`.
   ///
-  /// - Parameter names: matchers, of which the other side's certificate has to meet one.
+  /// - Parameter names: name matchers. The other side's certificate must match at least one.
   func trusting(_ roots: NamedSecret, names: [Dynamic] = [], _ context: Dynamic) -> Dynamic {
     let rules: KeyValuePairs<String, Dynamic?> = ["matchTypedSubjectAltNames": .list(names)]
     if isInline(roots) { return context.with(["validationContext": roots.content()?.with(rules)]) }
@@ -105,7 +106,8 @@ extension Translation {
 
   private func isInline(_ secret: NamedSecret) -> Bool { secret.canBeInline && !abilities.hasSecretDiscovery }
 
-  /// The source has no timeout of its own. With another source, Envoy would wait for a secret that it has, without asking for it.
+  /// A reference to a secret over ADS. The config source sets no timeout of its own: with a different source, Envoy
+  /// would wait for a secret that it already has, without requesting it.
   private func reference(to secret: NamedSecret) -> Dynamic {
     ["name": .string(secret.name), "sdsConfig": ["ads": [:], "resourceApiVersion": "V3"]]
   }

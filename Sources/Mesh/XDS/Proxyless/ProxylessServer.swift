@@ -10,7 +10,7 @@ package struct ProxylessServer: Sendable, Hashable {
   private let host: String
   private let port: Int
 
-  /// Nil for a name of another form.
+  /// Returns nil if the name does not have the form `server/SERVICE/HOST:PORT`.
   package init?(listener name: String) {
     let parts = name.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     guard parts.count == 3, parts[0] == "server", !["", "*"].contains(parts[1]), let address = HostAndPort(parts[2]),
@@ -22,7 +22,7 @@ package struct ProxylessServer: Sendable, Hashable {
     self.port = port
   }
 
-  /// - Parameter omit: is told of each intention that gRPC cannot enforce, and that denies instead.
+  /// - Parameter omit: called for each intention that gRPC cannot enforce. Such an intention denies instead.
   package func listener(
     admitting callers: CallerPolicy, in trustDomain: String, _ provider: CertificateProvider, omit: (String) -> Void
   ) throws(EnvoyMessageError) -> EnvoyResource {
@@ -35,7 +35,7 @@ package struct ProxylessServer: Sendable, Hashable {
     }
     var snapshot = ProxySnapshot()
     snapshot.trustDomain = trustDomain
-    // Intentions say nothing about agents, the mesh gateways that forward for peers, or a connection without TLS.
+    // Intentions do not cover agents, mesh gateways that forward for peers, or connections without TLS.
     let isService: Dynamic = ["safeRegex": ["regex": .string("^spiffe://\(trustDomain)(/ap/[^/]+)?/ns/.+$")]]
     let services: Dynamic = [
       "permissions": [["any": true]], "principals": [["authenticated": ["principalName": isService]]],
@@ -44,7 +44,8 @@ package struct ProxylessServer: Sendable, Hashable {
     return try EnvoyResource(.listener, name, encoding: message(filters, tls: provider.serverTLS))
   }
 
-  /// Denies every call. A server may go on with its last listener if that is only deleted (gRFC A88).
+  /// A listener that denies every call. Deleting the listener is not enough, because a server may keep using its last
+  /// one (gRFC A88).
   package var closedListener: EnvoyResource? {
     try? EnvoyResource(.listener, name, encoding: message([Self.allowing([:])], tls: nil))
   }
@@ -73,7 +74,8 @@ package struct ProxylessServer: Sendable, Hashable {
 }
 
 extension Intention {
-  /// gRPC verifies no JWT. It rejects rules on some headers, and reads others in a way that lets a caller evade a denial.
+  /// gRPC does not verify JWTs. It also rejects rules on some headers, and reads other headers in a way that lets a
+  /// caller evade a denial.
   fileprivate var isEnforceableByGRPC: Bool {
     jwt?.providers.isEmpty != false
       && permissions.allSatisfy { $0.jwt?.providers.isEmpty != false && $0.http?.header.isEmpty != false }

@@ -15,7 +15,7 @@ extension FileSystem {
     package static let execute = Access(rawValue: X_OK)
   }
 
-  /// - Throws: unless the path exists and this process may use it in these ways.
+  /// - Throws: unless the path exists and this process has the wanted access to it.
   package static func require(_ wanted: Access, to path: String) throws(SystemError) {
     try systemCall("access", path) { access(path, wanted.rawValue | F_OK) }
   }
@@ -23,7 +23,7 @@ extension FileSystem {
   package static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
   package static func isExecutable(_ path: String) -> Bool { access(path, X_OK) == 0 }
 
-  /// The absolute path, without links.
+  /// Returns the absolute path, with symbolic links resolved.
   package static func resolve(_ path: String) throws(SystemError) -> String {
     guard let real = realpath(path, nil) else { throw .last("resolve", path) }
     defer { free(real) }
@@ -39,7 +39,7 @@ extension FileSystem {
     try systemCall("mkdir", path) { mkdir(path, mode_t(permissions)) }
   }
 
-  /// Creates a directory unless something has this name already.
+  /// Creates a directory, unless the path already exists.
   package static func ensureDirectory(_ path: String, permissions: UInt32) throws(SystemError) {
     guard mkdir(path, mode_t(permissions)) == 0 || errno == EEXIST else { throw .last("mkdir", path) }
   }
@@ -67,18 +67,19 @@ extension FileSystem {
     try systemCall("chmod", path) { chmod(path, mode_t(truncatingIfNeeded: permissions)) }
   }
 
-  /// Nil leaves the user or the group as it is.
+  /// Changes the owner of a path. A nil user or group is left unchanged.
   package static func setOwner(of path: String, user: UInt32?, group: UInt32?) throws(SystemError) {
     try systemCall("chown", path) { chown(path, user ?? .max, group ?? .max) }
   }
 
-  /// Until then, a power failure may undo the creation, renaming and removal of its entries.
+  /// Makes changes to a directory durable. Until then, a power failure may undo the creation, renaming and removal of
+  /// its entries.
   package static func synchronizeDirectory(_ path: String) throws(SystemError) {
     try OpenFile(path, .directory).synchronize()
   }
 
-  /// Replaces a file through a temporary one, so that it has either its old or its new content, also after a power failure.
-  /// Only `synchronizeDirectory` makes the new content certain.
+  /// Replaces a file through a temporary file, so that it has either its old or its new content, even after a power
+  /// failure. The new content is durable only after `synchronizeDirectory`.
   package static func replace(
     _ path: String, by bytes: [UInt8], through temporary: String, permissions: UInt32 = 0o600
   ) throws(SystemError) {
@@ -93,7 +94,7 @@ extension FileSystem {
     }
   }
 
-  /// Of the file system that holds a path.
+  /// The usage of the file system that holds a path.
   package static func usage(at path: String) -> DiskUsage? {
     var disk = statvfs()
     guard statvfs(path, &disk) == 0 else { return nil }
@@ -118,10 +119,10 @@ extension FileSystem {
 }
 
 package struct DiskUsage: Sendable {
-  /// In bytes, like the next two.
+  /// The total size. This field and the next two are in bytes.
   package var size: UInt64 = 0
   package var used: UInt64 = 0
-  /// To users other than root.
+  /// The space that is available to users other than root.
   package var available: UInt64 = 0
   package var inodes: UInt64 = 0
   package var freeInodes: UInt64 = 0

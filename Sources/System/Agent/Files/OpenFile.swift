@@ -6,7 +6,8 @@ import SystemPackage
   import Glibc
 #endif
 
-/// An open file, which is closed with its last reference, so that nobody can use a descriptor that was reused. All calls block.
+/// An open file. It is closed when its last reference goes away, so that nobody can use a descriptor that has been
+/// reused. All calls block.
 package final class OpenFile: Sendable {
   package struct Mode: OptionSet, Sendable {
     package let rawValue: Int32
@@ -16,17 +17,17 @@ package final class OpenFile: Sendable {
     package static let read = Mode(rawValue: O_RDONLY)
     package static let readWrite = Mode(rawValue: O_RDWR)
     package static let directory = Mode(rawValue: O_RDONLY | O_DIRECTORY)
-    /// Writes to a new or an emptied file.
+    /// Writes to a file, which is created or truncated.
     package static let overwrite = Mode(rawValue: O_WRONLY | O_CREAT | O_TRUNC)
     /// Writes to a file that must not exist yet.
     package static let writeNew = Mode(rawValue: O_WRONLY | O_CREAT | O_EXCL)
     /// Writes at the end of a file, which is created if it is missing.
     package static let append = Mode(rawValue: O_WRONLY | O_CREAT | O_APPEND)
 
-    // In addition to those:
+    // Creates the file if it is missing. This flag and the following ones are combined with the modes above.
     package static let create = Mode(rawValue: O_CREAT)
     package static let truncate = Mode(rawValue: O_TRUNC)
-    /// A named pipe without a writer does not hold the thread.
+    /// Does not block the thread on a named pipe that has no writer.
     package static let nonBlocking = Mode(rawValue: O_NONBLOCK)
     /// Fails if the path names a symbolic link.
     package static let noFollow = Mode(rawValue: O_NOFOLLOW)
@@ -36,26 +37,26 @@ package final class OpenFile: Sendable {
   package static let standardError = OpenFile(descriptor: STDERR_FILENO, path: "standard error")
 
   package let descriptor: Int32
-  /// For errors.
+  /// The path, for error messages.
   package let path: String
 
-  /// Takes a descriptor over.
+  /// Takes ownership of a descriptor.
   package init(descriptor: Int32, path: String) {
     self.descriptor = descriptor
     self.path = path
   }
 
-  /// Child processes do not inherit it.
+  /// Opens a file. Child processes do not inherit it.
   ///
-  /// - Parameter permissions: of a file that is created.
+  /// - Parameter permissions: the permissions of the file if it is created.
   package convenience init(_ path: String, _ mode: Mode, permissions: UInt32 = 0o600) throws(SystemError) {
     let descriptor = try systemCall("open", path) { open(path, mode.rawValue | O_CLOEXEC, mode_t(permissions)) }
     self.init(descriptor: descriptor, path: path)
   }
 
-  /// A file without a name: no other process can open it, and the system deletes it once it is closed.
+  /// Creates a file without a name. No other process can open it, and the system deletes it once it is closed.
   ///
-  /// - Parameter prefix: the start of the path that it has for a moment.
+  /// - Parameter prefix: the prefix of the temporary path that the file has until it is unlinked.
   package convenience init(unnamedAt prefix: String, isInherited: Bool = false) throws(SystemError) {
     var path = Array("\(prefix)XXXXXX".utf8CString)
     let descriptor = try systemCall("create", prefix) { mkstemp(&path) }
@@ -110,7 +111,7 @@ package final class OpenFile: Sendable {
     try write(bytes, written: &written)
   }
 
-  /// - Parameter written: how many of the bytes are written, also after an error.
+  /// - Parameter written: the number of bytes written. It is also valid after an error.
   package func write(_ bytes: [UInt8], written: inout Int) throws(SystemError) {
     let result = bytes.withUnsafeBytes { bytes in
       Result { () throws(SystemError) in try write(bytes, at: nil, written: &written) }
@@ -130,23 +131,25 @@ package final class OpenFile: Sendable {
     }
   }
 
-  /// For a pipe or a terminal that another process has made non-blocking.
+  /// Waits on a pipe or terminal that another process has made non-blocking.
   package func waitUntilWritable() {
     var poller = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
     poll(&poller, 1, -1)
   }
 
-  /// Makes all writes durable. It is not repeated after a failure, because a later success would prove nothing.
+  /// Makes all writes durable. It is not retried after a failure, because a later success would not prove that the data
+  /// was written.
   package func synchronize() throws(SystemError) {
     #if canImport(Darwin)
-      // There, fsync(2) leaves the data in the drive's cache. Not every file system has the stronger call.
+      // On Darwin, fsync(2) leaves the data in the drive's cache. Not every file system supports the stronger call.
       if fcntl(descriptor, F_FULLFSYNC) == 0 { return }
       guard [ENOTSUP, ENOTTY, EINVAL].contains(errno) else { throw .last("fsync", path) }
     #endif
     guard fsync(descriptor) == 0 else { throw .last("fsync", path) }
   }
 
-  /// The same for the content and the size alone, which saves a write of the inode where the system can.
+  /// Like `synchronize`, but only for the content and size. Where the system supports this, it saves a write of the
+  /// inode.
   package func synchronizeData() throws(SystemError) {
     #if os(Linux)
       if SystemInterface.isLinux {
@@ -170,7 +173,7 @@ package final class OpenFile: Sendable {
 
   package func unlock() { flock(descriptor, LOCK_UN) }
 
-  /// The number that the next file or socket would get; nil if there is none left.
+  /// The descriptor that the next file or socket would get; nil if none is left.
   package func lowestFreeDescriptor() -> Int32? {
     guard let copy = Socket(descriptor: descriptor).duplicate() else { return nil }
     copy.close()
@@ -178,7 +181,7 @@ package final class OpenFile: Sendable {
   }
 }
 
-// Within the class, its own methods would hide these.
+// Wrappers for system calls whose names are shadowed by the methods of `OpenFile`.
 private func systemRead(_ descriptor: Int32, _ buffer: UnsafeMutableRawPointer?, _ count: Int) -> Int {
   read(descriptor, buffer, count)
 }

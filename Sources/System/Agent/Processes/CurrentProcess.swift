@@ -15,7 +15,7 @@ package enum CurrentProcess {
 
   package static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
 
-  /// Each is `NAME=value`, and need not be UTF-8.
+  /// The environment variables, each as `NAME=value`. They need not be valid UTF-8.
   package static var environment: [[UInt8]] {
     var entries: [[UInt8]] = []
     var next = environ
@@ -26,7 +26,7 @@ package enum CurrentProcess {
     return entries
   }
 
-  /// Without the name of the program. `CommandLine.arguments` would repair invalid UTF-8.
+  /// The raw arguments, without the program name. `CommandLine.arguments` would alter invalid UTF-8.
   package static var arguments: [[UInt8]] {
     UnsafeBufferPointer(start: CommandLine.unsafeArgv, count: Int(CommandLine.argc)).dropFirst().compactMap { word in
       word.map { Array(UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
@@ -47,9 +47,9 @@ package enum CurrentProcess {
     #endif
   }
 
-  /// Runs another program in this process, with no signal blocked or ignored.
+  /// Replaces this process with another program, with no signal blocked or ignored.
   ///
-  /// - Parameter words: its name and arguments.
+  /// - Parameter words: the program's name and arguments.
   package static func replace(by path: String, words: [[UInt8]]) throws(SystemError) -> Never {
     // The threads of the concurrency runtime block signals, and NIO ignores SIGPIPE.
     var none = sigset_t()
@@ -67,24 +67,25 @@ package enum CurrentProcess {
     return { _ = trim(0) }
   }()
 
-  /// Fixes the two thresholds of glibc's allocator (mallopt(3)). Left alone, they rise with the largest block that was ever freed,
-  /// until the heap of each thread may keep 64 MiB free at its end, which `trimHeap` does not return.
+  /// Sets the two thresholds of glibc's allocator to fixed values (mallopt(3)). By default they rise with the largest
+  /// block ever freed, until each thread's heap may keep 64 MiB free at its end, which `trimHeap` does not return.
   package static func limitFreeHeap() {
     guard SystemInterface.isLinux, let symbol = dlsym(nil, "mallopt") else { return }
     let setOption = unsafeBitCast(symbol, to: (@convention(c) (_ option: Int32, _ value: Int32) -> Int32).self)
     // M_TRIM_THRESHOLD and M_MMAP_THRESHOLD of <malloc.h>.
     let trimThreshold: Int32 = -1
     let mapThreshold: Int32 = -3
-    // Each thread's heap comes to hold this much. A smaller figure would make buffers of ordinary size cause system calls.
+    // Each thread's heap eventually retains this much. A smaller value would make buffers of ordinary size cause system
+    // calls.
     _ = setOption(trimThreshold, 512 << 10)
-    // Above the largest value of a key.
+    // This is larger than the largest KV value.
     _ = setOption(mapThreshold, 1 << 20)
   }
 }
 
 private func systemExit(_ status: Int32) -> Never { exit(status) }
 
-/// getrlimit(2)
+/// A resource limit of this process (getrlimit(2)).
 package enum ResourceLimit {
   case descriptors
   /// In bytes.

@@ -4,20 +4,21 @@
   import Glibc
 #endif
 
-/// What the system tells about another process.
+/// The information that the system reports about another process.
 package struct ProcessEntry: Sendable {
   package let id: Int32
-  /// 0 if it is not known.
+  /// The id of the parent process; 0 if it is not known.
   package let parent: Int32
   package let group: Int32
-  /// Grows with the time of its start, and so tells it from a later process with the same id; 0 if it is not known.
+  /// A value that increases with the start time, which distinguishes the process from a later one with the same id; 0
+  /// if it is not known.
   package let start: UInt64
   package let hasEnded: Bool
 
   /// The ids of all processes; nil with plain POSIX, which cannot list them.
   package static var allIDs: [Int32]? {
     #if canImport(Darwin)
-      // There may be more by the second call.
+      // Leave room for processes that start before the second call.
       var ids = [Int32](repeating: 0, count: Int(max(proc_listallpids(nil, 0), 0)) + 256)
       let count = ids.withUnsafeMutableBytes { proc_listallpids($0.baseAddress, Int32($0.count)) }
       return Array(ids.prefix(Int(max(count, 0))))
@@ -47,7 +48,7 @@ package struct ProcessEntry: Sendable {
         hasEnded = false
         return
       }
-      // proc_pid_stat(5)
+      // See proc_pid_stat(5) for the fields.
       let fields = ProcFile.statusFields(ofProcess: String(id))
       guard fields.count > 19, let parent = Int32(fields[1]), let group = Int32(fields[2]),
         let start = UInt64(fields[19])
@@ -55,14 +56,14 @@ package struct ProcessEntry: Sendable {
       self.parent = parent
       self.group = group
       self.start = start
-      // The first thread of a running process may be a zombie, too.
+      // Also check the thread count, because the main thread of a running process can be a zombie.
       hasEnded = ["Z", "X"].contains(fields[0]) && fields[17] == "1"
     #endif
   }
 
   package var isInOwnSession: Bool { getsid(id) == getsid(0) }
 
-  /// Whether it was started with this environment variable. Only Linux tells.
+  /// Whether the process was started with this environment variable. Only Linux reports this.
   package func hasVariable(_ name: String) -> Bool {
     guard SystemInterface.isLinux else { return false }
     return ProcFile.bytes("/proc/\(id)/environ").split(separator: 0).contains { $0.starts(with: "\(name)=".utf8) }

@@ -4,7 +4,7 @@
   import Glibc
 #endif
 
-/// The figures of this process. One that the system does not tell is 0.
+/// Resource statistics of this process. A value that the system does not report is 0.
 package struct ProcessStatus: Sendable {
   package var cpuSeconds = 0.0
   package var residentBytes = 0.0
@@ -23,14 +23,14 @@ package struct ProcessStatus: Sendable {
     #else
       if SystemInterface.isLinux { status.readProcFile() } else { status.readUsage() }
     #endif
-    // The list of descriptors contains the one that reads it.
+    // The list includes the descriptor that is opened to read it.
     let descriptors = try? FileSystem.names(in: SystemInterface.isLinux ? "/proc/self/fd" : "/dev/fd")
     status.openDescriptors = descriptors.map { $0.count - 1 } ?? 0
     status.descriptorLimit = Double(ResourceLimit.descriptors.current?.soft ?? 0)
     return status
   }
 
-  /// The bytes of its data that are in main memory, and those that are reserved. Only Linux tells them from code and files.
+  /// The resident and reserved bytes of the process's data. Only Linux distinguishes data from code and mapped files.
   package static var dataBytes: (resident: Double, reserved: Double) {
     guard SystemInterface.isLinux else {
       let status = read()
@@ -46,7 +46,7 @@ package struct ProcessStatus: Sendable {
       guard getrusage(RUSAGE_SELF, &usage) == 0 else { return }
     #else
       guard getrusage(RUSAGE_SELF.rawValue, &usage) == 0 else { return }
-      // The peak, in KiB: POSIX has no current figure.
+      // This is the peak in KiB, because POSIX does not report the current value.
       residentBytes = Double(usage.ru_maxrss) * 1024
     #endif
     for time in [usage.ru_utime, usage.ru_stime] { cpuSeconds += Double(time.tv_sec) + Double(time.tv_usec) / 1e6 }
@@ -63,7 +63,7 @@ package struct ProcessStatus: Sendable {
       startSeconds = Double(info.pbsd.pbi_start_tvsec)
     }
   #else
-    /// proc_pid_stat(5)
+    /// Reads the statistics from proc_pid_stat(5).
     private mutating func readProcFile() {
       let fields = ProcFile.statusFields(ofProcess: "self").map { Double($0) ?? 0 }
       guard fields.count > 21 else { return }

@@ -57,7 +57,7 @@ package final class SignalTrap: Sendable {
   fileprivate init(_ signal: Signal, _ handler: @escaping @Sendable () -> Void) {
     self.signal = signal
     signal.ignore()
-    // Unlike a handler of sigaction(2), that of a source may do anything.
+    // Unlike a sigaction(2) handler, a dispatch source's handler does not have to be async-signal-safe.
     source = Mutex(DispatchSource.makeSignalSource(signal: signal.number))
     source.withLock { source in
       source.setEventHandler(handler: handler)

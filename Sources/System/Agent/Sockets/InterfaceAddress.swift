@@ -15,7 +15,7 @@ package struct InterfaceAddress: Sendable {
   /// Some of `up`, `broadcast`, `loopback`, `pointtopoint` and `multicast`.
   package let flags: [String]
 
-  /// In the system's order.
+  /// All interface addresses, in the order in which the system lists them.
   package static var all: [InterfaceAddress] {
     var list: UnsafeMutablePointer<ifaddrs>?
     guard getifaddrs(&list) == 0, let first = list?.pointee else { return [] }
@@ -37,10 +37,10 @@ package struct InterfaceAddress: Sendable {
   }
 
   private static func prefixLength(of mask: UnsafeMutablePointer<sockaddr>, isIPv4: Bool) -> Int {
-    // The place of the address in `sockaddr_in` and `sockaddr_in6`.
+    // The offset of the address in `sockaddr_in` and `sockaddr_in6`.
     var range = isIPv4 ? 4..<8 : 8..<24
     #if canImport(Darwin)
-      // The zeros at the end of a mask are cut off.
+      // The system omits the trailing zero bytes of a mask.
       range = range.clamped(to: 0..<Int(mask.pointee.sa_len))
     #endif
     return UnsafeRawBufferPointer(start: mask, count: range.upperBound)[range].reduce(0) { $0 + $1.nonzeroBitCount }

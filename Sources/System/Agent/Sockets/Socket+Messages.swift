@@ -11,7 +11,8 @@ package import NIOCore
 extension Socket {
   /// The kind of Unix socket over which sockets are passed.
   package static var kindForPassing: Kind { SystemInterface.isLinux ? .sequencedPackets : .stream }
-  /// In bytes. A stream has no boundaries, so there each name is padded to this size.
+  /// The maximum size of a name in bytes. A stream has no message boundaries, so each name on a stream is padded to
+  /// this size.
   private static let nameSize = 1024
 
   /// Gives the peer a copy of a socket.
@@ -42,8 +43,8 @@ extension Socket {
     }
   }
 
-  /// Sends a datagram from one of the addresses of a socket that is bound to a wildcard (ip(7), `IP_PKTINFO`; RFC 3542,
-  /// section 6.1). It is sent at once or lost.
+  /// Sends a datagram from a specific local address on a socket that is bound to a wildcard (ip(7), `IP_PKTINFO`; RFC
+  /// 3542, section 6.1). The datagram is either sent immediately or dropped.
   package func send(
     _ bytes: UnsafeRawBufferPointer, to client: SocketAddress, from source: SocketAddress, interface: Int
   ) {
@@ -73,7 +74,7 @@ extension Socket {
   }
 }
 
-/// `in6_pktinfo`, which the headers declare only on request.
+/// The layout of `in6_pktinfo`, which the C headers do not declare by default.
 private struct IPv6PacketInfo {
   /// `IPV6_PKTINFO`
   #if canImport(Darwin)
@@ -87,9 +88,9 @@ private struct IPv6PacketInfo {
   var interface: UInt32
 }
 
-/// Makes a call with a message that has one piece of control data.
+/// Makes a system call with a message that has one item of control data.
 ///
-/// - Returns: the result of the call, and the data afterwards.
+/// - Returns: the result of the call, and the control data after the call.
 private func withMessage<Data: BitwiseCopyable>(
   _ payload: UnsafeMutableRawBufferPointer, level: Int32, type: Int32, data: Data, _ call: (inout msghdr) -> Int
 ) -> (result: Int, data: Data) {

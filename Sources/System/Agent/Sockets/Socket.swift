@@ -7,7 +7,8 @@ import SystemPackage
   import Glibc
 #endif
 
-/// A socket whose calls block. It is not closed by itself, because NIO or another process often takes it over.
+/// A socket whose calls block. It is not closed automatically, because NIO or another process often takes ownership of
+/// it.
 package struct Socket: Sendable {
   package enum Kind: Sendable {
     case stream, datagram, raw
@@ -19,7 +20,7 @@ package struct Socket: Sendable {
 
   package init(descriptor: Int32) { self.descriptor = descriptor }
 
-  /// Child processes do not inherit it.
+  /// Creates a socket that child processes do not inherit.
   package init(_ kind: Kind, family: NIOBSDSocket.ProtocolFamily, protocol number: Int32 = 0) throws(SystemError) {
     #if os(Linux)
       if SystemInterface.isLinux {
@@ -57,7 +58,7 @@ package struct Socket: Sendable {
 
   package func close() { _ = Calls.close(descriptor) }
 
-  /// Nil if the process has no descriptor left.
+  /// Duplicates the descriptor; nil if the process has no descriptor left.
   package func duplicate() -> Socket? {
     let copy = fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
     return copy < 0 ? nil : Socket(descriptor: copy)
@@ -70,7 +71,7 @@ package struct Socket: Sendable {
   package func allowAddressReuse() { setOption(SO_REUSEADDR, Int32(1)) }
   package func makeNonBlocking() { _ = fcntl(descriptor, F_SETFL, O_NONBLOCK) }
 
-  /// For each call that sends or receives.
+  /// Sets the timeout for each call that sends or receives.
   package func setTimeout(seconds: Int) {
     for option in [SO_RCVTIMEO, SO_SNDTIMEO] { setOption(option, timeval(tv_sec: seconds, tv_usec: 0)) }
   }
@@ -99,7 +100,7 @@ package struct Socket: Sendable {
     guard address.withSockAddr({ Calls.connect(descriptor, $0, socklen_t($1)) }) == 0 else { throw .last("connect") }
   }
 
-  /// Leaves the socket non-blocking.
+  /// Connects with a timeout, and leaves the socket in non-blocking mode.
   package func connect(to address: SocketAddress, timeout: Duration) throws(SystemError) {
     makeNonBlocking()
     do {
@@ -141,7 +142,7 @@ package struct Socket: Sendable {
     }
   }
 
-  /// - Returns: no bytes at the end of the stream.
+  /// - Returns: the bytes received; empty at the end of the stream.
   package func receive(upTo limit: Int) throws(SystemError) -> [UInt8] {
     var buffer = [UInt8](repeating: 0, count: limit)
     let count = try systemCall("receive") { recv(descriptor, &buffer, limit, 0) }
@@ -190,7 +191,7 @@ extension Socket.Kind {
   }
 }
 
-/// Within `Socket`, its own methods would hide these.
+/// Wrappers for system calls whose names are shadowed by the methods of `Socket`.
 private enum Calls {
   #if canImport(Darwin)
     static let close = Darwin.close

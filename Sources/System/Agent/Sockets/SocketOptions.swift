@@ -7,13 +7,14 @@ import SystemPackage
   import Glibc
 #endif
 
-/// The options of sockets that differ between systems. One that is nil does not exist here.
+/// The socket options that differ between systems. An option is nil if this system does not have it.
 package enum SocketOptions {
   /// Lets several UDP sockets share a port, among which the kernel distributes the clients. On other systems, one of the sockets
   /// would get all datagrams.
   package static var sharedPort: NIOBSDSocket.Option? { SystemInterface.isLinux ? .init(rawValue: SO_REUSEPORT) : nil }
 
-  /// The options of TCP for the seconds before the first keepalive probe, those between probes, and their number.
+  /// The TCP options for the idle time before the first keepalive probe and the interval between probes, both in
+  /// seconds, and for the number of probes.
   package static var keepalive: (idle: NIOBSDSocket.Option, interval: NIOBSDSocket.Option, count: NIOBSDSocket.Option)?
   {
     #if canImport(Darwin)
@@ -27,8 +28,8 @@ package enum SocketOptions {
 }
 
 extension Channel {
-  /// Where the connection was going before netfilter redirected it, or its local address if it was not. Only Linux knows it.
-  /// Must be called on the event loop.
+  /// The connection's destination before netfilter redirected it, or its local address if it was not redirected. Only
+  /// available on Linux. Must be called on the event loop.
   package var originalAddress: SocketAddress? {
     guard SystemInterface.isLinux else { return nil }
     return originalAddress(level: .ip) { (address: sockaddr_in) in SocketAddress(address) }
@@ -49,7 +50,8 @@ extension Channel {
   }
 }
 
-/// The system's message for a failed call, whether NIO or this module has made it; for other errors, their description.
+/// The system's message for a failed system call, whether NIO or this module made the call. For other errors, their
+/// description.
 package func systemMessage(of error: any Error) -> String {
   if let error = error as? IOError { return Errno(rawValue: error.errnoCode).description }
   return (error as? SystemError)?.message ?? "\(error)"

@@ -6,7 +6,7 @@ package import NIOCore
   import Glibc
 #endif
 
-/// Resolves host names as the system is configured to. It blocks.
+/// Resolves host names with the system's resolver. Calls block.
 package enum SystemResolver {
   package struct Failure: Error, CustomStringConvertible {
     fileprivate let code: Int32
@@ -34,7 +34,7 @@ package enum SystemResolver {
 }
 
 extension SocketAddress {
-  /// Nil for another family.
+  /// Returns nil for a family other than IPv4 and IPv6.
   init?(internet address: UnsafeRawPointer?) {
     guard let address else { return nil }
     switch Int32(address.load(as: sockaddr.self).sa_family) {

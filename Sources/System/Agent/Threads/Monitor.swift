@@ -63,9 +63,9 @@ package final class Monitor<Value>: @unchecked Sendable {
     }
   }
 
-  /// Waits until `body` returns something or the deadline passes (nil: no deadline). `body` runs once more at the end.
+  /// Waits until `body` returns a value or the deadline passes. `body` runs once more at the end.
   ///
-  /// - Parameter deadline: in nanoseconds of the monotonic clock.
+  /// - Parameter deadline: a time in nanoseconds of the monotonic clock; nil waits indefinitely.
   @discardableResult
   package func wait<T>(until deadline: UInt64?, _ body: (inout Value) -> T?) -> T? {
     pthread_mutex_lock(lock)

@@ -30,7 +30,7 @@ public import Synchronization
 }
 
 extension SystemThread {
-  /// A number below `count`, a power of two, that stays the same for the calling thread.
+  /// A stripe number below `count` that is always the same for the calling thread. `count` must be a power of two.
   package static func stripe(among count: Int) -> Int {
     // Thread control blocks are at least a page apart, so their low bits are equal.
     let mixed = UInt64(currentID) &* 0x9E37_79B9_7F4A_7C15

@@ -19,7 +19,7 @@ package final class SystemThread: Sendable {
     pthread_attr_init(&attributes)
     defer { pthread_attr_destroy(&attributes) }
     #if canImport(Darwin)
-      // The limits of nesting assume the stack that Linux gives a thread.
+      // The nesting limits elsewhere in the code assume the stack size that Linux gives a thread.
       pthread_attr_setstacksize(&attributes, 8 << 20)
       var handle: pthread_t?
     #else
@@ -32,12 +32,12 @@ package final class SystemThread: Sendable {
     return SystemThread(handle)
   }
 
-  /// Runs `body` on a thread of its own, or in place if none can be created.
+  /// Runs `body` on a new thread, or on the calling thread if no thread can be created.
   package static func detached(name: String, _ body: @escaping @Sendable () -> Void) {
     if let thread = start(name: name, body) { thread.detach() } else { body() }
   }
 
-  /// Runs blocking work on a thread of its own, so that it holds up no other task.
+  /// Runs blocking work on a new thread, so that it does not delay other tasks.
   package static func run<Value: Sendable, Failure: Error>(
     name: String, _ body: @escaping @Sendable () throws(Failure) -> Value
   ) async throws(Failure) -> Value {
@@ -49,11 +49,11 @@ package final class SystemThread: Sendable {
 
   package var isCurrent: Bool { id == Self.currentID }
 
-  /// Every thread has to be either joined or detached, once.
+  /// Every thread must be either joined or detached exactly once.
   package func join() { pthread_join(handle, nil) }
   package func detach() { pthread_detach(handle) }
 
-  /// Differs between the threads that exist at one time.
+  /// An id of the calling thread, unique among the threads that exist at the same time.
   package static var currentID: UInt { id(of: pthread_self()) }
 
   /// The CPU time of the calling thread. Unlike elapsed time, it does not depend on how busy the machine is.
@@ -96,7 +96,7 @@ private func runThreadBody(_ argument: UnsafeMutableRawPointer?) -> UnsafeMutabl
   return nil
 }
 
-/// POSIX has no names for threads.
+/// Sets the thread's name where the system supports it. POSIX has no thread names.
 private func setThreadName(_ name: String) {
   #if canImport(Darwin)
     pthread_setname_np(name)

@@ -5,7 +5,7 @@ package final class WorkerThread: Sendable {
 
   private struct State {
     var ready: [Job] = []
-    /// The earliest first. The times are monotonic nanoseconds.
+    /// The delayed jobs, earliest first. The times are monotonic nanoseconds.
     var delayed: [(due: UInt64, job: Job)] = []
     var hasThread = false
 
@@ -33,7 +33,7 @@ package final class WorkerThread: Sendable {
     add { $0.delayed.insert((due, job), at: $0.delayed.prefix { $0.due <= due }.count) }
   }
 
-  /// Blocks until `job` has run, after those that are due already. A job of this worker must not call it.
+  /// Blocks until `job` has run, after the jobs that are already due. Must not be called from a job of this worker.
   package func runAndWait(_ job: @escaping Job = {}) {
     let isDone = Monitor(false)
     run {
@@ -55,7 +55,7 @@ package final class WorkerThread: Sendable {
     }
     guard needsThread else { return }
     if let thread = SystemThread.start(name: name, runJobs) { return thread.detach() }
-    // Without a thread, the caller does what is due. The next call tries again.
+    // No thread could be started, so the caller runs the due jobs. The next call tries to start one again.
     while let jobs = state.withLock(Self.takeDueOrStop) {
       for job in jobs { job() }
     }
@@ -69,7 +69,7 @@ package final class WorkerThread: Sendable {
 
   @Sendable private func runJobs() {
     while var jobs = nextJobs() {
-      // Each is released as soon as it has run.
+      // Reverse the list, so that each job can be removed and released as soon as it has run.
       jobs.reverse()
       while let job = jobs.popLast() { job() }
     }
