@@ -74,6 +74,7 @@ struct CatalogExport {
   private mutating func add(
     _ name: String, for service: String, _ instances: [Instance], replacing former: KubernetesObject?
   ) {
+    assert(!instances.isEmpty, "an exported service has at least one instance")
     let metadata: Dynamic = [
       "name": .string(name), "namespace": .string(namespace), "annotations": Dynamic(texts: [Self.annotation: service]),
     ]
@@ -130,6 +131,7 @@ struct CatalogExport {
       let family: String
       let ports: [String: Int]
     }
+    assert(instances.allSatisfy { IPAddress($0.address) != nil }, "every endpoint has an IP address")
     let groups = Dictionary(grouping: instances) { instance in
       Shape(family: instance.family, ports: instance.ports.filter { ports.contains($0.key) })
     }

@@ -33,6 +33,7 @@ struct TextSearch: Sendable {
 
   mutating func feed(_ bytes: some Collection<UInt8>) {
     if isFound { return }
+    assert(tail.count < text.count, "the tail is too short to contain the whole text")
     tail += bytes
     isFound = tail.firstRange(of: text) != nil
     tail = tail.suffix(text.count - 1)

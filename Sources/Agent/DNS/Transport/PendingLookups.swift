@@ -38,6 +38,7 @@ final class PendingLookups {
   }
 
   private func fill(_ slot: Slot, with answer: CatalogAnswer) {
+    assert(slot.answer == nil && missing > 0, "each lookup is answered exactly once")
     slot.answer = answer
     missing -= 1
     guard missing == 0, let body = whenComplete else { return }

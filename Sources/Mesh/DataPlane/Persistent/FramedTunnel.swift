@@ -60,6 +60,7 @@ final class FramedTunnel: TunnelEnd {
   // MARK: What the connection reports
 
   func received(_ bytes: ByteBuffer) {
+    assert(!hasInputEnded, "a tunnel receives no data after its input has ended")
     if isAbandoned { return }
     if let delegate { return delegate.received(bytes) }
     unread.append(bytes)
@@ -67,6 +68,7 @@ final class FramedTunnel: TunnelEnd {
   }
 
   func inputEnded() {
+    assert(!hasInputEnded, "the input of a tunnel ends only once")
     hasInputEnded = true
     delegate?.inputEnded()
     completeIfEnded()

@@ -88,6 +88,7 @@ final class PersistentConnectionPool {
   private func keep(_ persistent: PersistentConnection, until expiry: Int64) {
     guard !isDraining, idle.count < Self.idleMax else { return persistent.end() }
     cluster.breakers.connections.release()
+    assert(persistent.isIdle, "the pool keeps only idle connections")
     idle.append(Idle(persistent: persistent, expiry: expiry))
   }
 

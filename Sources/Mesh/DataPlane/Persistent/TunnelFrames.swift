@@ -21,7 +21,10 @@ enum TunnelFrame: Equatable {
   static let lengthMax = (1 << 24) - 1
 
   static func header(of signal: Signal) -> UInt32 { UInt32(signal.rawValue) << 24 }
-  static func header(dataLength: Int) -> UInt32 { UInt32(dataLength) }
+  static func header(dataLength: Int) -> UInt32 {
+    assert(dataLength <= lengthMax, "the length does not overflow into the byte for the kind")
+    return UInt32(dataLength)
+  }
 }
 
 /// Splits the input of a connection into frames. Data is passed on as it arrives, so a frame may come in several parts.
@@ -47,6 +50,7 @@ struct TunnelFrameDecoder {
       guard remaining == 0, let signal = TunnelFrame.Signal(rawValue: kind) else { throw Malformed() }
       return .signal(signal)
     }
+    assert(headerBytes == 0, "data follows only a complete header")
     guard input.readableBytes > 0, let part = input.readSlice(length: min(remaining, input.readableBytes)) else {
       return nil
     }
