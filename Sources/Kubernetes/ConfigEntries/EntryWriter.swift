@@ -34,7 +34,7 @@ struct EntryWriter {
     self.logger = logger
   }
 
-  /// - Throws: also if the servers have refused something, which a change of another entry may mend.
+  /// - Throws: also if the servers have refused something, which a change of another entry may fix.
   mutating func reconcile(_ all: [CustomResource]) async throws {
     // The resource needs no finalizer, because an entry without a resource is deleted anyway.
     for resource in all { try await resource.release?.carryOut(at: path(of: resource), api) }

@@ -200,7 +200,7 @@ struct ProgramTests {
       (["watch"], "Watch type must be specified"),
       (["event"], "Event name must be specified"),
       (["event", "-name=a", "one", "two"], "Too many command line arguments."),
-      (["join"], "Missing address: pass that of any member of the cluster"),
+      (["join"], "Missing address: pass the address of any member of the cluster"),
       (["force-leave", "a", "b"], "Expected one argument: the name of the failed node"),
     ])
   func refusalsWithHelp(words: [String], text: String) async {

@@ -81,7 +81,7 @@ final class TLSCommandTests {
   func refusals() async throws {
     _ = await makeAuthority()
     #expect(
-      await makeCertificate().err == "Say whom the certificate is for: pass exactly one of -server, -client and -cli\n")
+      await makeCertificate().err == "Missing certificate type: pass exactly one of -server, -client and -cli\n")
     #expect(await makeCertificate("-client", "-node=n1").err == "-node requires -server\n")
     #expect(await makeCertificate("-server", "-ca=").err == "-ca is empty: pass the file with the CA certificate\n")
     #expect(

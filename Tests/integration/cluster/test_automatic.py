@@ -125,4 +125,4 @@ def test_auto_encrypt_with_a_ca_file_leaves_the_grpc_port_in_plaintext(binary, t
         with grpc.insecure_channel(f"{CLIENT}:8502", options=[("grpc.enable_http_proxy", 0)]) as channel:
             grpc.channel_ready_future(channel).result(60)
         # Its certificate lasts three days, and is renewed by itself.
-        assert "None expires within 30 days" in client.cli("operator", "diagnose", check=False).stdout
+        assert "No certificate expires within 30 days" in client.cli("operator", "diagnose", check=False).stdout

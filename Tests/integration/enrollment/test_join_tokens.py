@@ -114,7 +114,7 @@ def test_a_new_partition_inherits_neither_the_tokens_nor_the_machines_of_a_delet
 def test_a_token_for_clients_makes_no_server(datacenter):
     token = datacenter.join_token()
     for text in token, edited(token, lambda content: content[:52] + b"s" + content[53:]):
-        assert "cannot make a server" in attempt(datacenter, text, mode="server")
+        assert "cannot enroll a server" in attempt(datacenter, text, mode="server")
     assert "is for servers: add -server" in attempt(datacenter, datacenter.join_token("-server"))
 
 

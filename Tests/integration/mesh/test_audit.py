@@ -180,7 +180,7 @@ def test_requests_that_no_permission_was_written_for_keep_the_report_incomplete(
     wait_until("they are reported", lambda: reported(mesh.agent))
     for flags in [], ["-write"], [], ["-write"]:
         result = mesh.agent.cli("intention", "audit", *flags, check=False)
-        assert result.returncode == 2 and "enforcing may cut them" in result.stderr and "No reported call" not in result.stdout
+        assert result.returncode == 2 and "enforcing the denial may block them" in result.stderr and "No reported call" not in result.stdout
     *allowed, _ = mesh.agent.get("/v1/config/service-intentions/api")["Sources"][0]["Permissions"]
     assert [permission["HTTP"]["Methods"] for permission in allowed] == [["GET"]] * written
 

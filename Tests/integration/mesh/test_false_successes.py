@@ -44,7 +44,7 @@ def test_the_address_of_a_gateway_is_checked(mesh):
     for flag in "-address=not:an:address", "-wan-address=a b:1", "-bind-address=lan=[x:y]:1":
         assert "is not an address with a port" in register(flag).stderr
     assert mesh.agent.get("/v1/agent/services") == {}
-    assert "192.0.2.7 is no IP address of this machine" in register("-address=192.0.2.7:8443").stderr
+    assert "192.0.2.7 is not an IP address of this machine" in register("-address=192.0.2.7:8443").stderr
     assert register("-address=192.0.2.7:8443", "-bind-address=lan=0.0.0.0:8443").stderr == register(f"-address={mesh.at(8443)}").stderr == ""
 
 

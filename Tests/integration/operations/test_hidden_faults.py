@@ -94,9 +94,9 @@ def test_missing_tokens_are_reported_until_they_are_set(binary):
         client.cli("acl", "set-agent-token", "config_file_service_registration", ROOT_TOKEN)
         wait_until("everything is registered", lambda: not problems(client, "tokens"))
 
-        assert not resolves() and "the anonymous one may read no service" in problems(client, "tokens")
+        assert not resolves() and "the anonymous token is not allowed to read any service" in problems(client, "tokens")
         wait_until("it is logged", lambda: "DNS lookups blocked by ACLs" in client.log.read_text())
         client.cli("acl", "set-agent-token", "dns", create_token(server, 'service "web" { policy = "read" }'))
-        assert not resolves() and "may read no node" in problems(client, "tokens")
+        assert not resolves() and "is not allowed to read any node" in problems(client, "tokens")
         client.cli("acl", "set-agent-token", "dns", server.put("/v1/acl/token", {"TemplatedPolicies": [{"TemplateName": "builtin/dns"}]})["SecretID"])
         assert resolves() and not problems(client, "tokens")

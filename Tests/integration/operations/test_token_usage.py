@@ -62,7 +62,7 @@ def test_the_last_use_names_its_agent_needs_no_write_for_each_request_and_surviv
     unused = json.loads(client.cli("acl", "token", "list", "-unused-for=1ms", "-format=json").stdout)
     assert {token["SecretID"] for token in unused} - {"anonymous"} == {idle}
     too_long = client.cli("acl", "token", "list", "-unused-for=30d")
-    assert len(too_long.stdout.splitlines()) == 1 and "uses are tracked since" in too_long.stderr
+    assert len(too_long.stdout.splitlines()) == 1 and "uses have only been tracked since" in too_long.stderr
 
     # A snapshot lacks the uses after it, so nothing counts as unused for the time before a restore.
     tracked = client.get("/v1/acl/token-uses")["TrackedSince"]

@@ -52,7 +52,7 @@ def test_the_backup_of_a_secondary_brings_a_deleted_namespace_back(datacenters):
     assert value(secondary) == "of dc2"
     secondary.cli("namespace", "delete", "shop")
     assert names(secondary) == ["default"]
-    assert "is of datacenter" in secondary.cli("namespace", "restore", "-datacenter=dc1", "shop", "dc2.snap", check=False).stderr
+    assert "is from datacenter" in secondary.cli("namespace", "restore", "-datacenter=dc1", "shop", "dc2.snap", check=False).stderr
     secondary.cli("namespace", "restore", "shop", "dc2.snap")
     assert (value(primary), value(secondary)) == ("", "of dc2")
 
@@ -103,7 +103,7 @@ def test_a_restored_namespace_has_the_same_defaults_whatever_their_names_are_now
     agent.put(f"/v1/acl/policy/{ids['renamed']}", {"Name": "new-name"})
     agent.call("DELETE", f"/v1/acl/policy/{ids['replaced']}")
     agent.put("/v1/acl/policy", {"Name": "replaced", "Rules": 'operator = "write"'})
-    assert '"replaced", which is gone' in agent.cli("namespace", "restore", "shop", "all.snap").stderr
+    assert '"replaced", which no longer exists' in agent.cli("namespace", "restore", "shop", "all.snap").stderr
     assert agent.get("/v1/namespace/shop")["ACLs"]["PolicyDefaults"] == [{"ID": ids["renamed"], "Name": "new-name"}]
 
 

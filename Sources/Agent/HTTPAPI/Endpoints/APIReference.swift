@@ -36,7 +36,7 @@ enum APIReference {
 
     | Topic | How it works |
     | --- | --- |
-    | [Tokens](../guides/access-control.md#tokens) | Send `X-Consul-Token` or `Authorization: Bearer`; `?token=` also works. Without one, the agent's default token applies. A missing permission gives status 403. Lists leave out what the token may not read, and then have `X-Consul-Results-Filtered-By-ACLs` unless the request is anonymous. |
+    | [Tokens](../guides/access-control.md#tokens) | Send `X-Consul-Token` or `Authorization: Bearer`; `?token=` also works. Without a token, the agent's default token applies. A missing permission gives status 403. Lists leave out what the token may not read, and the response then has `X-Consul-Results-Filtered-By-ACLs` unless the request is anonymous. |
     | Datacenter | `?dc=NAME` forwards a request about replicated state to another datacenter. In catalog writes, the body takes precedence. Routes about the agent itself ignore it. |
     | [Blocking queries](../guides/watches.md#blocking-queries) | Pass a response's `X-Consul-Index` as `?index=` to wait for a change. `?wait=` limits the wait: by default 5 minutes, at most 10. |
     | [Consistency](../guides/keys.md#consistency-modes) | The leader serves reads. `?stale` lets any server respond, `?max_stale=` bounds its lag, and `?consistent` makes the leader confirm its leadership first. |
@@ -44,8 +44,8 @@ enum APIReference {
     | [Filters](limits.md#filters-and-regular-expressions) | On routes that list `filter`, an expression such as `Service.Meta.env == "prod"` selects the elements. |
     | Nodes | `node-meta=KEY:VALUE` selects nodes by metadata and can be repeated. `near=NODE` sorts by estimated round-trip time; `_agent` means this agent's node. |
     | Selecting data | A route ignores the parameters that it does not list, as in Consul; for `filter`, `tag` and the like, the agent logs a warning. `peer` and `sameness-group` get status 400 instead, and so do `at` and `history` on the routes of keys, and `filter` in a recursive deletion. |
-    | [Namespaces](../guides/namespaces.md) | With `tenancy.enabled`, routes that list `ns` work in the namespace of the body, of `?ns=`, of `X-Consul-Namespace`, or else of the token. `ns=*` reads all that the token may. Other routes ignore it. Without that setting, a namespace or partition in a parameter or header gets status 400, and so does any but `default` in a body. |
-    | [Partitions](../guides/partitions.md) | Routes that list `partition` work in the partition of the body, of `?partition=`, of `X-Consul-Partition`, of the token unless that is the default, or else of the agent. An agent's own services and checks are only in its own partition. |
+    | [Namespaces](../guides/namespaces.md) | With `tenancy.enabled`, a route that lists `ns` takes the namespace from the body, `?ns=` or `X-Consul-Namespace`, in this order. Otherwise it uses the token's namespace. `ns=*` reads all namespaces that the token may read. Other routes ignore the parameter. Without `tenancy.enabled`, a namespace or partition in a parameter or header gets status 400, and so does any name other than `default` in a body. |
+    | [Partitions](../guides/partitions.md) | A route that lists `partition` takes the partition from the body, `?partition=` or `X-Consul-Partition`, in this order. Otherwise it uses the token's partition. If that is `default`, it uses the agent's partition. An agent's own services and checks are only in its own partition. |
     | Format | `?pretty` indents JSON. Larger responses are compressed for clients that accept gzip. |
     """
 

@@ -5,7 +5,7 @@ import Model
 enum ExportCommand {
   private static let name = Flag.string("name", "Name of the service (required).").offering(.services)
   private static let peers = Flag.string(
-    "consumer-peers", "Comma-separated list of the peers that are allowed to use the service (required).")
+    "consumer-peers", "Comma-separated list of the peers that are allowed to use the service.")
   private static let partitions = Flag.string(
     "consumer-partitions",
     "Comma-separated list of the admin partitions that are allowed to use the service. Agents without "

@@ -5,7 +5,7 @@ import Basics
 ///     for try await pair in client.watch({ try await client.kv.get("web/color", $0) }) { … }
 ///
 /// The next query starts when the loop asks for it, so a slow loop skips states and never lags. It outlasts restarts, elections,
-/// restored snapshots and overload. It throws what a retry cannot mend, such as a denial, and ends when its task is cancelled.
+/// restored snapshots and overload. It throws what a retry cannot fix, such as a denial, and ends when its task is cancelled.
 public struct Updates<Value: Sendable & Equatable>: AsyncSequence, Sendable {
   /// A read that passes the options on.
   public typealias Read = @Sendable (QueryOptions) async throws -> Answer<Value>

@@ -45,7 +45,7 @@ package final class AutoEncryption: Sendable {
 
   package struct Settings: Sendable {
     package var names: Names
-    /// Finds server addresses (`host:port`), anew for each attempt.
+    /// Finds server addresses (`host:port`), again for each attempt.
     package var candidates: @Sendable () async -> [String] = { [] }
     package var token: @Sendable () -> String = { "" }
     package var firstCertificate: FirstCertificate

@@ -32,8 +32,9 @@ export function deciding(intentions: Intention[], source: string, destination: s
 
 /** Whether default deny is in audit mode. */
 export function useAuditsDefaultDeny(): boolean {
-  const path = agent.intentions === "allow" ? "/v1/config/mesh/mesh?stale&ns=default" : undefined;
-  return !!useLive<{ AuditDefaultDeny?: boolean }>(path, "seldom").value?.AuditDefaultDeny;
+  const path = `/v1/config/mesh/mesh?stale${hasNamespaces ? "&ns=default" : ""}`;
+  const entry = useLive<{ AuditDefaultDeny?: boolean }>(agent.intentions === "allow" ? path : undefined, "seldom");
+  return !!entry.value?.AuditDefaultDeny;
 }
 
 /** `intention` is the one that decides the call, if any does. */

@@ -28,7 +28,7 @@ struct ExaminationTests {
   private static let troubles: [String: @Sendable (inout Examination) -> Void] = [
     "passing leader s1 leads": { _ in },
 
-    "critical leader Several servers lead: s1, s2": { $0.reports[1].vitals?.leader = "10.0.0.2:8300" },
+    "critical leader Several servers claim to be the leader: s1, s2": { $0.reports[1].vitals?.leader = "10.0.0.2:8300" },
     "critical leader This agent knows no server": { $0.reports = [] },
     "critical leader The servers follow s1": { $0.reports[0].vitals = nil },
     "critical leader No leader, although 3 of 3": { for place in 0...2 { $0.reports[place].vitals?.leader = "" } },
@@ -38,7 +38,7 @@ struct ExaminationTests {
     },
     "warning quorum 2 of 3 voters answer; 0 may fail": { $0.reports[2].vitals?.isIncomplete = true },
     "warning servers s3 is 49999 entries behind": { $0.reports[2].vitals?.lastIndex = 1 },
-    "warning servers s3 does not hear the leader": {
+    "warning servers s3 has no contact with the leader": {
       for place in 0...2 { $0.reports[place].vitals?.voters = ["10.0.0.1:8300"] }
       $0.reports[2].vitals?.leader = ""
     },

@@ -112,7 +112,7 @@ import Testing
     #expect(try problem("default", "web.v1") == nil)
     #expect(
       try problem("billing", "web")
-        == "the CSR is for a different namespace, billing: use default, or another that exists")
+        == "the CSR is for a different namespace, billing: use default, or an existing namespace")
     #expect(try problem("*", "web")?.contains("different namespace") == true)
     #expect(try problem("default", "*") == "the CSR is for the wildcard *: name one service")
     let partition = "spiffe://\(Self.domain)/ap/other/ns/default/dc/dc1/svc/web"
