@@ -227,7 +227,7 @@ def downgrade(agent, *arguments):
 
 
 def test_a_downgrade_is_blocked_by_newer_records_and_log_entries_until_the_remedies_are_followed(binary, tmp_path):
-    with Cluster(binary, "127.125.9", {}, servers=1, clients=1) as cluster:
+    with Cluster(binary, "127.125", {}, servers=1, clients=1) as cluster:
         [client] = cluster.clients
         assert downgrade(client) == (0, {})
         (tmp_path / "web.hcl").write_text('Kind = "service-defaults"\nName = "web"\n')
@@ -242,7 +242,7 @@ def test_a_downgrade_is_blocked_by_newer_records_and_log_entries_until_the_remed
         for verb in "save", "restore":
             client.cli("snapshot", verb, str(tmp_path / "state.snap"))
         assert downgrade(client) == (0, {})
-        assert "blocks going back to 0.3.0" in client.cli("operator", "preflight", "-downgrade")
+        assert "blocks going back to 0.3.0" in client.cli("operator", "preflight", "-downgrade").stdout
 
         for wrong in "99.0.0", "0.0.1", "latest":
             refused = preflight(binary, {"CONSUL_HTTP_ADDR": client.url}, "-downgrade", f"-to={wrong}")
@@ -251,8 +251,8 @@ def test_a_downgrade_is_blocked_by_newer_records_and_log_entries_until_the_remed
 
 def test_a_compacted_log_makes_the_check_of_a_downgrade_incomplete(binary):
     compaction = {"raft_snapshot_threshold": 50, "raft_trailing_logs": 10, "raft_snapshot_interval": "100ms"}
-    with Cluster(binary, "127.125.10", compaction, servers=1, clients=0) as cluster:
-        [server] = cluster.servers
+    # On disk, compacted entries stay readable until their whole segment is deleted. A development agent drops them at once.
+    with Agent(binary, "127.125.10.1", compaction) as server:
         for number in range(300):
             server.put(f"/v1/kv/{number}", b"x")
         wait_until("the log is compacted", lambda: downgrade(server) == (3, {"log": []}))

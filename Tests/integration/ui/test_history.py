@@ -44,7 +44,7 @@ def test_a_strip_shows_what_flapped_and_what_changed_before_and_an_outage_is_nam
 def test_the_overview_names_what_changed_before_a_failure_and_who_changed_it(browser, dc):
     deployer = dc.put("/v1/acl/token", {"Description": "Deploy pipeline", "Policies": [{"Name": "global-management"}]})
     for pool in 10, 1:
-        dc.agent.put("/v1/kv/config/accounts/pool", str(pool), token=deployer["SecretID"])
+        assert dc.agent.request("PUT", "/v1/kv/config/accounts/pool", str(pool), token=deployer["SecretID"]).status == 200
     for number in 1, 2:
         dc.instance("accounts", number, "critical", "no connection to the database is free", ["v2"])
     dc.put("/v1/kv/written-afterwards", "1")
@@ -63,6 +63,32 @@ def test_the_overview_names_what_changed_before_a_failure_and_who_changed_it(bro
 
 def test_an_author_whose_token_is_deleted_has_a_short_id(browser, dc):
     gone = dc.put("/v1/acl/token", {"Policies": [{"Name": "global-management"}]})
-    dc.agent.put("/v1/kv/motd", "bye", token=gone["SecretID"])
+    assert dc.agent.request("PUT", "/v1/kv/motd", "bye", token=gone["SecretID"]).status == 200
     dc.agent.call("DELETE", f"/v1/acl/token/{gone['AccessorID']}")
     browser.open("overview", f"key motd written by token {gone['AccessorID'][:8]} ")
+
+
+def test_the_axis_of_a_long_history_has_round_times_and_each_period_is_at_its_time(browser, dc):
+    """The servers cannot be made to wait for an hour, so their answer gets earlier times."""
+    dc.put("/v1/kv/config/payments/timeout", "50ms")
+    for status in "passing", "critical":
+        dc.instance("payments", 3, status, "HTTP GET /health: 503 after 52 ms", ["v2"])
+    dc.instance("payments", 2, "warning", "HTTP GET /health: 429", ["v2"])
+    changes = dc.find("/v1/catalog/history?service=payments")
+    minutes = [52, 40, 25, 18]
+    for change in changes:
+        change["Time"] = f"2100-01-20T14:{minutes.pop(0):02}:07Z" if change.get("PreviousStatus") else "2100-01-20T14:00:00Z"
+    key = dc.find("/v1/kv-history/config/payments/timeout")[0] | {"Time": "2100-01-20T14:39:25Z"}
+    browser.context.route(re.compile(r"/v1/catalog/history\?service="), lambda route: route.fulfill(json=changes))
+    browser.context.route(re.compile("/v1/kv-history/"), lambda route: route.fulfill(json=[key]))
+    browser.page.clock.set_fixed_time("2100-01-20T15:00:00Z")
+    browser.page.set_viewport_size({"width": 1280, "height": 720})
+    browser.open("services/payments/history")
+    expect(browser.page.locator(".axis span")).to_have_text([re.compile(r"^\d\d:(00|15|30|45)$")] * 4)
+    strip = browser.page.locator(".strip").first
+    failure = strip.locator("button.critical").last
+    whole, part = strip.bounding_box(), failure.bounding_box()
+    assert (part["x"] - whole["x"]) / whole["width"] == pytest.approx(40 / 60, abs=0.01)
+    failure.click()
+    browser.sees("42 s earlier")
+    browser.picture("timeline-1280", is_documented=True)

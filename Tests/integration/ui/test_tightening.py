@@ -86,6 +86,8 @@ def test_tokens_lead_with_their_identity_and_the_unused_ones_can_be_listed(brows
     browser.open("acls/tokens")
     expect(browser.page.locator(".row", has_text="service busy").locator(".aside")).to_have_text("used in the last hour")
     expect(browser.page.locator(".row", has_text="service stale").locator(".aside")).to_have_text(re.compile(r"used Jan 1\d, \d\d:\d\d–\d\d:\d\d"))
+    browser.page.set_viewport_size({"width": 1280, "height": 560})
+    browser.picture("tokens-1280", is_documented=True)
     browser.pictures("tokens")
     names = browser.page.locator(".row .name", has_text="service ")
     for option, expected in ("No recorded use", ["idle"]), ("Unused for 7 days", ["idle", "stale"]), ("Unused for 30 days", ["idle"]):

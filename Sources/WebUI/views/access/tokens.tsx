@@ -91,7 +91,7 @@ export const tokens = collection<ACLToken, Draft>({
       stored.SecretID === token.value && "your token",
       stored.ExpirationTime && `expires ${clock(stored.ExpirationTime)}`,
       stored.AuthMethod && `login with ${stored.AuthMethod}`,
-      ...grantTexts(stored),
+      ...grantTexts(stored).filter((text) => text !== tokenTitle(stored)),
       shortAccessor(stored.AccessorID),
     ),
   useColumn() {

@@ -38,6 +38,7 @@ export function ChangeList({ label, changes, shownAtFirst, before }: ChangeListP
               <a href={change.link}>{change.subject}</a>{" "}
               {change.health ? <Status health={change.health}>{change.action}</Status> : change.action}{" "}
               <span className="muted">
+                {change.origin && !change.accessor && "· "}
                 <Attribution change={change} />
                 {change.repeats > 1 && ` (the latest of ${change.repeats} changes)`}
               </span>

@@ -16,7 +16,7 @@ function Preceding({ cause: { scope, name }, onset }: { cause: Cause; onset: Cha
           ? "Changed just before:"
           : `The history has no change in the ${justBeforeMinutes} minutes before this began.`}
       </p>
-      <ChangeList label={`changes before ${name} failed`} changes={latest} shownAtFirst={3} before={onset.time} />
+      <ChangeList label={`changes before ${name} failed`} changes={latest} shownAtFirst={2} before={onset.time} />
     </div>
   );
 }
