@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. They assume `telemetry { disable_hostname = true }`, and one scrape job for each datacenter, whose
-# name begins with "consul". `consul operator diagnose` explains most of them.
+# Alert rules for Prometheus. They assume `telemetry { disable_hostname = true }`, and one scrape job for each datacenter.
+# The name of each job must begin with "consul". `consul operator diagnose` explains most of these alerts.
 groups:
 - name: consul
   rules:
@@ -7,22 +7,22 @@ groups:
     expr: up{job=~"consul.*"} == 0
     for: 1m
     labels: {severity: warning}
-    annotations: {summary: "{{ $labels.instance }} does not answer"}
+    annotations: {summary: "{{ $labels.instance }} does not respond to Prometheus scrapes"}
   - alert: ConsulNoLeader
     expr: max by (job) (consul_raft_leader) == 0
     for: 1m
     labels: {severity: critical}
-    annotations: {summary: "No server of {{ $labels.job }} leads, so nothing can be written"}
+    annotations: {summary: "{{ $labels.job }} has no leader, so all writes fail"}
   - alert: ConsulAgentWithoutServers
     expr: consul_last_good_outage > 0
     for: 1m
     labels: {severity: critical}
-    annotations: {summary: "No server answers {{ $labels.instance }}, which serves its last good answers"}
+    annotations: {summary: "{{ $labels.instance }} gets no response from any server, and is serving its last good answers"}
   - alert: ConsulServerUnhealthy
     expr: consul_autopilot_healthy == 0 and on (instance) consul_raft_leader == 1
     for: 2m
     labels: {severity: warning}
-    annotations: {summary: "A server of {{ $labels.job }} is down or behind"}
+    annotations: {summary: "A server of {{ $labels.job }} is down or lags behind the leader"}
   - alert: ConsulFrequentElections
     expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 3
     labels: {severity: warning}
@@ -31,12 +31,12 @@ groups:
     expr: consul_raft_commitTime{quantile="0.99"} > 50 and on (instance) consul_raft_leader == 1
     for: 5m
     labels: {severity: warning}
-    annotations: {summary: "Commits take {{ $value | humanize }} ms"}
+    annotations: {summary: "Raft commits take {{ $value | humanize }} ms"}
   - alert: ConsulSlowApply
     expr: consul_raft_fsm_apply{quantile="0.99"} > 100
     for: 5m
     labels: {severity: warning}
-    annotations: {summary: "{{ $labels.instance }} takes {{ $value | humanize }} ms to apply a command"}
+    annotations: {summary: "{{ $labels.instance }} takes {{ $value | humanize }} ms to apply a Raft log entry"}
   - alert: ConsulSlowKeyWrites
     expr: consul_kvs_apply{quantile="0.99"} > 50
     for: 5m
@@ -46,15 +46,15 @@ groups:
     expr: consul_acl_ResolveToken{quantile="0.99"} > 10
     for: 5m
     labels: {severity: warning}
-    annotations: {summary: "{{ $labels.instance }} takes {{ $value | humanize }} ms to resolve a token"}
+    annotations: {summary: "{{ $labels.instance }} takes {{ $value | humanize }} ms to resolve an ACL token"}
   - alert: ConsulMemberFailed
     expr: max by (job, network) (increase(consul_serf_member_failed[10m])) > 0
     labels: {severity: warning}
-    annotations: {summary: "A member of {{ $labels.job }} ({{ $labels.network }}) has failed"}
+    annotations: {summary: "A gossip member of {{ $labels.job }} ({{ $labels.network }}) has failed"}
   - alert: ConsulMembersFlap
     expr: max by (job, network) (increase(consul_serf_member_flap[1h])) > 5
     labels: {severity: warning}
-    annotations: {summary: "Members of {{ $labels.job }} fail and come back: look for packet loss and starved machines"}
+    annotations: {summary: "Gossip members of {{ $labels.job }} repeatedly fail and recover: check for packet loss and overloaded machines"}
   - alert: ConsulServiceDown
     expr: consul_catalog_service_count == 0
     for: 2m
@@ -63,17 +63,17 @@ groups:
   - alert: ConsulServersDiffer
     expr: consul_state_differing_tables > 0
     labels: {severity: critical}
-    annotations: {summary: "The state of {{ $labels.instance }} differs from that of other servers: see `consul operator diagnose`"}
+    annotations: {summary: "The state of {{ $labels.instance }} differs from the state of the other servers: run `consul operator diagnose`"}
   - alert: ConsulOverloaded
     expr: rate(consul_overload_refused[5m]) > 0
     labels: {severity: warning}
-    annotations: {summary: "{{ $labels.instance }} refuses {{ $labels.work }}: see `consul operator requests`"}
+    annotations: {summary: "{{ $labels.instance }} is overloaded and rejects {{ $labels.work }}: run `consul operator requests`"}
   - alert: ConsulDescriptorsRunOut
     expr: process_open_fds{job=~"consul.*"} / process_max_fds > 0.75
     for: 5m
     labels: {severity: warning}
     annotations: {summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"}
-  # Agents without such a certificate report 0.
+  # Agents without a TLS certificate report 0.
   - alert: ConsulCertificateExpires
     expr: consul_agent_tls_cert_expiry != 0 < 30 * 86400
     labels: {severity: warning}
@@ -81,7 +81,7 @@ groups:
   - alert: ConsulCertificateNotRenewed
     expr: consul_enrollment_certificate_used > 0.75
     labels: {severity: warning}
-    annotations: {summary: "{{ $labels.instance }} cannot renew its certificate: run `consul operator diagnose` there"}
+    annotations: {summary: "{{ $labels.instance }} cannot renew its certificate: run `consul operator diagnose` on that machine"}
   - alert: ConsulLocalSnapshotOverdue
     expr: consul_local_snapshots_overdue > 3600
     labels: {severity: warning}
@@ -89,11 +89,11 @@ groups:
   - alert: ConsulMeshAuthorityExpires
     expr: min by (job) (consul_mesh_active_signing_ca_expiry != 0) < 30 * 86400
     labels: {severity: critical}
-    annotations: {summary: "The mesh's authority in {{ $labels.job }} expires in {{ $value | humanizeDuration }}"}
+    annotations: {summary: "The service mesh's signing CA in {{ $labels.job }} expires in {{ $value | humanizeDuration }}"}
   - alert: ConsulAuditEventsDropped
     expr: increase(consul_audit_dropped[10m]) > 0
     labels: {severity: critical}
-    annotations: {summary: "{{ $labels.instance }} cannot write its audit log"}
+    annotations: {summary: "{{ $labels.instance }} cannot write its audit log, and is dropping events"}
 - name: mesh
   rules:
   - alert: HighRequestLatency

@@ -1,36 +1,38 @@
 # The values of HashiCorp's chart work too, such as server.affinity and ui.service. rules.yaml lists every value, and
 # docs/reference/kubernetes-values.md explains them.
 
-# The image of servers, controller and sidecars: packaging/docker/Dockerfile.
+# The image for the servers, the controller and the sidecars. It is built from packaging/docker/Dockerfile.
 image: proconsul:0.4.3
 imagePullPolicy: IfNotPresent
-# For the pods of this chart. Pods with a sidecar need their own.
+# Pull secrets for the pods that this chart creates. Your own pods with a sidecar need their own pull secrets.
 imagePullSecrets: []
 
 datacenter: dc1
 domain: consul
-# Tells this cluster's instances and config entries from those of others in the datacenter.
+# Distinguishes this Kubernetes cluster's service instances and config entries from those of other clusters in the same
+# datacenter.
 clusterName: default
 logLevel: info
-# Begins the names of auth methods, policies and cluster roles, and is part of those of nodes. By default "consul", and with
-# external servers the clusterName.
+# The prefix for the names of auth methods, policies and cluster roles. It is also part of node names. The default is
+# "consul", or the clusterName if you use external servers.
 prefix: ""
 
-# Decide on these before the first installation.
+# Choose these security settings before the first installation.
 acls: true
 tls: true
 gossipEncryption: true
-# Whether the servers may create their Secrets: docs/reference/kubernetes.md.
+# Whether the servers are allowed to create their Secrets. See docs/reference/kubernetes.md.
 createSecrets: true
-# Secrets with other names than usual, or those of external servers. Each has secretName and secretKey.
+# Set these to use Secrets with non-default names, or the Secrets for external servers. Each takes secretName and
+# secretKey.
 secrets:
   caCert: {}
   caKey: {}
   gossipKey: {}
   token: {}
-# The admin partition of this cluster. Any but "default" needs external servers.
+# The admin partition of this cluster. A partition other than "default" requires external servers.
 partition: ""
-# Gives each Kubernetes namespace a namespace at the servers: docs/reference/kubernetes.md.
+# Maps each Kubernetes namespace to its own Proconsul namespace. See docs/reference/kubernetes.md.
 mirrorNamespaces:
   enabled: false
   prefix: ""
@@ -38,34 +40,35 @@ mirrorNamespaces:
 server:
   replicas: 3
   storage: 10Gi
-  # Empty for the cluster's default.
+  # Leave empty to use the cluster's default storage class.
   storageClass: ""
-  # Requires a node for each server. With false, that is only preferred.
+  # If true, each server must run on a different node. If false, separate nodes are preferred but not required.
   separateNodes: false
   certificateLifetime: 8760h
   caLifetime: 87600h
-  # Servers of an existing datacenter, which these join instead of starting a new one.
+  # The addresses of servers in an existing datacenter. The chart's servers join them instead of starting a new
+  # datacenter.
   join: []
   resources:
     requests: {cpu: 100m, memory: 256Mi}
   nodeSelector: {}
   tolerations: []
-  # Further options of the agent: docs/reference/configuration.md.
+  # Additional agent configuration. See docs/reference/configuration.md.
   config: {}
 
-# Instead of servers of its own: docs/guides/kubernetes-fleet.md.
+# Uses servers outside this cluster instead of installing servers. See docs/guides/kubernetes-fleet.md.
 externalServers:
   enabled: false
-  # Addresses, names, or one cloud query.
+  # The servers' IP addresses or DNS names, or a single cloud query that finds them.
   hosts: []
-  # Of their HTTP API, also without TLS.
+  # The port of the servers' HTTP API. Despite its name, this value also applies when TLS is off.
   httpsPort: 8501
-  # By default server.DATACENTER.DOMAIN.
+  # The name that the servers' certificates must be valid for. The default is server.DATACENTER.DOMAIN.
   tlsServerName: ""
   useSystemRoots: false
   # The URL at which the servers reach this cluster's API server.
   k8sAuthMethodHost: ""
-  # Client agents in this cluster, which configure its proxies. Servers of Consul need them.
+  # Runs client agents in this cluster to configure its proxies. Required if the external servers run Consul.
   agents:
     enabled: false
     replicas: 2
@@ -74,7 +77,7 @@ externalServers:
       requests: {cpu: 50m, memory: 128Mi}
     config: {}
 
-# Whether config entries come from custom resources.
+# Whether you can manage config entries as Kubernetes custom resources.
 customResources: true
 
 controller:
@@ -86,23 +89,25 @@ controller:
   tolerations: []
 
 sidecar:
-  # The namespaces whose pods may join the mesh; empty for all. A service account owns its name in each of them.
+  # The Kubernetes namespaces whose pods are allowed to join the mesh. Leave empty to allow all namespaces. A service
+  # account in any of these namespaces can act as the service that has the same name.
   namespaces: []
-  # The webhook sees only the pods of these namespaces.
+  # The injection webhook is called only for pods in the namespaces that match this selector.
   namespaceSelector: {}
-  # For pods without the annotation transparent-proxy.
+  # The default for pods that do not have the transparent-proxy annotation.
   transparentProxy: true
   resources:
     requests: {cpu: 10m, memory: 32Mi}
 
 syncCatalog:
-  # Whoever may create a Service can then add instances outside the mesh to any name in the catalog.
+  # If you enable this, anyone who can create a Service can add instances outside the mesh to any service in the
+  # catalog.
   enabled: false
   toConsul: true
-  # Makes Services for the services of the catalog, in the namespace of the release.
+  # Creates a Kubernetes Service in the release's namespace for each service in the catalog.
   toK8S: false
   k8sPrefix: ""
-  # Also Services without the annotation service-sync.
+  # Whether to sync Services that do not have the service-sync annotation.
   default: true
   addK8SNamespaceSuffix: true
 
@@ -110,7 +115,7 @@ meshGateway:
   enabled: false
   replicas: 1
   consulServiceName: mesh-gateway
-  # Where other networks reach it: at its Service, or at a Static address.
+  # The address at which other networks reach the gateway. The source is Service (its Service's address) or Static.
   wanAddress: {source: Service, static: "", port: 443}
   service: {type: LoadBalancer, port: 443, annotations: {}}
   resources:
@@ -120,39 +125,41 @@ terminatingGateways:
   enabled: false
   defaults:
     replicas: 1
-    # Each has a type, secret or configMap, and a name. It is mounted at /consul/userconfig/NAME.
+    # Each volume has a type (secret or configMap) and a name. It is mounted at /consul/userconfig/NAME.
     extraVolumes: []
     resources:
       requests: {cpu: 50m, memory: 64Mi}
-  # Each may replace the defaults.
+  # Each gateway can override the defaults above.
   gateways: [{name: terminating-gateway}]
 
-# Gateway, HTTPRoute and TCPRoute. The controller may then create Deployments and read Secrets in every namespace.
+# Support for the Gateway, HTTPRoute and TCPRoute resources. If you enable it, the controller is allowed to create
+# Deployments and read Secrets in every namespace.
 gatewayAPI:
   enabled: false
   className: consul
-  # Lets routes lead to Services whose pods have no sidecar. Gateways reach those pods without mutual TLS or intentions.
+  # Allows routes to Services whose pods have no sidecar. Gateways reach those pods without mutual TLS or intentions.
   backendsWithoutSidecar: false
   serviceType: LoadBalancer
   replicas: 1
   resources:
     requests: {cpu: 50m, memory: 64Mi}
 
-# PeeringAcceptor and PeeringDialer. The controller may then use all Secrets of the release's namespace.
+# Support for the PeeringAcceptor and PeeringDialer resources. If you enable it, the controller is allowed to read and
+# write all Secrets in the release's namespace.
 peering:
   enabled: false
 
-# docs/operating/backups.md
+# Scheduled snapshots. See docs/operating/backups.md.
 backups:
   enabled: false
   schedule: "0 * * * *"
   # The content of a snapshot_agent block.
   config: {}
-  # A file with such a block. All keys of the Secret are in /consul/backup-secret.
+  # A Secret that holds a file with a snapshot_agent block. All keys of the Secret are mounted in /consul/backup-secret.
   configSecret: {}
-  # A PersistentVolumeClaim to save to.
+  # The name of a PersistentVolumeClaim in which to save the snapshots.
   volumeClaim: ""
-  # For workload identities.
+  # Use these to give the backup pods a workload identity.
   serviceAccountAnnotations: {}
   podLabels: {}
   env: []
