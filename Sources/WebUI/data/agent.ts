@@ -101,6 +101,9 @@ export function located(path: string): string {
 export const inNamespace = (text: string): string =>
   hasNamespaces && !["", "*"].includes(namespace.value) ? `${text} in namespace ${namespace.value}` : text;
 
+/** Whether the address names one namespace other than the default. */
+export const isInTeamNamespace = (): boolean => hasNamespaces && !["", "*", "default"].includes(namespace.value);
+
 export const isOtherPartition = (name?: string): boolean => hasNamespaces && !!name && name !== partition.value;
 
 /** A name as the current namespace writes it: `NAMESPACE/NAME` or `PARTITION/NAMESPACE/NAME` if it is of another. */

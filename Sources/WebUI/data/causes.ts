@@ -19,6 +19,8 @@ export interface Cause {
   /** The oldest of its problems. */
   problem: HealthProblem;
   casualties: Casualty[];
+  /** For a service, the number of its instances in this state, including those whose node is the cause. */
+  instancesInState?: number;
 }
 
 /** Lower explains more: maintenance before failures, failures before warnings, and a dead agent before everything on its node. */
@@ -76,12 +78,19 @@ export function causesOf(problems: HealthProblem[]): Cause[] {
     }),
   );
   const own = casualties.filter(({ problem }) => problem.Check.ServiceID);
-  const services = [...grouped(own, ({ instance, health }) => `${health} ${instance.Service}`).values()].map(
-    (casualties): Cause => {
-      const [{ instance, problem, health }] = casualties;
-      return { scope: "service", name: instance.Service, problem, health, casualties };
-    },
-  );
+  const stateKey = ({ instance, health }: Casualty) => `${health} ${instance.Service}`;
+  const byState = grouped(casualties, stateKey);
+  const services = [...grouped(own, stateKey).values()].map((casualties): Cause => {
+    const [{ instance, problem, health }] = casualties;
+    return {
+      scope: "service",
+      name: instance.Service,
+      problem,
+      health,
+      casualties,
+      instancesInState: byState.get(stateKey(casualties[0]))?.length,
+    };
+  });
   const bySize = [...nodes, ...services].sort(
     (a, b) => b.casualties.length - a.casualties.length || a.name.localeCompare(b.name),
   );

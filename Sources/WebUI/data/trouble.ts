@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import { qualified } from "./agent";
+import { isInTeamNamespace, qualified, url } from "./agent";
 import { casualtiesOf, Casualty, grouped, nodeProblems } from "./causes";
 import { countedHealth, reason, worstFirst } from "./health";
 import { useEach, useLive } from "./live";
@@ -65,6 +65,22 @@ export function useTrouble(): Trouble {
       since: (check) => (check.Status === "passing" ? undefined : times.get(checkKey(check))),
     };
   }, [known]);
+}
+
+/** The same, and also the failing nodes that have no instance in the current namespace. */
+export function useTroubleWithAllNodes(): Trouble {
+  const trouble = useTrouble();
+  const paths = isInTeamNamespace() ? statePaths.map((path) => path + url`&filter=${'ServiceID == ""'}`) : [];
+  const { value: lists, failure } = useEach<HealthCheck[]>(paths);
+  return useMemo(() => {
+    const checks = [...(lists?.values() ?? [])].flatMap((list) => list ?? []);
+    const nodes = nodeProblems(checks.map((Check) => ({ Check, Instances: [] })));
+    return {
+      ...trouble,
+      isKnown: trouble.isKnown && !!(lists || failure),
+      ofNode: (name) => trouble.ofNode(name) ?? nodes.get(name),
+    };
+  }, [trouble, lists, failure]);
 }
 
 /** One line: since when, and why. */

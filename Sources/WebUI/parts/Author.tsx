@@ -1,17 +1,27 @@
 import { useEffect, useState } from "react";
-import { located, read, token, url, writes } from "../data/agent";
+import { hasNamespaces, located, read, token, url, writes } from "../data/agent";
 import { shortAccessor, tokenTitle } from "../data/identity";
 import { ACLToken } from "../data/schema";
 import { useStore } from "../data/store";
-import { page } from "../shell/route";
+import { pageIn } from "../shell/route";
 
 /** A list of changes names the same few tokens many times, so each token is read once. */
 const lookups = new Map<string, Promise<ACLToken | null>>();
 
+/** Operators and pipelines often use a token of the default namespace to change another namespace. */
+async function find(path: string): Promise<ACLToken | null> {
+  const scopes = hasNamespaces ? ["", "&ns=default", "&ns=default&partition=default"] : [""];
+  for (const scope of scopes) {
+    const found = await read<ACLToken>(path + scope).catch(() => null);
+    if (found) return found;
+  }
+  return null;
+}
+
 function lookUp(accessor: string): Promise<ACLToken | null> {
   const path = url`/v1/acl/token/${accessor}?stale`;
   const key = JSON.stringify([located(path), token.value, writes.value]);
-  const lookup = lookups.get(key) ?? read<ACLToken>(path).catch(() => null);
+  const lookup = lookups.get(key) ?? find(path);
   lookups.set(key, lookup);
   return lookup;
 }
@@ -31,7 +41,9 @@ export function Author({ accessor }: { accessor: string }): JSX.Element {
     <span title={accessor}>
       by{" "}
       {found?.AccessorID === accessor ? (
-        <a href={page("acls", "tokens", accessor)}>{tokenTitle(found)}</a>
+        <a href={pageIn({ namespace: found.Namespace, partition: found.Partition }, "acls", "tokens", accessor)}>
+          {tokenTitle(found)}
+        </a>
       ) : (
         `token ${shortAccessor(accessor)}`
       )}

@@ -33,7 +33,7 @@ export function Loaded<Value>({
   const { value, failure } = live;
   if (failure?.status === 403)
     return (
-      <Notice title="Not allowed">
+      <Notice title="Your token cannot see this">
         <p>{failure.message}</p>
         <LoginButton />
       </Notice>

@@ -61,7 +61,14 @@ export function Shell(): JSX.Element {
             label="Datacenter"
             current={here}
             names={datacenters}
-            choose={(name) => go(pageIn({ datacenter: name }, place?.path ?? ""))}
+            choose={(name) =>
+              go(
+                pageIn(
+                  { datacenter: name, ...(home !== "default" && { partition: "default", namespace: "default" }) },
+                  place?.path ?? "",
+                ),
+              )
+            }
           />
           {hasNamespaces && <PartitionSwitch />}
           {hasNamespaces && <NamespaceSwitch key={home} />}

@@ -92,3 +92,12 @@ def test_the_axis_of_a_long_history_has_round_times_and_each_period_is_at_its_ti
     failure.click()
     browser.sees("42 s earlier")
     browser.picture("timeline-1280", is_documented=True)
+
+
+def test_the_overview_counts_instances_on_failing_nodes_and_admits_what_a_busy_key_hides(browser, dc):
+    for number in range(110):
+        dc.put("/v1/kv/beat", str(number))
+    dc.instance("accounts", 1, "critical", "no connection")
+    dc.put("/v1/catalog/register", {"Node": "app-2", "Address": "192.0.2.2", "Check": {"Name": "disk", "Status": "critical"}})
+    browser.open("overview", "accounts: 2 of 3 failing")
+    browser.sees("Only the last 100 changes of keys are shown", ".just-before")

@@ -197,3 +197,34 @@ def test_an_arrow_to_another_partition_leads_to_the_verdict_of_that_call(browser
             browser.open(path, f"east/{namespace}/pay")
             browser.page.locator(f'main a[href$="mesh/front/east%2F{namespace}%2Fpay"]').first.dispatch_event("click")
             browser.sees(verdict)
+
+
+def test_the_overview_of_a_namespace_knows_failing_nodes_shared_entries_and_their_authors(browser, agent):
+    agent.put("/v1/namespace", {"Name": "shop"})
+    agent.put("/v1/catalog/register", {"Node": "elsewhere", "Address": "192.0.2.9", "Check": {"Name": "disk", "Status": "critical"}})
+    agent.put("/v1/catalog/register", NODE)
+
+    def report(status):
+        check = {"CheckID": "alive", "Name": "alive", "ServiceID": "cart", "Status": status}
+        agent.put("/v1/catalog/register?ns=shop", NODE | {"Service": {"Service": "cart"}, "Check": check})
+
+    report("passing")
+    agent.put("/v1/config", {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}})
+    report("critical")
+    browser.page.goto(f"{agent.url}/ui/~shop/dc1/overview")
+    before = browser.page.get_by_label("changes before cart failed")
+    expect(before).to_contain_text("proxy-defaults global written by Initial Management Token")
+    expect(browser.page.locator(".tallies a", has_text="Nodes")).to_contain_text("1 failing")
+    expect(browser.page.get_by_label("changes", exact=True)).to_contain_text("cart on")
+    expect(browser.page.get_by_label("changes", exact=True)).not_to_contain_text(f"node {NODE['Node']}")
+    browser.press("Nodes")
+    expect(browser.page.locator(".row", has_text="elsewhere")).to_contain_text("failing")
+
+
+def test_three_switches_do_not_overlap_on_a_laptop(browser, agent):
+    create_partition(agent, "east")
+    browser.page.set_viewport_size({"width": 1280, "height": 700})
+    browser.open("services", "consul")
+    expect(browser.page.locator(".scope")).to_have_count(3)
+    assert browser.page.evaluate("[...document.querySelectorAll('.scope')].every(it => it.scrollWidth <= it.clientWidth)")
+    browser.picture("three-switches")

@@ -1,11 +1,12 @@
 // Describes the changes from the histories of the catalog, of keys and of policies in one form.
 
+import { isInTeamNamespace } from "../../data/agent";
 import { grouped } from "../../data/causes";
 import { checkHealth, isMaintenance } from "../../data/health";
 import { Health } from "../../data/records";
 import { CatalogChange, ConfigChange } from "../../data/schema";
 import { healthWords } from "../../parts/Status";
-import { page } from "../../shell/route";
+import { page, pageIn } from "../../shell/route";
 import { selectionPage } from "../keys/paths";
 import { checkPage } from "../services/links";
 
@@ -43,13 +44,15 @@ const origins: Record<string, string> = {
   session: "a session ended",
 };
 
+const entryTitle = (kind: string, name: string) => (kind === "mesh" ? "mesh config entry" : `${kind} ${name}`);
+
 function describe(change: CatalogChange): Pick<Change, "subject" | "link" | "action" | "health"> {
   const { Operation, Service, Check, PreviousStatus, EntryKind, EntryName = "", NodeName = "" } = change;
   const isRemoval = Operation === "deregister";
   const action = Operation === "update" ? "updated" : `${Operation}ed`;
   if (EntryKind) {
     const link = page("config", "history", EntryKind, EntryName);
-    return { subject: `${EntryKind} ${EntryName}`, link, action: isRemoval ? "deleted" : "written" };
+    return { subject: entryTitle(EntryKind, EntryName), link, action: isRemoval ? "deleted" : "written" };
   }
   if (Service)
     return { subject: `${Service.ID} on ${NodeName}`, link: page("services", Service.Service, "history"), action };
@@ -73,13 +76,34 @@ export function ofCatalog(change: CatalogChange): Change {
   return { index: change.Index, time: timeOf(change), accessor, origin, ...describe(change) };
 }
 
-/** Leaves out the checks that came and went with their instances and nodes, unless they were registered as unhealthy. */
+/**
+ * Leaves out the nodes and checks that came and went with an instance or a node, except checks that began as unhealthy. In
+ * a namespace, a node is recorded as registered when the namespace gets its first instance there.
+ */
 export function ofTimeline(changes: CatalogChange[]): Change[] {
-  const registrations = new Set(changes.filter(({ Service, Node }) => Service || Node).map(({ Index }) => Index));
-  const isImplied = ({ Check, Index, Operation, PreviousStatus }: CatalogChange) =>
-    Check && !PreviousStatus && registrations.has(Index) && (Operation === "deregister" || Check.Status === "passing");
+  const indexesOf = (found: CatalogChange[]) => new Set(found.map(({ Index }) => Index));
+  const ofInstances = indexesOf(changes.filter(({ Service }) => Service));
+  const ofNodes = indexesOf(changes.filter(({ Node }) => Node));
+  const isImplied = ({ Node, Check, Index, Operation, PreviousStatus }: CatalogChange) => {
+    if (Node)
+      return Operation !== "update" && ofInstances.has(Index) && (Operation === "register" || isInTeamNamespace());
+    if (!Check || PreviousStatus || !(ofInstances.has(Index) || ofNodes.has(Index))) return false;
+    return Operation === "deregister" || Check.Status === "passing";
+  };
   return changes.filter((change) => !isImplied(change)).map(ofCatalog);
 }
+
+/** The config entries of the default namespace that apply to all namespaces. */
+export const sharedKinds = ["proxy-defaults", "mesh", "exported-services", "sameness-group", "jwt-provider"];
+
+export const ofSharedEntry = (change: ConfigChange): Change => ({
+  index: change.Index ?? 0,
+  time: timeOf(change),
+  subject: entryTitle(change.Kind, change.Name),
+  link: pageIn({ namespace: "default" }, "config", "history", change.Kind, change.Name),
+  action: change.After ? "written" : "deleted",
+  accessor: change.AccessorID,
+});
 
 export const ofKey = (change: KeyChange): Change => ({
   index: change.Index,

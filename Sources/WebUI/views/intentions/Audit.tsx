@@ -83,7 +83,13 @@ export function Audit({ chosen }: { chosen?: string }): JSX.Element {
       back={["Intentions", page("intentions")]}
       call={{ path, cli: ["intention audit"] }}
       summary={`These calls pass now, and would be denied once the denials in audit mode are enforced. Default deny is ${
-        agent.intentions === "deny" ? "enforced" : isOn ? "in audit mode" : "not in audit mode"
+        agent.intentions === "deny"
+          ? isOn
+            ? "already enforced, so auditing it has no effect"
+            : "enforced"
+          : isOn
+            ? "in audit mode"
+            : "not in audit mode"
       }.`}
     >
       <Loaded live={live}>

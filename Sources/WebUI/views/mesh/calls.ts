@@ -122,4 +122,4 @@ export const arrowPage = (source: string, upstream: Upstream): string | undefine
     : callPage(source, upstreamName(upstream));
 
 export const otherScopesNote =
-  "Callers in other namespaces and partitions are not drawn. To see whether a call to a service there is allowed, follow its arrow.";
+  "Callers in other namespaces and partitions are not drawn. Arrows that lead to other namespaces show no verdict; select such an arrow to see whether the call is allowed.";

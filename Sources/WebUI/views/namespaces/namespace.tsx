@@ -105,7 +105,8 @@ export const namespaceKind: Kind<Namespace, Draft> = {
   asksForName: true,
   Dependents: ({ stored }) => (
     <>
-      Everything in it is deleted: its tokens and config entries{stored.Usage && `, ${holdings(stored)}`}. Only a
+      Everything in this namespace is deleted, including its tokens and config entries
+      {stored.Usage && ` (${holdings(stored)})`}. Intentions and policies elsewhere that name it are not changed. Only a
       snapshot can bring it back.
     </>
   ),

@@ -3,7 +3,7 @@ import { checkHealth, worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { CatalogNode } from "../../data/schema";
 import { count, dotted } from "../../data/text";
-import { explanation, useTrouble } from "../../data/trouble";
+import { explanation, useTroubleWithAllNodes } from "../../data/trouble";
 import { SearchedList } from "../../parts/SearchedList";
 import { Loaded } from "../../parts/Loaded";
 import { Page } from "../../parts/Page";
@@ -14,7 +14,7 @@ import { milliseconds, useRoundTrips } from "./roundTrips";
 
 function NodeList(): JSX.Element {
   const live = useLive<CatalogNode[]>("/v1/catalog/nodes?stale");
-  const trouble = useTrouble();
+  const trouble = useTroubleWithAllNodes();
   const times = useRoundTrips(agent.node);
   const health = (node: CatalogNode) => checkHealth(trouble.ofNode(node.Node)?.Check);
   const nodes = worstFirst(live.value ?? [], health);

@@ -9,10 +9,10 @@ import { JustBefore } from "./JustBefore";
 
 const shownMax = 30;
 
-export function headline({ scope, name, health, problem, casualties }: Cause, sizes: Map<string, number>): string {
-  if (scope === "service") {
-    return `${name}: ${casualties.length} of ${Math.max(sizes.get(name) ?? 0, casualties.length)} ${healthWords[health]}`;
-  }
+export function headline(cause: Cause, sizes: Map<string, number>): string {
+  const { scope, name, health, problem, casualties, instancesInState: number = casualties.length } = cause;
+  if (scope === "service")
+    return `${name}: ${number} of ${Math.max(sizes.get(name) ?? 0, number)} ${healthWords[health]}`;
   const { CheckID, Name } = problem.Check;
   const state =
     health === "maintenance"

@@ -17,6 +17,11 @@ function Preceding({ cause: { scope, name }, onset }: { cause: Cause; onset: Cha
           : `The history has no change in the ${justBeforeMinutes} minutes before this began.`}
       </p>
       <ChangeList label={`changes before ${name} failed`} changes={latest} shownAtFirst={2} before={onset.time} />
+      {gaps.map((gap) => (
+        <p key={gap} className="muted">
+          {gap}
+        </p>
+      ))}
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { useMissing } from "../../data/rights";
 import { CatalogNode, HealthProblem } from "../../data/schema";
 import { useStore } from "../../data/store";
 import { count, dotted, hostPort, listed } from "../../data/text";
-import { useTrouble } from "../../data/trouble";
+import { useTroubleWithAllNodes } from "../../data/trouble";
 import { Loaded } from "../../parts/Loaded";
 import { OtherNamespaces, useElsewhere } from "../../parts/OtherNamespaces";
 import { Page, Section } from "../../parts/Page";
@@ -20,7 +20,7 @@ import { Causes, headline, instanceCounts } from "./Causes";
 import { Findings, useExamination } from "./Findings";
 import { RecentChanges } from "./RecentChanges";
 
-/** Each explained cause takes four requests, so only the worst ones show what changed before them. */
+/** Each explained cause takes several requests, so only the worst ones show what changed before them. */
 const causesExplained = 3;
 
 function Tally({ title, to, states }: { title: string; to: string; states?: Health[] }): JSX.Element {
@@ -76,7 +76,7 @@ function failing(problems: HealthProblem[]): { namespace?: string; text: string 
 }
 
 export function Overview(): JSX.Element {
-  const trouble = useTrouble();
+  const trouble = useTroubleWithAllNodes();
   const services = useServices(trouble);
   const nodes = useLive<CatalogNode[]>("/v1/catalog/nodes?stale", "seldom").value;
   const { findings, ...examination } = useExamination();
@@ -101,7 +101,7 @@ export function Overview(): JSX.Element {
     if (findings.length) return `${count(findings.length, "finding needs", "findings need")} attention`;
     if (!trouble.isKnown || !isKnown || !missing || !services.value?.length) return undefined;
     return gaps.length || missing.length || services.isFiltered
-      ? "No failure in what can be seen from here"
+      ? "No failure found, but some things could not be checked"
       : "Everything is all right";
   };
   return (

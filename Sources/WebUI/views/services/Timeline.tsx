@@ -119,7 +119,13 @@ export function Timeline({ name, instances }: { name: string; instances: Instanc
   const [chosen, choose] = useState<CatalogChange>();
   const content = (changes: CatalogChange[] | null) => {
     if (!changes?.length)
-      return <Notice title="No changes">The servers’ history has no changes of this service.</Notice>;
+      return live.isFiltered ? (
+        <Notice title="No changes that your token can see">
+          The history needs <code>node:read</code> and <code>service:read</code>.
+        </Notice>
+      ) : (
+        <Notice title="No changes">The servers’ history has no changes of this service.</Notice>
+      );
     // The browser's clock may be behind that of the servers.
     const span = { from: timeOf(changes[changes.length - 1]), to: Math.max(Date.now(), timeOf(changes[0])) };
     const strips = stripsOf(instances, changes, span.from, span.to);
