@@ -19,7 +19,10 @@ enum MaintCommand {
             $ consul maint -disable
             $ consul maint -enable -service=redis -reason="configuration"
 
-        Without -enable or -disable, the command shows what is in maintenance mode.
+        Without -enable or -disable, the command shows what is in maintenance mode on this agent.
+
+        `consul catalog maint` is a separate kind of maintenance, which the servers store. Neither command lists or ends
+        the maintenance of the other.
         """,
       clientFlags: ClientFlags.connection,
       flags: ClientFlags.tenancy + [enable.any, disable.any, reason.any, service.any],
@@ -54,6 +57,7 @@ enum MaintCommand {
     let state = enables ? "enabled" : "disabled"
     invocation.console.out(
       id.isEmpty ? "Node maintenance is now \(state)" : "Service maintenance is now \(state) for \"\(id)\"")
+    if !enables { await invocation.warnOfMaintenance(.central, node: nil, serviceID: id) }
     return 0
   }
 

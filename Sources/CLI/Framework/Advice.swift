@@ -28,7 +28,15 @@ struct Advice {
       "The servers know no datacenter of that name: \"consul catalog datacenters\" lists the known datacenters."
     ),
     ("No cluster leader", "\"consul operator diagnose\" shows why there is no leader."),
-    ("No known Consul servers", "The agent has not joined any server: see \"consul members\", and check retry_join."),
+    (
+      "No known Consul servers",
+      "The agent reaches no server. \"consul members\" shows whether the servers have failed. If it lists no server, "
+        + "start the servers, or check retry_join."
+    ),
+    (
+      "repeats the source",
+      "An intention for this source exists already. To change it, pass -replace to \"consul intention create\"."
+    ),
     (
       "are managed as a service-intentions config entry",
       "\"consul config read -kind=service-intentions -name=NAME\" prints the entry. Add the source, and store it with "

@@ -66,6 +66,7 @@ def test_central_maintenance_outlasts_anti_entropy_and_needs_no_agent(binary, co
         assert len(server.cli("catalog", "maint").stdout.splitlines()) == 3
         assert resolve(server, "web.service.consul") == []
 
+        assert f"consul catalog maint -disable -node={client.name}" in client.cli("maint", "-disable").stderr
         client.pause()
         server.cli("catalog", "maint", "-disable", f"-node={client.name}")
         assert "bad disk" not in server.cli("catalog", "maint").stdout

@@ -143,3 +143,15 @@ def test_metrics_reach_unix_sockets_and_addresses_with_schemes_names_or_no_port(
                     dogstatsd.bind(str(path))
                     receives(dogstatsd, "team:a")
                 path.unlink()
+
+
+def test_ending_one_kind_of_maintenance_warns_if_the_other_kind_remains(start_agent):
+    agent = start_agent(ip="127.143.9.1")
+    agent.register("web", "web-1", agent.ip, 80)
+    agent.cli("maint", "-enable", "-service=web-1")
+    wait_until("the catalog has it", lambda: agent.get("/v1/health/state/critical"))
+    central = "catalog", "maint", "-disable", f"-node={agent.name}", "-service=web-1"
+    assert '"consul maint -disable -service=web-1"' in agent.cli(*central).stderr
+    assert agent.cli("maint", "-disable", "-service=web-1").stderr == ""
+    wait_until("the catalog has it", lambda: not agent.get("/v1/health/state/critical"))
+    assert agent.cli(*central).stderr == ""

@@ -78,7 +78,9 @@ extension Examination {
     if let leader = leaders.first { return Finding("leader", .passing, "\(leader.name) leads.") }
     if servers.isEmpty {
       return critical(
-        "This agent knows no server.", "Check retry_join, datacenter, the gossip key, and ports.serf_lan.")
+        "This agent knows no server.",
+        "If the servers are down, start them. Otherwise check retry_join, datacenter, the gossip key, and ports.serf_lan."
+      )
     }
     if answering.isEmpty { return critical("No server answers this agent.", "Run this command on a server.") }
     if let leader = answering.compactMap(\.vitals?.leader).first(where: { !$0.isEmpty }) {

@@ -288,8 +288,9 @@ actor EnrollmentKeeper {
           "\(agent.nodeName) cannot update its credentials: \(problem). Its certificate \(used < 1 ? "expires" : "expired") at \(expiry).",
           remedy:
             """
-            The agent keeps trying, and needs to reach at least one server at ports.server. If the servers do not \
-            know the machine, delete enrollment.json in its data directory, and start it with a new join token.
+            The agent keeps trying, and needs to reach at least one server at ports.server. If the servers are down, \
+            leave this agent as it is. Only if running servers report that they do not know the machine, delete \
+            enrollment.json in its data directory, and start it with a new join token.
             """))
     }
     if findings.isEmpty { findings = [Diagnosis.Finding("enrollment", .passing, "Certificates renew themselves.")] }

@@ -25,12 +25,18 @@ struct TokenUseTable {
     guard let age = invocation[Self.unusedFor] else { return }
     let now = WallClock.now()
     if all.trackedSince.isUnset {
-      invocation.console.warn("Unused tokens cannot be identified until all datacenters have reported")
+      invocation.console.warn(
+        all.gaps.missingDatacenters.isEmpty
+          ? "Unused tokens cannot be identified yet, because the servers have not begun to track uses. Try again in a minute"
+          : "Unused tokens cannot be identified while a datacenter does not respond")
     } else if now < all.trackedSince {
       invocation.console.warn("A snapshot was restored, so no token is known to be unused until \(all.trackedSince)")
     } else if now.since(all.trackedSince) < age {
       invocation.console.warn(
         "No token is known to be unused for that long: uses have only been tracked since \(all.trackedSince)")
+    }
+    if age < .hours(1) {
+      invocation.console.warn("Uses are tracked by the hour: a token that was used in the current hour is not listed")
     }
     rows.removeAll { token, use in all.unusedSince(token, last: use).map { now.since($0) < age } ?? true }
   }

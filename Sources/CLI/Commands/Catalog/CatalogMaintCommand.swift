@@ -49,6 +49,7 @@ enum CatalogMaintCommand {
     }
     let subject = (id.map { "instance \($0) on " } ?? "") + "node \(invocation[node])"
     invocation.console.out("Central maintenance of \(subject) is now \(enables ? "enabled" : "disabled")")
+    if !enables { await invocation.warnOfMaintenance(.agent, node: invocation[node], serviceID: id ?? "") }
     return 0
   }
 

@@ -160,6 +160,10 @@ extension KVCommands {
       }
       if result.restored.isEmpty, result.deleted.isEmpty {
         invocation.console.out("Nothing to roll back: \(key)")
+        if result.skipped.isEmpty {
+          invocation.console.err(
+            "Nothing has changed since index \(index). For -to, use the index of the version that you want back.")
+        }
       } else if invocation[dryRun] {
         invocation.console.out("Nothing was changed (-dry-run)")
       } else {

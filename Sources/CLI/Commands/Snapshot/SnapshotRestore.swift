@@ -16,8 +16,11 @@ extension SnapshotCommands {
     Command(
       usage: "Usage: consul snapshot restore [options] FILE",
       about: """
-        Replaces the state of a datacenter's servers with a snapshot. Use it for disaster recovery in a new cluster. A
-        damaged file is rejected.
+        Replaces the state of a datacenter's servers with a snapshot. A damaged file is rejected. The restore also
+        erases the histories of keys, config entries and the catalog.
+
+        To recover from the loss of all servers, start new servers and run this command. If the datacenter was set up
+        with -init, run `consul agent -server -init -restore=FILE` instead, so that the new server has the old CA.
 
             $ consul snapshot restore backup.snap
             $ consul snapshot restore -newest -config-file=snapshots.hcl -age-identity-file=key.txt

@@ -79,7 +79,7 @@ package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
     case .missing(let tenant): "\(MatchedPhrase.unwritableNamespace) \(tenant): it does not exist"
     case .beingDeleted(let tenant): "\(MatchedPhrase.unwritableNamespace) \(tenant): it is being deleted"
     case .overBudget(let tenant, let name, let limit):
-      "\(MatchedPhrase.overBudget) \(tenant): it may hold \(limit) \(name). "
+      "\(MatchedPhrase.overBudget) \(tenant): its quota of \(name) is \(limit). "
         + "Remove some, or ask an operator to raise the quota"
     case .overWriteRate(let tenant, let limit):
       "\(MatchedPhrase.overWriteRate) \(tenant): it may write \(limit) times a second. "

@@ -85,7 +85,7 @@ import Testing
     let host = FakeHost { _ in (200, #"{"access_token": "granted", "nextLink": "\#(link)"}"#) }
     let error = await host.error(
       "provider=azure tag_name=a tag_value=b subscription_id=s tenant_id=t client_id=c secret_access_key=k")
-    #expect(error.hasPrefix("the next page is not at") && host.sent.count == 2)
+    #expect(error.hasPrefix("the link to the next page is not at") && host.sent.count == 2)
   }
 
   @Test func dropletsAreOfTheRegionAndPrivate() async throws {

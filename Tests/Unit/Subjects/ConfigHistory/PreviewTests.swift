@@ -65,7 +65,7 @@ import Testing
     ),
     (resolver(#""Failover": {"*": {"Service": "db"}}"#), []),
     (resolver(#""Redirect": {"Datacenter": "dc9"}"#), ["would go to api in dc9"]),
-    (route(to: "db"), ["the intentions of db deny its calls", "gate would no longer route to api"]),
+    (route(to: "db"), ["gate would no longer route to api", "the intentions of db deny its calls"]),
     (speaking("api", "tcp"), ["gate would no longer route to api", "The protocol changes for api"]),
     (
       #"{"Kind": "service-intentions", "Name": "raw", "JWT": {"Providers": [{"Name": "p"}]}, "Sources": [{"Name": "web", "Action": "allow"}]}"#,

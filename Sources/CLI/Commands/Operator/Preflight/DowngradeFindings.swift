@@ -1,12 +1,16 @@
 import ConsulClient
 import Model
+import ProconsulEnrollment
 
+import struct ProconsulKernel.LogFeature
 import struct ProconsulOperator.DowngradeReport
 
 /// `consul operator preflight -downgrade`: what prevents going back to an earlier release.
 extension PreflightReport {
-  private static let restoreRemedy =
-    "Run \"consul snapshot save\" and then \"consul snapshot restore\", which empties the log, and check again."
+  private static let restoreRemedy = """
+    Run "consul snapshot save" and then "consul snapshot restore", and check again. The restore resets the log. It also \
+    erases the histories of keys, config entries and the catalog, and any write made after the save.
+    """
 
   /// - Parameter release: empty for the previous minor release.
   static func ofDowngrade(to release: String, _ client: ConsulClient) async throws -> PreflightReport {
@@ -23,11 +27,18 @@ extension PreflightReport {
     downgradeTarget = downgrade.release
     let older = "Proconsul \(downgrade.release)"
     add(
-      downgrade.inState.map {
-        PreflightFinding(
-          .blocker, .state, "Stored records use features that \(older) does not support.",
-          remedy: "Remove those records as the upgrade guide describes, and then save and restore a snapshot.", item: $0
-        )
+      downgrade.inState.map { feature in
+        guard feature == LogFeature.enrollment.name else {
+          return PreflightFinding(
+            .blocker, .state, "Stored records use features that \(older) does not support.",
+            remedy: "Delete those records, or remove the feature from them, and check again.", item: feature)
+        }
+        return PreflightFinding(
+          .blocker, .state, "The datacenter uses enrollment (-init and join tokens), which \(older) does not support.",
+          remedy: """
+            Enrollment cannot be turned off, so these servers cannot go back. See "Leaving enrollment" on the Upgrading \
+            page of the manual.
+            """)
       })
     add(
       downgrade.inLog.map {

@@ -17,10 +17,12 @@ import Testing
   }
 
   @Test func aStateExchangeBringsTheJoinThatGossipMissed() throws {
-    let simulation = GossipSimulation(seed: 449_397_495_079)
-    try simulation.addCluster(5)
-    try #require(simulation.run(.seconds(20)) { simulation.isWhole() } == nil, "choose a seed with such a miss")
-    #expect(simulation.run(.seconds(40)) { simulation.isWhole() } != nil)
+    let simulation = GossipSimulation(seed: 1)
+    // No datagram arrives, and no probe notices that, so only the periodic push/pull is left.
+    simulation.faults.loss = 1
+    try simulation.addCluster(5) { $0.probeInterval = .hours(1000) }
+    #expect(simulation.run(.seconds(20)) { simulation.isWhole() } == nil)
+    #expect(simulation.run(.minutes(5)) { simulation.isWhole() } != nil)
   }
 
   @Test(arguments: seeds) func allMembersLearnOfEachOther(_ seed: UInt64) throws {

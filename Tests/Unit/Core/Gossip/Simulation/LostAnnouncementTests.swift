@@ -8,8 +8,12 @@ import Testing
 @Suite struct LostAnnouncementTests {
   private func cluster(_ seed: UInt64) throws -> GossipSimulation {
     let simulation = GossipSimulation(seed: seed)
-    try simulation.addCluster(5, Self.withoutPeriodicRepairs)
-    try simulation.runUntilWhole()
+    // Each node joins all earlier nodes, so that forming the cluster needs no catch-up, which would delay the next one.
+    for index in 0..<5 {
+      simulation.join(try simulation.add(nil, Self.withoutPeriodicRepairs), Array(0..<index))
+      try simulation.runUntilWhole()
+    }
+    simulation.run(.seconds(5))
     return simulation
   }
 
@@ -32,7 +36,6 @@ import Testing
 
   @Test(arguments: Seeds.range(defaultCount: 8)) func aNewMemberBecomesKnownThroughItsPings(_ seed: UInt64) throws {
     let simulation = try cluster(seed)
-    simulation.run(.minutes(31))
     joinUnheard(try simulation.add(nil, Self.withoutPeriodicRepairs), in: simulation)
     #expect(simulation.status(of: "n5", at: 1) == nil, "seed \(seed)")
     #expect(simulation.run(.seconds(20)) { simulation.isWhole() } != nil, "seed \(seed)")
@@ -41,7 +44,6 @@ import Testing
   @Test(arguments: Seeds.range(defaultCount: 8))
   func aRestartedMemberWhoseRefutationWasLostIsAliveAgain(_ seed: UInt64) throws {
     let simulation = try cluster(seed)
-    simulation.run(.minutes(31))
     simulation.crash(4)
     _ = try #require(
       simulation.run(.minutes(1)) { (0..<4).allSatisfy { simulation.status(of: "n4", at: $0) == .failed } })
@@ -66,7 +68,6 @@ import Testing
 
   @Test(arguments: Seeds.range(defaultCount: 4)) func aMemberThatLeavesCausesNoPushPull(_ seed: UInt64) throws {
     let simulation = try cluster(seed)
-    simulation.run(.minutes(31))
     let before = (0..<4).map { catchUps(simulation, at: $0) }
     simulation.change(4) { $0.leave(simulation.now) }
     _ = try #require(simulation.run(.minutes(1)) { simulation.hosts[4].hasLeft })
