@@ -248,7 +248,7 @@ def test_a_deleted_policy_returns_to_its_tokens_and_roles(cluster):
     assert "another policy is now named" in policy(*back, check=False).stderr
     agent.call("DELETE", f"/v1/acl/policy/{namesake['ID']}")
     output = policy(*back).stdout
-    assert "returns to 1 token and 1 role" in output and statuses() == {200}
+    assert "applies again to 1 token and 1 role" in output and statuses() == {200}
     agent.cli(*output.split("To undo: consul ")[1].split())
     assert statuses() == {403}
 

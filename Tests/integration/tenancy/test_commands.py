@@ -196,7 +196,7 @@ def test_deleting_a_default_names_the_namespaces_that_lose_it(agent):
     create_namespace(agent, "shop", ACLs={"PolicyDefaults": [{"Name": "direct"}], "RoleDefaults": [{"Name": "staff"}]})
     warnings = [agent.cli("acl", kind, "delete", f"-name={name}").stderr
                 for kind, name in [("policy", "unused"), ("policy", "direct"), ("policy", "indirect"), ("role", "staff")]]
-    assert ["have lost it: shop" in it for it in warnings] == [False, True, True, True]
+    assert ["have now lost it: shop" in it for it in warnings] == [False, True, True, True]
 
 
 def test_the_audit_covers_all_namespaces_and_partitions(plain):

@@ -118,7 +118,7 @@ def test_intentions_are_created_changed_and_deleted(browser, dc):
     browser.fill("Source", "web")
     browser.fill("Destination", "search")
     browser.sees("Denied by default")
-    browser.press("Write an intention for these two")
+    browser.press("Write an intention for this call")
     browser.save()
     assert dc.find(path)["Action"] == "allow"
     browser.press("Edit")
@@ -192,7 +192,7 @@ def test_policies_roles_and_tokens_are_made_and_explained(browser, dc):
     browser.misses(secret)
     browser.press("Reveal")
     browser.sees(secret)
-    browser.press("Explain what it may do")
+    browser.press("Explain this token’s permissions")
     for question, answer in ("key write other", "Denied"), ('key:read on "shop/a"', "Allowed"), ("key:write other", "Denied"), ("PUT /v1/kv/shop/a", "Allowed"):
         browser.fill("Right or request", question)
         browser.page.keyboard.press("Enter")

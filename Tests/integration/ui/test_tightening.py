@@ -79,8 +79,8 @@ def test_default_deny_in_audit_mode_marks_the_calls_without_an_intention(chromiu
 
 def test_tokens_lead_with_their_identity_and_the_unused_ones_can_be_listed(browser, dc):
     tokens = {name: dc.put("/v1/acl/token", {"ServiceIdentities": [{"ServiceName": name}]}) for name in ("busy", "idle", "stale")}
-    uses = [{"AccessorID": tokens[name]["AccessorID"], "LastUsed": f"2100-01-{day}T14:00:00Z", "Agent": "server-1"}
-            for name, day in (("busy", "20"), ("stale", "10"))]
+    uses = [{"AccessorID": token["AccessorID"], "LastUsed": f"2100-01-{day}T14:00:00Z", "Agent": "server-1"}
+            for token, day in ((dc.find("/v1/acl/token/self"), 20), (tokens["busy"], 20), (tokens["stale"], 10))]
     browser.context.route(re.compile("/v1/acl/token-uses"), lambda route: route.fulfill(json={"TrackedSince": "2000-01-01T00:00:00Z", "Uses": uses}))
     browser.page.clock.set_fixed_time("2100-01-20T14:30:00Z")
     browser.open("acls/tokens")
