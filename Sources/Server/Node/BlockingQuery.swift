@@ -12,7 +12,7 @@ import Synchronization
 ///
 /// Everything runs on the event loop of the request, so a waiting connection costs only one timer and one watch.
 ///
-/// `@unchecked Sendable` because each waiting reader has its own instance, which must remain a single allocation. Other
+/// Unchecked: each waiting reader has its own instance, which must remain a single allocation. Other
 /// threads only wake or cancel it.
 final class BlockingQuery<Query: ReadQuery>: PendingQuery, @unchecked Sendable {
   private let query: Query

@@ -9,7 +9,7 @@ import SystemPackage
 
 /// The connection to one server and the calls on it. Runs entirely on its event loop.
 ///
-/// `@unchecked Sendable` because every request uses it, and a check at each access would cost time. Other threads only
+/// Unchecked: every request uses it, and a check at each access would cost time. Other threads only
 /// hand calls to its loop.
 final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   private enum State {
