@@ -28,7 +28,9 @@ struct ExaminationTests {
   private static let troubles: [String: @Sendable (inout Examination) -> Void] = [
     "passing leader s1 leads": { _ in },
 
-    "critical leader Several servers claim to be the leader: s1, s2": { $0.reports[1].vitals?.leader = "10.0.0.2:8300" },
+    "critical leader Several servers claim to be the leader: s1, s2": {
+      $0.reports[1].vitals?.leader = "10.0.0.2:8300"
+    },
     "critical leader This agent knows no server": { $0.reports = [] },
     "critical leader The servers follow s1": { $0.reports[0].vitals = nil },
     "critical leader No leader, although 3 of 3": { for place in 0...2 { $0.reports[place].vitals?.leader = "" } },
