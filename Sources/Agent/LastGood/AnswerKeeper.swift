@@ -29,7 +29,7 @@ package protocol KeeperEnvironment: AnyObject, Sendable {
   /// Called before each survey during an outage, with the last known addresses of the servers.
   func findServers(at addresses: [String])
   func serversReturned()
-  /// Reads the data that the agent needs during an outage, even if no client has requested it.
+  /// Reads and stores the data that the agent needs during an outage, even if no client has requested it.
   func prepareForOutage()
 }
 

@@ -7,7 +7,7 @@ import dns.edns
 import dns.message
 import dns.query
 import pytest
-from harness import Agent, Cluster, wait_until
+from harness import Agent, Cluster, wait_until, wait_until_passes
 from harness.secured import ROOT_TOKEN, create_token, https_cluster
 
 from .names import resolve
@@ -128,6 +128,28 @@ def test_no_token_sees_more_than_it_did_and_the_disk_has_no_secret(cluster):
     client.restart()
     assert client.request("GET", WEB, token=reader).status == 500
     assert not file.exists()
+
+
+@pytest.mark.duration(25)
+def test_a_certificate_is_kept_again_after_its_token_was_disabled_for_a_while(cluster):
+    [server], [client] = cluster.servers, cluster.clients
+    token = create_token(client, 'service "web" { policy = "write" }')
+    accessor = client.call("GET", "/v1/acl/token/self", token=token)["AccessorID"]
+    leaf = "/v1/agent/connect/ca/leaf/web"
+    issued = wait_until_passes("the CA signs", lambda: client.call("GET", leaf, token=token))
+    size = len(issued["CertPEM"] + issued["PrivateKeyPEM"])
+
+    client.cli("acl", "token", "disable", f"-accessor-id={accessor}")
+    wait_until("the server refuses the token", lambda: client.request("GET", WEB, token=token).status == 403)
+    # The agent also stores the certificate of a disabled token for a moment, until the server has refused the token again.
+    without = min(gauge(client, "last_good.size") for _ in range(5))
+    client.cli("acl", "token", "enable", f"-accessor-id={accessor}")
+    wait_until("the certificate is stored", lambda: gauge(client, "last_good.size") > without + size, seconds=150)
+    wait_until_confirmed(client, token)
+
+    server.kill()
+    client.restart()
+    assert client.call("GET", leaf, token=token)["SerialNumber"] == issued["SerialNumber"]
 
 
 @pytest.mark.duration(25)

@@ -5,6 +5,7 @@ import ProconsulACL
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
 import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulGossip
 package import ProconsulKernel
 import ProconsulLastGood
@@ -128,5 +129,6 @@ extension Agent: KeeperEnvironment {
 
   package func prepareForOutage() {
     cache.read(DatacenterList(self), DatacenterList.options, isCached: false, on: group.any()) { _ in }
+    leaves.prepareForOutage()
   }
 }

@@ -101,6 +101,14 @@ package final class LeafCertificates: Sendable {
     return waiter
   }
 
+  /// Stores the current certificates among the last good answers again. A certificate can be in use for days, during
+  /// which its stored copy may expire, be evicted, or be erased because its token was disabled for a while.
+  package func prepareForOutage() {
+    loop.execute { [self] in
+      for entry in entries { entry.keepCertificate() }
+    }
+  }
+
   /// Stops all renewals.
   package func shutdown() {
     let following = state.withLock { state in
@@ -306,6 +314,11 @@ private final class LeafEntry: SweptEntry, Sendable {
       confined.renewal = owner.timers.scheduleTask(in: LastGood.patience) { [weak self] in self?.takeKeptCertificate() }
     }
     owner.issue(key) { [weak self] result in self?.issueEnded(result) }
+  }
+
+  /// Skips a certificate that came from the last good answers, because no server has confirmed it since.
+  func keepCertificate() {
+    if isValid, !confined.isKept { owner?.keep(confined.issued, for: key) }
   }
 
   private func takeKeptCertificate() {
