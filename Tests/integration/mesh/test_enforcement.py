@@ -257,6 +257,20 @@ def test_a_denial_and_a_closed_listener_hold_for_open_connections(mesh):
 
 
 @builtin_only
+def test_an_open_connection_gets_at_most_one_more_denial_once_its_caller_is_allowed(mesh):
+    mesh.speak("api")
+    mesh.service("api", 9090)
+    intend(mesh, action="deny")
+    mesh.sidecars("api")
+    port = mesh.agent.get("/v1/agent/service/api-sidecar-proxy")["Port"]
+    web = as_service(mesh, "web", port)
+    assert status(web) == 403
+    intend(mesh, action="allow")
+    wait_until("new connections are allowed", lambda: status(as_service(mesh, "web", port)) == 200)
+    # Envoy answers with the filters of the former listener once more, and closes the connection with that response.
+    assert [status(web) for _ in range(3)] == [403 if mesh.kind == "envoy" else 200, 200, 200]
+
+
 def test_a_denial_ends_the_grpc_streams_that_it_concerns(mesh, echo_channel):
     mesh.sidecars("api", "web")
     wait_until("web reaches api", lambda: echo_channel.stream_stream("/shop/Plain")(iter([]), timeout=DEADLINE).code() == grpc.StatusCode.OK)
