@@ -79,10 +79,11 @@ package struct CatalogCheckup {
 
   private var goneAgents: [Diagnosis.Finding] {
     abandoned.map { node in
-      let instances =
-        node.services.isEmpty ? "none" : node.services.map { $0.label($0.id) }.sorted().joined(separator: ", ")
+      // An empty list proves nothing: the node may have instances that the token or the namespace hides.
+      let names = node.services.map { $0.label($0.id) }.sorted()
+      let instances = names.isEmpty ? "" : " Instances: \(names.joined(separator: ", "))."
       return Diagnosis.Finding(
-        "agent gone", .warning, "The agent of \(node.name) (\(node.address)) is gone. Instances: \(instances).",
+        "agent gone", .warning, "The agent of \(node.name) (\(node.address)) is gone.\(instances)",
         remedy: isServer(node)
           ? "It is a server, which `consul catalog doctor -clean` leaves alone: see `consul operator diagnose`."
           : "Start it again, or remove the node with `consul catalog doctor -clean`.")

@@ -3,6 +3,7 @@ import {
   agent,
   datacenter,
   hasNamespaces,
+  isOwnDatacenter,
   lastGoodSince,
   leaderlessSince,
   namespace,
@@ -42,12 +43,21 @@ function LeaderBanner(): JSX.Element | null {
   const { value: leader, failure } = useLive<string>("/v1/status/leader");
   // A client agent fails if it reaches no server.
   const hasNoServer = failure?.status === 500;
-  const isLeaderless = hasNoServer || leader === "";
+  const known = useLive<string[]>("/v1/catalog/datacenters", "seldom").value;
+  const isUnknown = hasNoServer && !isOwnDatacenter() && known?.includes(datacenter.value) === false;
+  const isLeaderless = !isUnknown && (hasNoServer || leader === "");
   useEffect(() => {
     if (isLeaderless) leaderlessSince.set(new Date());
     return () => leaderlessSince.set(undefined);
   }, [isLeaderless]);
   const noticed = useStore(leaderlessSince);
+  if (isUnknown)
+    return (
+      <p className="banner critical" role="alert">
+        <strong>This agent knows no datacenter “{datacenter.value}”.</strong> Choose one of these at the top of the
+        page: {known?.join(", ")}.
+      </p>
+    );
   if (!noticed) return null;
   return (
     <p className="banner critical" role="alert">

@@ -113,6 +113,12 @@ def test_the_interface_works_under_a_prefix_and_names_what_a_proxy_does(browser,
     browser.misses("No services")
 
 
+def test_an_unknown_datacenter_is_not_called_leaderless(browser, dc):
+    browser.page.goto(f"{dc.agent.url}/ui/cd1/overview")
+    browser.sees("This agent knows no datacenter “cd1”")
+    browser.misses("no leader")
+
+
 def test_an_empty_list_names_the_missing_permission(browser, dc):
     dc.put("/v1/acl/policy", {"Name": "half", "Rules": 'service_prefix "" { policy = "read" }'})
     browser.use(dc.put("/v1/acl/token", {"Policies": [{"Name": "half"}]})["SecretID"])

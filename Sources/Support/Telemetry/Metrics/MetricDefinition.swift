@@ -107,7 +107,8 @@ struct MetricDefinition: Sendable {
       unit: .bytes),
     .gauge("last_good.size", "Size in bytes of the last good answers that a client agent keeps.", unit: .bytes),
     .gauge(
-      "last_good.outage", "Seconds since a server last responded to this client agent; 0 while a server is reachable."),
+      "last_good.outage", "Seconds since a server last responded to this client agent; 0 while a server is reachable.",
+      unit: .seconds),
     .gauge("kvs.history.size", "Size in bytes of the KV history, as counted against its limits.", unit: .bytes),
     .gauge("namespace.usage.keys", "Keys in a namespace other than `default`.", labels: ["namespace"]),
     .gauge(
