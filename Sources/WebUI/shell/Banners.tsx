@@ -43,19 +43,21 @@ function LeaderBanner(): JSX.Element | null {
   const { value: leader, failure } = useLive<string>("/v1/status/leader");
   // A client agent fails if it reaches no server.
   const hasNoServer = failure?.status === 500;
-  const known = useLive<string[]>("/v1/catalog/datacenters", "seldom").value;
-  const isUnknown = hasNoServer && !isOwnDatacenter() && known?.includes(datacenter.value) === false;
-  const isLeaderless = !isUnknown && (hasNoServer || leader === "");
+  // A mistyped datacenter fails in the same way, so the verdict waits for the list of datacenters.
+  const isInDoubt = hasNoServer && !isOwnDatacenter();
+  const known = useLive<string[]>(isInDoubt ? "/v1/catalog/datacenters" : undefined, "seldom");
+  const mayBeUnknown = isInDoubt && !known.failure && !known.value?.includes(datacenter.value);
+  const isLeaderless = !mayBeUnknown && (hasNoServer || leader === "");
   useEffect(() => {
     if (isLeaderless) leaderlessSince.set(new Date());
     return () => leaderlessSince.set(undefined);
   }, [isLeaderless]);
   const noticed = useStore(leaderlessSince);
-  if (isUnknown)
+  if (mayBeUnknown && known.value)
     return (
       <p className="banner critical" role="alert">
         <strong>This agent knows no datacenter “{datacenter.value}”.</strong> Choose one of these at the top of the
-        page: {known?.join(", ")}.
+        page: {known.value.join(", ")}.
       </p>
     );
   if (!noticed) return null;

@@ -256,7 +256,6 @@ def test_a_denial_and_a_closed_listener_hold_for_open_connections(mesh):
     assert status(job) != 200
 
 
-@builtin_only
 def test_an_open_connection_gets_at_most_one_more_denial_once_its_caller_is_allowed(mesh):
     mesh.speak("api")
     mesh.service("api", 9090)
@@ -271,6 +270,7 @@ def test_an_open_connection_gets_at_most_one_more_denial_once_its_caller_is_allo
     assert [status(web) for _ in range(3)] == [403 if mesh.kind == "envoy" else 200, 200, 200]
 
 
+@builtin_only
 def test_a_denial_ends_the_grpc_streams_that_it_concerns(mesh, echo_channel):
     mesh.sidecars("api", "web")
     wait_until("web reaches api", lambda: echo_channel.stream_stream("/shop/Plain")(iter([]), timeout=DEADLINE).code() == grpc.StatusCode.OK)
