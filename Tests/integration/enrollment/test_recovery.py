@@ -93,6 +93,13 @@ def test_clients_with_a_newer_gossip_key_than_the_snapshot_find_a_server_at_a_ne
     datacenter.wait_until_serving(client)
     assert members(new) == {"server-2", "client-1"}
 
+    def diagnosis():
+        return " ".join(client.cli("operator", "diagnose", check=False).stdout.split())
+
+    wait_until("the advice for the lost server", lambda: "keep it stopped and run `consul force-leave server-1`" in diagnosis(), timeout=60)
+    client.cli("force-leave", "server-1")
+    wait_until("the finding is gone", lambda: "server-1" not in diagnosis())
+
 
 def test_a_snapshot_that_cannot_be_read_leaves_the_data_directory_usable(datacenter, tmp_path):
     archive, key = tmp_path / "backup.snap.age", tmp_path / "key.txt"

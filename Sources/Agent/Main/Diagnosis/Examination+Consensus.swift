@@ -176,15 +176,30 @@ extension Examination {
 
   private var silentServers: [Finding] {
     servers.filter { $0.vitals == nil }.map { server in
-      let isAlive = members.contains { $0.name == server.name && $0.status == .alive }
-      return Finding(
+      Finding(
         "servers", .warning, "\(server.name) does not answer at \(server.address): \(server.error).",
-        remedy: isAlive
-          ? """
-          Gossip still reports it as alive. Unless it has just stopped, check firewalls and the TLS settings of \
-          ports.server.
-          """
-          : "Start it again.")
+        remedy: remedy(forSilent: server))
     }
+  }
+
+  private func remedy(forSilent server: ServerReport) -> String {
+    if server.error.contains("unknown authority") {
+      return """
+        This agent does not trust the CA of that server, so check the TLS settings of ports.server. A server that was \
+        started with -init has created a new datacenter with a new CA. To recover the former datacenter instead, start \
+        the server with -init -restore and an empty data directory.
+        """
+    }
+    if members.contains(where: { $0.name == server.name && $0.status == .alive }) {
+      return """
+        Gossip still reports it as alive. Unless it has just stopped, check firewalls and the TLS settings of \
+        ports.server.
+        """
+    }
+    guard !leaders.isEmpty, !voters.contains(server.address) else { return "Start it again." }
+    return """
+      It is not a voter. If you have replaced it, for example by a recovery from a snapshot, keep it stopped and run \
+      `consul force-leave \(server.name)` against this agent. Otherwise start it again.
+      """
   }
 }

@@ -120,6 +120,22 @@ struct ExaminationTests {
     #expect(first.remedy.isEmpty == (first.status == "passing"))
   }
 
+  @Test(arguments: [
+    (true, true, "connection refused", "check firewalls"),
+    (true, true, "tls: certificate signed by unknown authority", "-init -restore"),
+    (false, true, "connection refused", "Start it again."),
+    (false, false, "connection refused", "keep it stopped and run `consul force-leave s3`"),
+  ])
+  func theRemedyForASilentServerDependsOnTheCause(isAlive: Bool, isVoter: Bool, error: String, advice: String) throws {
+    var examination = Self.healthy
+    examination.reports[2].vitals = nil
+    examination.reports[2].error = error
+    if !isAlive { examination.members[2].status = .failed }
+    if !isVoter { examination.reports[0].vitals?.voters.removeLast() }
+    let finding = try #require(examination.consensus.first { $0.text.hasPrefix("s3 does not answer") })
+    #expect(finding.remedy.contains(advice))
+  }
+
   @Test func theRatesOfACallerAtAllServersAddUp() {
     var examination = Self.healthy
     #expect(examination.callers.isEmpty)
