@@ -164,7 +164,9 @@ extension ConfigPlan {
     let readable = removed.filter { reader?.mayRead($0) ?? true }
     for id in readable { want(id, toBe: nil) }
     if readable.count < removed.count {
-      object("the token cannot read some entries that would have to be pruned", to: nil)
+      object(
+        "the token cannot read some entries that would have to be pruned", to: nil,
+        forcing: "keep those entries and apply the rest")
     }
   }
 }

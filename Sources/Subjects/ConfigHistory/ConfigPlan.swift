@@ -99,10 +99,14 @@ struct ConfigPlan {
   }
 
   /// Records an objection to a change. The caller can override objections by forcing the change.
-  mutating func object(_ text: String, to id: ConfigEntryID?, at position: Int? = nil) {
+  ///
+  /// - Parameter forcing: what a forced change does, as the end of the phrase "To …, pass -force".
+  mutating func object(
+    _ text: String, to id: ConfigEntryID?, at position: Int? = nil, forcing: String = "make the change anyway"
+  ) {
     let problem = ConfigReport.Problem(text, of: id, at: position)
     if options.isForced { return report.warnings.append(problem.sentence) }
-    report.problems.append(.init(text + ". To make the change anyway, pass -force.", of: id, at: position))
+    report.problems.append(.init(text + ". To \(forcing), pass -force.", of: id, at: position))
   }
 
   /// - Parameter new: the desired content; nil deletes the entry.

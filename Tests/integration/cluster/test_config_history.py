@@ -163,6 +163,18 @@ def test_one_apply_spans_namespaces_and_partitions_while_each_namespace_has_its_
     assert [len(protocols(agent, place)) for place in places] == [0, 0, 2, 0]
 
 
+@pytest.mark.parametrize("needs_http", [
+    {"Kind": "service-splitter", "Splits": [{"Weight": 100}]},
+    {"Kind": "service-intentions", "Sources": [{"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"PathPrefix": "/"}}]}]},
+])
+@pytest.mark.parametrize("place", [{}, {"Namespace": "shop"}, {"Partition": "east"}, {"Namespace": "shop", "Partition": "east"}])
+def test_the_entry_that_an_error_suggests_resolves_the_error(alone, needs_http, place):
+    entry = {**needs_http, "Name": "api", **place}
+    suggested = json.loads(config(alone, "validate", [entry]).stderr.split("yet, write ")[1])
+    assert suggested == defaults("api", **place)
+    config(alone, "validate", [entry, suggested], check=True)
+
+
 def test_routes_are_bound_after_an_apply_and_their_status_is_no_drift(alone):
     entries = [
         {"Kind": "api-gateway", "Name": "edge", "Listeners": [{"Name": "http", "Port": 8080, "Protocol": "http"}]}, defaults("shop"),

@@ -61,7 +61,7 @@ extension ConfigCommands {
   private static let forceRollback = Flag.bool(
     "force",
     "Also change entries that belong to the Kubernetes controller. With -undo, also revert entries that have "
-      + "changed again since.")
+      + "changed again since. With -to, also revert this namespace's part of an apply that spans several namespaces.")
 
   static var history: Command {
     Command(

@@ -28,7 +28,7 @@ struct ChainCompilation<Source: ConfigEntrySource> {
     var flattening = SplitterFlattening(chain: service.label, nodes: nodes)
     try flattening.run(from: start)
     if usesAdvancedRouting, !ServiceProtocol.hasRequests(`protocol`) {
-      throw .noAdvancedRouting(chain: service.label, protocol: `protocol`)
+      throw .noAdvancedRouting(chain: service, protocol: `protocol`)
     }
     var chain = CompiledDiscoveryChain()
     chain.serviceName = service.name

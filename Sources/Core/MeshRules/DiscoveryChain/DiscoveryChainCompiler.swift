@@ -44,7 +44,7 @@ package struct DiscoveryChainCompiler: Sendable {
 /// Why a discovery chain cannot be compiled.
 package enum DiscoveryChainError: Error, Equatable, CustomStringConvertible {
   /// Routers and splitters need a layer 7 protocol.
-  case noAdvancedRouting(chain: String, protocol: String)
+  case noAdvancedRouting(chain: ServiceName, protocol: String)
   /// All services of a chain must have the same protocol.
   case inconsistentProtocols(chain: String, service: String, protocol: String, expected: String)
   case missingSubset(service: String, subset: String)
@@ -64,7 +64,7 @@ package enum DiscoveryChainError: Error, Equatable, CustomStringConvertible {
   package var description: String {
     switch self {
     case .noAdvancedRouting(let chain, let `protocol`):
-      "routers and splitters need HTTP, but \(chain.goQuoted) has protocol \(`protocol`.goQuoted); "
+      "routers and splitters need HTTP, but \(chain.label.goQuoted) has protocol \(`protocol`.goQuoted); "
         + httpRemedy(for: chain)
     case .inconsistentProtocols(let chain, let service, let `protocol`, let expected):
       "\(chain.goQuoted) leads to \(service.goQuoted), whose protocol \(`protocol`.goQuoted) differs from "

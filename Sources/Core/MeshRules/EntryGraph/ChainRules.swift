@@ -100,7 +100,7 @@ struct ChainRules<Before: ConfigEntrySource, After: ConfigEntrySource> {
     if hasPermissions(service), !ServiceProtocol.hasRequests(chain.protocol) {
       throw ConfigEntryError(
         "intentions with Permissions need HTTP, but \(service.goQuoted) has protocol "
-          + "\(chain.protocol.goQuoted); \(httpRemedy(for: service))")
+          + "\(chain.protocol.goQuoted); \(httpRemedy(for: ServiceName(service, in: source.scope)))")
     }
   }
 
