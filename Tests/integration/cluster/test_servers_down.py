@@ -131,14 +131,17 @@ def test_no_token_sees_more_than_it_did_and_the_disk_has_no_secret(cluster):
 
 
 @pytest.mark.duration(25)
-def test_a_certificate_is_kept_again_after_its_token_was_disabled_for_a_while(cluster):
+def test_a_certificate_is_kept_again_for_a_token_that_is_enabled_again_but_not_for_a_deleted_one(cluster):
     [server], [client] = cluster.servers, cluster.clients
-    token = create_token(client, 'service "web" { policy = "write" }')
+    token, deleted = (create_token(client, 'service "web" { policy = "write" }') for _ in range(2))
     accessor = client.call("GET", "/v1/acl/token/self", token=token)["AccessorID"]
     leaf = "/v1/agent/connect/ca/leaf/web"
     issued = wait_until_passes("the CA signs", lambda: client.call("GET", leaf, token=token))
     size = len(issued["CertPEM"] + issued["PrivateKeyPEM"])
 
+    client.call("GET", leaf, token=deleted)
+    client.call("DELETE", f"/v1/acl/token/{client.call('GET', '/v1/acl/token/self', token=deleted)['AccessorID']}")
+    wait_until("the server refuses the deleted token", lambda: client.request("GET", WEB, token=deleted).status == 403)
     client.cli("acl", "token", "disable", f"-accessor-id={accessor}")
     wait_until("the server refuses the token", lambda: client.request("GET", WEB, token=token).status == 403)
     # The agent also stores the certificate of a disabled token for a moment, until the server has refused the token again.
@@ -150,6 +153,7 @@ def test_a_certificate_is_kept_again_after_its_token_was_disabled_for_a_while(cl
     server.kill()
     client.restart()
     assert client.call("GET", leaf, token=token)["SerialNumber"] == issued["SerialNumber"]
+    assert client.request("GET", leaf, token=deleted).status == 403
 
 
 @pytest.mark.duration(25)
