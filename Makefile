@@ -35,7 +35,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
 .PHONY: build quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist dist-test test-dist \
   package-tests package-programs format kubernetes kubernetes-tests manifests lint lint-swift lint-python lint-ui sources bundle \
-  lint-prose programs python system clean speed speed-tests rig rig-tests planted former
+  lint-prose programs python system clean speed speed-tests rig rig-tests planted former twin limits
 
 # MARK: Building
 
@@ -139,13 +139,22 @@ integration: build
 	$(MAKE) integration-tests
 
 integration-tests: programs
-	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig and not planted'
+	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig and not planted and not twin and not slow_limits'
 
 $(SUITES): build programs
-	$(PYTEST) -m $@
+	$(PYTEST) -m '$@ and not slow_limits'
 
 # Some of their tests plant bugs, which only the unoptimised build has.
 cluster ui: quick
+
+# The limits of docs/reference/limits.md whose tests take long.
+limits: build programs
+	$(PYTEST) -m slow_limits
+
+# The same scenarios against our datacenter and one of Consul. One process runs them all at the same time.
+twin: build programs
+	@.ci/install-system-packages twin
+	$(PYTHON) -m pytest -q $(PYTEST_ARGUMENTS) Tests/integration/twin
 
 # A real datacenter under faults, against models: docs/internals/rig.md. RIG_ARGUMENTS=--help lists the options.
 rig: build programs
