@@ -34,6 +34,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--seed", type=int, default=0, help="determines the random choices of tests")
     group.addoption("--meshes", type=int, default=20, help="how many random meshes the differential test runs")
     group.addoption("--first-mesh", type=int, default=0, help="the seed of the first of them")
+    group.addoption("--twins", type=int, default=3, help="how many pairs of datacenters the twin runs at a time")
     group.addoption("--debian", help="a folder that debootstrap has filled, from `make package-programs`")
     group.addoption("--packages", default=PROJECT / ".build/test-dist", help="the package and the tarball, from `make test-dist`")
     group.addoption("--costs", type=int, default=0, help="lists so many tests that take the most processor time")

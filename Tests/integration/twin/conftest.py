@@ -15,4 +15,4 @@ def results(request, binary, consul):
         pytest.fail("Every worker would run all scenarios: leave out -n", pytrace=False)
     shutil.rmtree(LOGS, ignore_errors=True)
     scenarios = [marker.args[0] for item in request.session.items for marker in item.iter_markers("scenario")]
-    return run(scenarios, {"ours": binary, "consul": consul}, LOGS)
+    return run(scenarios, {"ours": binary, "consul": consul}, LOGS, request.config.getoption("twins"))

@@ -1,5 +1,7 @@
 """Turns a scenario into a test, and runs all scenarios on both sides at the same time."""
+import collections
 import contextlib
+import functools
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -11,11 +13,12 @@ from harness import PROJECT
 
 from .comparison import Listed, Observation, problems
 from .side import Setting, Side
+from .timing import side_by_side
 
 SHARED = Setting("shared")
 DIFFERENCES = PROJECT / "docs/reference/differences.md"
 # Seconds. The first test waits for all scenarios.
-TIMEOUT = 900
+TIMEOUT = 1800
 
 Observe = Callable[[Side], Observation]
 
@@ -51,12 +54,9 @@ def scenario(setting: Setting = SHARED, listed: Mapping[str, Listed] | None = No
     return decorate
 
 
-def run(scenarios: Sequence[Scenario], binaries: Mapping[str, str], logs: Path) -> Results:
-    """Returns when all have ended."""
-    settings = {it.setting for it in scenarios}
+def run(scenarios: Sequence[Scenario], binaries: Mapping[str, str], logs: Path, at_once: int) -> Results:
+    """Returns when all have ended. The settings with the most scenarios begin first, and `at_once` of them run at a time."""
     results: Results = {(it, name): Future() for it in scenarios for name in binaries}
-    # No scenario measures a time while datacenters are still starting.
-    started = threading.Barrier(len(settings) * len(binaries))
 
     def observe(it: Scenario, name: str, side: Side) -> None:
         try:
@@ -65,7 +65,7 @@ def run(scenarios: Sequence[Scenario], binaries: Mapping[str, str], logs: Path) 
             problem.add_note(f"On the side {name!r}. Its logs are in {logs / it.setting.name / name}.")
             results[it, name].set_exception(problem)
 
-    def run_side(setting: Setting, name: str) -> None:
+    def run_side(setting: Setting, name: str, started: threading.Barrier) -> None:
         own = [it for it in scenarios if it.setting is setting]
         with contextlib.ExitStack() as stack:
             try:
@@ -81,8 +81,12 @@ def run(scenarios: Sequence[Scenario], binaries: Mapping[str, str], logs: Path) 
                 for it in own:
                     pool.submit(observe, it, name, side)
 
-    with ThreadPoolExecutor(started.parties) as pool:
-        for side in [pool.submit(run_side, setting, name) for setting in settings for name in binaries]:
-            side.result()
+    def run_setting(setting: Setting) -> None:
+        started = threading.Barrier(len(binaries))
+        side_by_side({name: functools.partial(run_side, setting, name, started) for name in binaries})
+
+    settings = [setting for setting, _ in collections.Counter(it.setting for it in scenarios).most_common()]
+    with ThreadPoolExecutor(at_once) as pool:
+        list(pool.map(run_setting, settings))
     assert all(result.done() for result in results.values()), "a scenario ended without an observation or an error"
     return results

@@ -3,6 +3,7 @@ import contextlib
 import dataclasses
 import itertools
 import shutil
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -12,6 +13,8 @@ from harness.agent import Config
 
 # The only option that is not at its default. Consul would ask its makers for news.
 NO_UPDATE_CHECK = {"disable_update_check": True}
+# Agents start one after the other. On a busy machine, Consul gives up if its listeners take a second.
+_STARTING = threading.Lock()
 
 
 @dataclasses.dataclass(frozen=True, eq=False)
@@ -26,6 +29,14 @@ class Setting:
     clients: int = 1
     # For all agents.
     config: Config = dataclasses.field(default_factory=dict)
+
+
+def start(agent: Agent) -> Agent:
+    with _STARTING:
+        agent.start()
+        wait_until(f"{agent.name} answers", lambda: not agent.is_running or agent.ask("/v1/agent/members"))
+    agent.assert_running()
+    return agent
 
 
 class Side:
@@ -44,7 +55,7 @@ class Side:
         with own_network():
             try:
                 for agent in self.cluster.agents:
-                    agent.start()
+                    start(agent)
                 self.cluster.wait_until_whole(120)
                 yield
             finally:
@@ -55,7 +66,7 @@ class Side:
                     agent.close()
 
     def new_agent(self, name: str, config: Config | None = None, **options: Any) -> Agent:
-        """An agent that is not started yet, and ends with the side. `options` are those of `Agent`.
+        """An agent that waits for `start`, and ends with the side. `options` are those of `Agent`.
 
         Its address depends on the order in which scenarios ask, so it belongs in no observation.
         """
@@ -65,8 +76,7 @@ class Side:
 
     def new_client(self, name: str, config: Config | None = None) -> Agent:
         """A client agent that is in the catalog, and is idle unless the caller uses it."""
-        agent = self.new_agent(name, config, mode="client", join=[server.ip for server in self.servers]).start()
-        agent.wait_until_ready()
+        agent = start(self.new_agent(name, config, mode="client", join=[server.ip for server in self.servers]))
         wait_until(f"{name} is in the catalog", lambda: agent.ask(f"/v1/health/node/{name}"))
         return agent
 
