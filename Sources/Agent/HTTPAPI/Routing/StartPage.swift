@@ -10,6 +10,8 @@ struct StartPage {
   func respond(_ head: RequestHead, _ memory: UnsafeRawBufferPointer) -> DirectResponse {
     let path = String(decoding: head.path.bytes(in: memory), as: UTF8.self)
     let settings = api.settings
+    // Load balancers probe with `OPTIONS *`.
+    if path == "*" { return plain(.ok, "") }
     if path == "/" {
       if settings.uiEnabled {
         return Redirect.respond(

@@ -9,12 +9,14 @@ struct ChunkedDecoder: Equatable {
     case done
   }
 
-  /// Bytes of size lines, extensions and trailers.
+  /// Bytes between the data of two chunks, or after the last: a size line with its extensions, and the trailers. The number
+  /// of chunks has no limit, because the size of the body has one.
   static let overheadMax = 16 * 1024
+  private static let invalid = RequestError.malformed("invalid chunked encoding")
 
   private var place = Place.size
   private var size = 0
-  private var digits = 0
+  private var hasDigits = false
   private var overhead = 0
 
   var isDone: Bool { place == .done }
@@ -31,11 +33,14 @@ struct ChunkedDecoder: Equatable {
         let taken = min(left, input.count - index)
         data(UnsafeRawBufferPointer(rebasing: input[index..<index + taken]))
         index += taken
+        overhead = 0
         place = taken == left ? .dataEnd : .data(left - taken)
         continue
       }
       overhead += 1
-      if overhead > Self.overheadMax + size / 8 { throw .malformed("") }
+      if overhead > Self.overheadMax {
+        throw .malformed("the extensions of a chunk or the trailers are longer than \(Self.overheadMax) bytes")
+      }
       try step(input[index])
       index += 1
     }
@@ -50,7 +55,7 @@ struct ChunkedDecoder: Equatable {
     case .sizeEnd:
       try require(byte, 0x0A)
       place = size == 0 ? .trailerStart : .data(size)
-      digits = 0
+      hasDigits = false
     case .dataEnd:
       try require(byte, 0x0D)
       place = .dataLineFeed
@@ -62,7 +67,7 @@ struct ChunkedDecoder: Equatable {
     case .trailerName where byte == UInt8(ascii: ":"): place = .trailer
     // Validate the names of trailers. Otherwise the next request could be mistaken for trailers.
     case .trailerStart, .trailerName:
-      guard byte.isTokenByte else { throw .malformed("") }
+      guard byte.isTokenByte else { throw Self.invalid }
       place = .trailerName
     case .trailer: if try endsLine(byte) { place = .trailerLineFeed }
     case .trailerLineFeed:
@@ -77,12 +82,12 @@ struct ChunkedDecoder: Equatable {
 
   private mutating func sizeByte(_ byte: UInt8) throws(RequestError) {
     if let digit = Hexadecimal.value(byte) {
-      digits += 1
-      if digits > 15 { throw .malformed("") }
+      hasDigits = true
+      if size >= 1 << 56 { throw Self.invalid }
       size = size << 4 | Int(digit)
       return
     }
-    guard digits > 0 else { throw .malformed("") }
+    guard hasDigits else { throw Self.invalid }
     try byteAfterSize(byte)
   }
 
@@ -91,18 +96,18 @@ struct ChunkedDecoder: Equatable {
     case 0x0D: place = .sizeEnd
     case 0x20, 0x09: place = .afterSize
     case UInt8(ascii: ";"): place = .extensions
-    default: throw .malformed("")
+    default: throw Self.invalid
     }
   }
 
   /// Whether the byte starts a line ending. A bare line feed is rejected, because some proxies would treat it as the
   /// end of the line.
   private func endsLine(_ byte: UInt8) throws(RequestError) -> Bool {
-    guard (byte >= 0x20 && byte != 0x7F) || byte == 0x09 || byte == 0x0D else { throw .malformed("") }
+    guard (byte >= 0x20 && byte != 0x7F) || byte == 0x09 || byte == 0x0D else { throw Self.invalid }
     return byte == 0x0D
   }
 
   private func require(_ byte: UInt8, _ wanted: UInt8) throws(RequestError) {
-    if byte != wanted { throw .malformed("") }
+    if byte != wanted { throw Self.invalid }
   }
 }

@@ -95,7 +95,15 @@ private struct HeadScanner {
         head.path = target
         return
       }
-      target = try withoutAuthority(target)
+      let start = try startOfPath(inURL: all)
+      // A URL without a path asks for `/`, which is borrowed from the `//` in front of its host.
+      if start == all.count || all[start] != UInt8(ascii: "/") {
+        head.path = Span(start: target.start + (all.firstIndex(of: UInt8(ascii: "/")) ?? 0), count: 1)
+        head.hasQuery = start < all.count
+        if head.hasQuery { head.query = Span(start: target.start + start + 1, count: all.count - start - 1) }
+        return
+      }
+      target = Span(start: target.start + start, count: target.count - start)
     }
     if let mark = target.bytes(in: bytes).firstIndex(of: UInt8(ascii: "?")) {
       head.hasQuery = true
@@ -105,17 +113,15 @@ private struct HeadScanner {
     head.path = target
   }
 
-  /// The path of `http://host/path`.
-  private func withoutAuthority(_ target: Span) throws(RequestError) -> Span {
-    let all = target.bytes(in: bytes)
-    for scheme in ["http://", "https://"] where all.count > scheme.utf8.count {
-      guard all.prefix(scheme.utf8.count).elementsEqual(scheme.utf8, by: { $0 | 0x20 == $1 | 0x20 }) else { continue }
-      guard let slash = all[scheme.utf8.count...].firstIndex(of: UInt8(ascii: "/")), slash > scheme.utf8.count else {
-        break
-      }
-      return Span(start: target.start + slash, count: target.count - slash)
+  /// The offset of what follows the scheme and the host of a URL (RFC 3986 section 3). As in Consul, neither matters.
+  private func startOfPath(inURL url: UnsafeRawBufferPointer) throws(RequestError) -> Int {
+    func isLetter(_ byte: UInt8) -> Bool { (0x61...0x7A).contains(byte | 0x20) }
+    let colon = url.prefix { isLetter($0) || "0123456789+-.".utf8.contains($0) }.count
+    guard isLetter(url[0]), url[colon...].starts(with: ":/".utf8) else {
+      throw .malformed("the target must be a path or an absolute URL")
     }
-    throw .malformed("")
+    guard url[colon...].starts(with: "://".utf8) else { return colon + 1 }
+    return url[(colon + 3)...].firstIndex { $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "?") } ?? url.count
   }
 
   private mutating func version() throws(RequestError) {
@@ -183,8 +189,13 @@ private struct HeadScanner {
     transferEncoding = true
   }
 
+  /// A list of expectations. Programs that use libcurl send an empty one to turn off `100-continue`.
   private mutating func expect(_ span: Span) throws(RequestError) {
-    guard span.bytes(in: bytes).matches("100-continue") else { throw .unsupportedExpectation }
+    let listed = span.bytes(in: bytes).split(separator: UInt8(ascii: ","))
+    if listed.isEmpty { return }
+    guard listed.contains(where: { UnsafeRawBufferPointer(rebasing: $0).trimmed.matches("100-continue") }) else {
+      throw .unsupportedExpectation
+    }
     head.expectsContinue = true
   }
 

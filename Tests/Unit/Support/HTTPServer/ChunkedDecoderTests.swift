@@ -35,6 +35,12 @@ import Testing
     #expect(text.utf8.dropFirst(result.used).elementsEqual("GET".utf8))
   }
 
+  @Test(arguments: ["1", "00000000000000000001", "1;signature=" + String(repeating: "f", count: 64)])
+  func `A body may have any number of chunks`(sizeLine: String) throws {
+    let result = try decode(String(repeating: sizeLine + "\r\nx\r\n", count: 5000) + "0\r\n\r\n")
+    #expect(result.done && result.body.utf8.count == 5000)
+  }
+
   @Test(arguments: [
     "x\r\n", "\r\n", "4\nWiki\r\n", "4\r\nWikiX\r\n0\r\n\r\n", "FFFFFFFFFFFFFFFFF\r\n", "-1\r\n", "0x4\r\n",
     "4\r\nWiki\n0\r\n\r\n", "0\r\nA: b\rx\r\n", "0\r\nGET / HTTP/1.1\r\n", "0\r\nA: b\n", "0\r\nA: \u{7F}", "4 x\r\n",

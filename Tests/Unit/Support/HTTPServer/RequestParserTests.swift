@@ -32,11 +32,16 @@ import Testing
     #expect(head.body == .none)
   }
 
-  @Test func theAuthorityOfAnAbsoluteTargetIsDropped() throws {
-    let text = "GET http://consul.example:8500/v1/kv/a?raw HTTP/1.1\r\nHost: x\r\n\r\n"
+  @Test(arguments: [
+    ("http://consul.example:8500/v1/kv/a?raw", "/v1/kv/a", "raw"), ("HTTPS://u:p@[::1]:85/a", "/a", ""),
+    ("http+unix://x/a", "/a", ""), ("http:///a", "/a", ""), ("http:/a", "/a", ""), ("http://x", "/", ""),
+    ("http://x?a=/b", "/", "a=/b"),
+  ])
+  func theAuthorityOfAnAbsoluteTargetIsDropped(_ target: String, _ path: String, _ query: String) throws {
+    let text = "GET \(target) HTTP/1.1\r\nHost: x\r\n\r\n"
     let head = try head(text)
-    #expect(part(head.path, of: text) == "/v1/kv/a")
-    #expect(part(head.query, of: text) == "raw")
+    #expect(part(head.path, of: text) == path)
+    #expect(part(head.query, of: text) == query)
   }
 
   @Test func headersMatchInAnyCaseAndKeepTheirFirstValue() throws {
