@@ -72,8 +72,9 @@ enum Sessions {
       throw .badRequest("Request decode failed: \(error.apiText(Session.schema.name))")
     }
     session.lockDelay = secondsIfSmall(session.lockDelay)
-    // Releases before 1.7 called the node checks `Checks`: an empty list there asks for none, too.
-    if members.names("checks"), !members.names("nodechecks"), session.checks.isEmpty { session.nodeChecks = [] }
+    // Releases before 1.7 called the node checks `Checks`: an empty list or `null` there asks for none, too.
+    let namesChecks = members.contains { $0.key.isSameName(as: "Checks") }
+    if namesChecks, !members.names("nodechecks"), session.checks.isEmpty { session.nodeChecks = [] }
   }
 
   /// Old clients send a number of seconds, so a value below one microsecond is taken as seconds.

@@ -1,6 +1,6 @@
 import ProconsulSystem
 
-/// Opaque bytes, base64 in JSON.
+/// Opaque bytes, base64 in JSON. Input may also be a list of numbers, which Go accepts and some JSON libraries write.
 public struct Bytes: Sendable, Hashable, FieldValue {
   public var bytes: [UInt8]
 
@@ -30,6 +30,7 @@ public struct Bytes: Sendable, Hashable, FieldValue {
       case .success(let decoded): bytes = decoded
       case .failure(let error): throw .invalid(path: context.path, reason: error.description)
       }
+    case .array: bytes = try [UInt8](from: value, context)
     case .null: bytes = []
     default: throw context.mismatch(value, expected: "[]uint8")
     }
