@@ -17,13 +17,13 @@ import ProconsulTelemetry
 package enum CommandLineInterface {
   /// Runs the command given on the command line and exits with its exit code.
   package static func main() async -> Never {
-    // Ignoring SIGPIPE turns a closed socket, pipe or log into an error of one write. `Console` decides whether that
+    // Ignoring SIGPIPE turns a closed socket, pipe or log into an error of one write. `StandardStreams` decides whether that
     // error ends the process.
     Signal.brokenPipe.ignore()
     let code = await run(
       arguments: CurrentProcess.arguments.map { String(wire: $0) }, environment: .ofProcess(), console: .standard)
     LogOutput.flush()
-    CurrentProcess.exit(code)
+    CurrentProcess.exit(code == 0 && StandardStreams.hasLostOutput ? 1 : code)
   }
 
   /// Runs one command.

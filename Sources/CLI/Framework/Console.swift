@@ -1,8 +1,6 @@
 import ConsulClient
 import Model
 import ProconsulSystem
-import Synchronization
-import SystemPackage
 
 /// The standard streams, or their replacement in tests. Control characters in text are escaped to protect the terminal; bytes
 /// are written unchanged, for scripts.
@@ -18,7 +16,7 @@ struct Console: Sendable {
   let readInput: @Sendable () throws(FileError) -> [UInt8]
 
   static let standard = Console(
-    write: { stream, bytes in writeAll(bytes, to: stream == .out ? .standardOutput : .standardError) },
+    write: { stream, bytes in StandardStreams.write(bytes, to: stream) },
     readInput: { () throws(FileError) in try FileReader.readAll(descriptor: 0, name: "/dev/stdin") })
 
   /// Writes a line to standard output. Line breaks in interpolated values are escaped.
@@ -40,18 +38,6 @@ struct Console: Sendable {
     write(stream, (text.printable(lineBreaks: true, tabs: true) + "\n").wireBytes)
   }
 
-  private static func writeAll(_ bytes: [UInt8], to file: OpenFile) {
-    var written = 0
-    while written < bytes.count {
-      do {
-        try file.write(bytes, written: &written)
-      } catch {
-        if error.code == .brokenPipe { return Interrupts.outputClosed() }
-        guard error.code == .resourceTemporarilyUnavailable else { return }
-        file.waitUntilWritable()
-      }
-    }
-  }
 }
 
 /// A line of output whose interpolated values are escaped.

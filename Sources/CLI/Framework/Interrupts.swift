@@ -42,6 +42,9 @@ enum Interrupts {
     listener(.brokenPipe)
   }
 
+  /// Cancels any running work, since a command that follows changes would otherwise run on without showing them.
+  static func outputFailed() { listener.withLock { $0 }?(.terminate) }
+
   /// Calls `handler` on `SIGHUP` instead of ending the process. Commands that run as services need this, because
   /// `systemctl reload` sends that signal.
   static func onHangup(_ handler: @escaping @Sendable () -> Void) {
