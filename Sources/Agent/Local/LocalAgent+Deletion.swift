@@ -24,8 +24,18 @@ extension LocalAgent {
 
   /// Reads the namespace id that the last run stored. Must not be called on an event loop.
   func loadNamespace() {
-    guard !scope.isDefault, let namespaceFile, let bytes = try? AtomicFile.read(namespaceFile) else { return }
-    follow(namespace: String(decoding: bytes, as: UTF8.self))
+    guard !scope.isDefault, let namespaceFile else { return }
+    var reason = "it contains no valid id"
+    do {
+      let id = String(decoding: try AtomicFile.read(namespaceFile), as: UTF8.self)
+      if id.isEmpty || Identifier.isValid(id) { return follow(namespace: id) }
+    } catch {
+      if error.isMissing { return }
+      reason = "\(error)"
+    }
+    logger.warning(
+      "ignoring a damaged file; services stay registered even if their namespace was deleted while the agent was down",
+      metadata: ["file": "\(namespaceFile)", "reason": "\(reason)"])
   }
 
   /// Like `confirmNamespace`, but continues after a short time if there is no response.

@@ -40,12 +40,16 @@ enum AtomicFile {
 
   /// The sorted names of the regular files, or of another kind, in a directory; empty if the directory does not exist.
   ///
+  /// - Parameter unreadable: is told if the directory exists, but cannot be read.
   /// - Throws: only if resources ran out, which must not look like an empty directory.
-  static func names(in directory: String, of kind: FileStatus.Kind = .regular) throws(SystemError) -> [String] {
+  static func names(
+    in directory: String, of kind: FileStatus.Kind = .regular, unreadable: (SystemError) -> Void = { _ in }
+  ) throws(SystemError) -> [String] {
     do {
       return try FileSystem.names(in: directory).filter { FileSystem.kind(of: "\(directory)/\($0)") == kind }
     } catch {
       if error.isShortage { throw error }
+      if !error.isMissing { unreadable(error) }
       return []
     }
   }

@@ -1,3 +1,4 @@
+import Logging
 import Model
 import ProconsulSystem
 
@@ -48,7 +49,23 @@ extension RegistrationStore {
 
   /// Empty if the file is missing or damaged.
   func loadStatuses() -> CheckStatuses {
-    (try? CheckStatuses(json: AtomicFile.read(statusesPath))) ?? CheckStatuses()
+    do {
+      let statuses = try CheckStatuses(json: AtomicFile.read(statusesPath))
+      // `save` writes no file without entries.
+      if statuses.entries.isEmpty || statuses.entries.contains(where: { CheckStatus(rawValue: $0.status) == nil }) {
+        warnOfStatuses(reason: "it lacks valid statuses")
+      }
+      return statuses
+    } catch {
+      if (error as? SystemError)?.isMissing != true { warnOfStatuses(reason: "\(error)") }
+      return CheckStatuses()
+    }
+  }
+
+  private func warnOfStatuses(reason: String) {
+    logger.warning(
+      "ignoring a damaged file; checks have their initial status until they first run",
+      metadata: ["file": "\(statusesPath)", "reason": "\(reason)"])
   }
 
   func save(_ statuses: CheckStatuses) throws(SystemError) {

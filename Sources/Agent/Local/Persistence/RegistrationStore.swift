@@ -123,7 +123,16 @@ struct RegistrationStore: Sendable {
   }
 
   private func state(ofCheck id: String, at path: String) -> PersistedCheckState? {
-    guard let bytes = try? AtomicFile.read(path) else { return nil }
+    let bytes: [UInt8]
+    do {
+      bytes = try AtomicFile.read(path)
+    } catch {
+      if error.isMissing { return nil }
+      logger.warning(
+        "ignoring a damaged file; a TTL check has its initial status until its next update",
+        metadata: ["file": "\(path)", "reason": "\(error)"])
+      return nil
+    }
     guard let state = try? PersistedCheckState(json: bytes), CheckStatus(rawValue: state.status) != nil else {
       putAside(path, reason: "not the state of a check")
       return nil
@@ -143,7 +152,7 @@ struct RegistrationStore: Sendable {
     let folder = folder(kind)
     var all: [Found<R>] = []
     var places: [String: Int] = [:]
-    for name in try AtomicFile.names(in: folder) where !name.hasSuffix(Self.asideSuffix) {
+    for name in try names(in: folder) where !name.hasSuffix(Self.asideSuffix) {
       let path = "\(folder)/\(name)"
       // A temporary file left by a crash was never acknowledged.
       if name.hasSuffix(AtomicFile.temporarySuffix) {
@@ -176,6 +185,14 @@ struct RegistrationStore: Sendable {
     }
     for found in all { moveToPlace(found.path, kind, id: found.id) }
     return all.map(\.record)
+  }
+
+  private func names(in folder: String) throws(SystemError) -> [String] {
+    try AtomicFile.names(in: folder) { error in
+      logger.warning(
+        "ignoring a damaged directory; the registrations in it are missing",
+        metadata: ["file": "\(folder)", "reason": "\(error)"])
+    }
   }
 
   private func moveToPlace(_ path: String, _ kind: Kind, id: String) {

@@ -43,11 +43,24 @@ final class PartitionKey: Sendable {
   /// The key from the last run, or else a key that no other agent has. A damaged file is not an error, because the
   /// servers have the key.
   func initial() -> [UInt8] {
-    guard let path, let text = try? SmallFile.read(path), let key = Self.decode(text) else {
-      return (0..<32).map { _ in UInt8.random(in: 0...255) }
-    }
+    guard let key = stored() else { return (0..<32).map { _ in UInt8.random(in: 0...255) } }
     known.withLock { $0 = key }
     return key
+  }
+
+  private func stored() -> [UInt8]? {
+    guard let path else { return nil }
+    var reason = "it is not a key of 32 bytes in base64"
+    do {
+      guard let text = try SmallFile.read(path) else { return nil }
+      if let key = Self.decode(text) { return key }
+    } catch {
+      reason = "\(error)"
+    }
+    LogOutput.logger("agent").warning(
+      "ignoring a damaged file; the agent joins its partition once a server has sent it the gossip key",
+      metadata: ["file": "\(path)", "reason": "\(reason)"])
+    return nil
   }
 
   static func decode(_ text: String) -> [UInt8]? {

@@ -2,6 +2,7 @@ import Basics
 import Logging
 import Model
 import ProconsulAgentConfiguration
+import ProconsulTelemetry
 
 /// Records when this server last ran, in `server_metadata.json` in the data directory. A server that was offline for longer
 /// than `server_rejoin_age_max` does not rejoin: it may have been decommissioned, and its stale state would disrupt the others.
@@ -22,10 +23,12 @@ struct LastSeenFile: Sendable {
   /// - Parameter now: seconds since 1970.
   /// - Throws: `AgentError.configuration` if the server was offline for too long.
   func check(now: Int64 = Self.now) throws(AgentError) {
-    // An invalid file is ignored.
-    guard let text = try SmallFile.read(path), let known = try? Dynamic(json: Array(text.utf8)),
-      let seen = known["last_seen_unix"]?.int
-    else { return }
+    guard let text = try SmallFile.read(path) else { return }
+    guard let seen = (try? Dynamic(json: Array(text.utf8)))?["last_seen_unix"]?.int else {
+      return LogOutput.logger("agent").warning(
+        "ignoring a damaged file; the server starts regardless of server_rejoin_age_max",
+        metadata: ["file": "\(path)", "reason": "it is not JSON with the number last_seen_unix"])
+    }
     let (age, overflow) = now.subtractingReportingOverflow(seen)
     guard !overflow, age > ageMax.nanoseconds / 1_000_000_000 else { return }
     throw .configuration(

@@ -30,6 +30,26 @@ final class GossipFiles: Sendable {
     }
   }
 
+  /// What the last run saved; nil if the pool has no snapshot file. A damaged file is rewritten with its valid lines.
+  ///
+  /// - Throws: `file`.
+  func loadSnapshot(rejoinsAfterLeave: Bool) throws(GossipError) -> SerfSnapshot? {
+    guard let path = snapshot?.path else { return nil }
+    var found = SerfSnapshot(try SnapshotFile.read(path), rejoinsAfterLeave: rejoinsAfterLeave)
+    guard found.damagedLines > 0 else { return found }
+    logger.warning(
+      "ignoring parts of a damaged file; the agent may need retry_join to find its cluster again",
+      metadata: [
+        "file": "\(path)", "reason": "invalid or incomplete lines: \(found.damagedLines)",
+        "known_members": "\(found.alive.count)",
+      ])
+    // Otherwise the next line would be appended to an incomplete one, and be lost with it.
+    let text = found.text
+    found.byteCount = text.count
+    replaceSnapshot(text)
+    return found
+  }
+
   func appendSnapshot(_ bytes: [UInt8]) {
     write { (file) throws(GossipError) in try file.append(bytes) }
   }

@@ -60,11 +60,7 @@ package final class GossipPool: Sendable {
     let files = GossipFiles(
       snapshotPath: options.snapshotPath, persistKeys: options.persistKeys, logger: logger, beside: options.host?.files)
     do throws(GossipError) {
-      var snapshot: SerfSnapshot?
-      if let path = options.snapshotPath {
-        snapshot = SerfSnapshot(
-          try SnapshotFile.read(path), rejoinsAfterLeave: options.settings.rejoinsAfterLeave)
-      }
+      let snapshot = try files.loadSnapshot(rejoinsAfterLeave: options.settings.rejoinsAfterLeave)
       let pool = GossipPool(options.settings, loop: options.host?.loop ?? group.next(), files: files)
       try await pool.open(options, snapshot, logger, listener)
       return pool

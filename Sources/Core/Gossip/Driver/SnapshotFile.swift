@@ -12,7 +12,7 @@ final class SnapshotFile: Sendable {
     var isMissingAll = false
   }
 
-  private let path: String
+  let path: String
   private let state = Mutex(State())
 
   /// Maximum file size: snapshots are only lists of nodes.

@@ -10,41 +10,48 @@ struct SerfSnapshot: Sendable, Equatable {
 
   /// The bytes that were read.
   var byteCount = 0
+  /// How many lines were invalid or incomplete.
+  private(set) var damagedLines = 0
 
   init() {}
 
-  /// Invalid lines are skipped: the last one may be incomplete.
+  /// Invalid lines are skipped and counted.
   ///
   /// - Parameter rejoinsAfterLeave: whether to keep the peers from before a leave.
   init(_ text: [UInt8], rejoinsAfterLeave: Bool) {
-    byteCount = text.count
+    var damaged = 0
     for line in text.split(separator: UInt8(ascii: "\n")) {
-      take(Substring(String(decoding: line, as: UTF8.self)), rejoinsAfterLeave)
+      let isValid = take(Substring(String(decoding: line, as: UTF8.self)), rejoinsAfterLeave)
+      if !isValid || line.endIndex == text.endIndex { damaged += 1 }
     }
+    byteCount = text.count
+    damagedLines = damaged
   }
 
-  private mutating func take(_ line: Substring, _ rejoinsAfterLeave: Bool) {
+  /// - Returns: whether the line is valid.
+  private mutating func take(_ line: Substring, _ rejoinsAfterLeave: Bool) -> Bool {
     if line == "leave" {
-      guard !rejoinsAfterLeave else { return }
-      let count = byteCount
-      self = SerfSnapshot()
-      byteCount = count
-      return
+      if !rejoinsAfterLeave { self = SerfSnapshot() }
+      return true
     }
-    guard let colon = line.firstRange(of: ": ") else { return }
+    if line.hasPrefix("#") { return true }
+    guard let colon = line.firstRange(of: ": ") else { return false }
     let value = line[colon.upperBound...]
-    switch line[..<colon.lowerBound] {
-    case "alive":
+    switch (line[..<colon.lowerBound], UInt64(value)) {
+    case ("alive", _):
       // Names may contain spaces.
       guard let space = value.lastIndex(of: " "), let address = NodeAddress(value[value.index(after: space)...])
-      else { return }
+      else { return false }
       alive[String(value[..<space])] = address
-    case "not-alive": alive[String(value)] = nil
-    case "clock": time = UInt64(value) ?? time
-    case "event-clock": eventTime = UInt64(value) ?? eventTime
-    case "query-clock": queryTime = UInt64(value) ?? queryTime
-    default: return
+    case ("not-alive", _): alive[String(value)] = nil
+    case ("clock", let number?): time = number
+    case ("event-clock", let number?): eventTime = number
+    case ("query-clock", let number?): queryTime = number
+    // Early releases of Consul wrote such lines.
+    case ("coordinate", _): break
+    default: return false
     }
+    return true
   }
 
   /// The complete snapshot as text.

@@ -4,6 +4,8 @@ struct Recovery {
   private(set) var snapshot: SnapshotMetadata?
   /// Damaged snapshots that were skipped.
   private(set) var warnings: [StorageError] = []
+  /// Why the stored commit index was ignored, if its file is damaged.
+  private(set) var commitProblem: (path: String, error: StorageError)?
 
   init(_ storage: RaftStorage, bootstrap: RaftConfiguration?) throws(StorageError) {
     var hardState = try storage.term.load()
@@ -49,9 +51,13 @@ struct Recovery {
     restored.hardState = hardState
     restored.log = LogView(log, snapshotIndex: snapshotIndex, snapshotTerm: snapshotTerm)
     restored.membership = try Self.membership(snapshot, log)
+    var commit: (index: LogIndex, term: Term)?
+    if let file = storage.commit {
+      do { commit = try file.load() } catch { commitProblem = (file.path, error) }
+    }
     // The log may have been replaced since the commit was stored. If it contains this entry, all earlier entries match
     // too (the paper, section 5.3).
-    if let commit = storage.commit?.load(), commit.index > snapshotIndex,
+    if let commit, commit.index > snapshotIndex,
       restored.log.term(at: commit.index) == commit.term
     {
       restored.commitIndex = commit.index

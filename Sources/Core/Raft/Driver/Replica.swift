@@ -99,6 +99,11 @@ final class Replica {
     for warning in recovery.warnings {
       options.logger.error("skipping damaged snapshot", metadata: ["error": "\(warning)"])
     }
+    if let (path, error) = recovery.commitProblem {
+      options.logger.warning(
+        "ignoring a damaged file; until it has a leader, this server has only the state of its last snapshot",
+        metadata: ["file": "\(path)", "reason": "\(error)"])
+    }
     latestSnapshot = recovery.snapshot
     submittedIndex = max(recovery.snapshot?.index ?? 0, recovery.restored.commitIndex)
     storedCommit = StoredCommit(index: submittedIndex, nextWriteAt: now)

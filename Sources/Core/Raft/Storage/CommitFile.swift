@@ -1,5 +1,4 @@
-/// The position of a committed entry. The file is overwritten in place, so it needs no free space on a full disk. A
-/// torn or damaged file counts as absent.
+/// The position of a committed entry. The file is overwritten in place, so it needs no free space on a full disk.
 ///
 ///   0  u64  index
 ///   8  u64  term
@@ -8,17 +7,32 @@ struct CommitFile: Sendable {
   let disk: any Disk
   let directory: String
 
-  private var path: String { directory + "/commit" }
+  var path: String { directory + "/commit" }
 
-  func load() -> (index: LogIndex, term: Term)? {
-    guard let bytes = try? disk.open(path, .read).read(20, at: 0), bytes.count == 20 else { return nil }
+  /// Nil if there is no file.
+  ///
+  /// - Throws: if the file is torn, damaged or unreadable.
+  func load() throws(StorageError) -> (index: LogIndex, term: Term)? {
+    let bytes: [UInt8]
+    do {
+      guard try disk.exists(path) else { return nil }
+      bytes = try disk.open(path, .read).read(20, at: 0)
+    } catch {
+      throw .disk(error)
+    }
+    guard bytes.count == 20 else {
+      throw .corrupt(file: path, offset: UInt64(bytes.count), reason: "the file is too short")
+    }
     let (index, term) = bytes.withUnsafeBytes {
       (
         LogIndex(littleEndian: $0.loadUnaligned(as: LogIndex.self)),
         Term(littleEndian: $0.loadUnaligned(fromByteOffset: 8, as: Term.self))
       )
     }
-    return bytes == Self.encode(index: index, term: term) ? (index, term) : nil
+    guard bytes == Self.encode(index: index, term: term) else {
+      throw .corrupt(file: path, offset: 0, reason: "the checksum does not match")
+    }
+    return (index, term)
   }
 
   func store(index: LogIndex, term: Term) throws(DiskError) {

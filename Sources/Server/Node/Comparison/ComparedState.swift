@@ -38,7 +38,14 @@ package final class ComparedState: Sendable {
     self.logger = logger
     file = settings.file
     replaced = Mutex(settings.replacedStates)
-    var initial = State(differingTables: settings.file?.load() ?? [])
+    var initial = State(differingTables: [])
+    do {
+      initial.differingTables = try settings.file?.load() ?? []
+    } catch {
+      logger.warning(
+        "ignoring a damaged file; this server serves its own state until the next comparison",
+        metadata: ["file": "\(error.path)", "reason": "\(error)"])
+    }
     initial.hashes.build = settings.build
     initial.hashes.process = .random(in: 1 ... .max)
     suspended = Atomic(!initial.differingTables.isEmpty)

@@ -13,8 +13,9 @@ package struct SuspensionFile: Sendable {
     folder = dataDirectory + "/raft"
   }
 
-  func load() -> [String] {
-    let bytes = (try? disk.open(path, .read).read(4096, at: 0)) ?? []
+  func load() throws(DiskError) -> [String] {
+    guard try disk.exists(path) else { return [] }
+    let bytes = try disk.open(path, .read).read(4096, at: 0)
     return String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
   }
 

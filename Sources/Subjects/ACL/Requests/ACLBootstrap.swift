@@ -1,9 +1,11 @@
+import Logging
 package import Model
 import ProconsulAuthorization
 import ProconsulFiles
 package import ProconsulKernel
 import ProconsulStore
 import ProconsulSystem
+import ProconsulTelemetry
 
 /// Creates a cluster's first management token. Works once, and again after a bootstrap reset.
 package struct ACLBootstrap: WriteRequest {
@@ -103,9 +105,19 @@ struct ACLBootstrapResetFile: Sendable {
 
   /// The index in the file; 0 if there is no file.
   var index: UInt64 {
-    guard let path, let bytes = try? Files.read(path, limit: 4096) else { return 0 }
-    let text = String(decoding: bytes, as: UTF8.self)
-    return UInt64(text.filter { !$0.isWhitespace }) ?? 0
+    guard let path else { return 0 }
+    var reason = "it contains no number"
+    do {
+      let text = String(decoding: try Files.read(path, limit: 4096), as: UTF8.self)
+      if let index = UInt64(text.filter { !$0.isWhitespace }) { return index }
+    } catch {
+      if error.isMissing { return 0 }
+      reason = "\(error)"
+    }
+    LogOutput.logger("agent.server.acl").warning(
+      "ignoring a damaged file; ACLs cannot be bootstrapped again",
+      metadata: ["file": "\(path)", "reason": "\(reason)"])
+    return 0
   }
 
   /// The file is valid for one bootstrap.

@@ -38,6 +38,7 @@ import Testing
     #expect(snapshot.time == 8)
     #expect(snapshot.eventTime == 5)
     #expect(snapshot.queryTime == 3)
+    #expect(snapshot.damagedLines == 2)
     let again = SerfSnapshot(snapshot.text, rejoinsAfterLeave: false)
     #expect(again.alive == snapshot.alive)
     #expect(again.time == 8)
