@@ -68,7 +68,9 @@ enum AuthorityEndpoints {
   }
 
   static func configure(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let configuration = try request.decode(CAConfiguration.self, DecodingContext(.api))
+    // Unknown fields are an error, since a misspelt `Config` would reset every option. Consul also accepts
+    // `force_without_cross_signing`.
+    let configuration = try request.decode(CAConfiguration.self, DecodingContext(.registration, refusesUnknown: true))
     exchange.write(ConnectCAConfigurationSet(configuration), datacenter: request.datacenter) { exchange.empty() }
   }
 

@@ -10,7 +10,7 @@ import ProconsulRoutes
 extension Endpoints {
   static let configHistory: [Endpoint] = [
     Endpoint(
-      "/v1/config-apply", [],
+      "/v1/config-apply", .sweeps,
       Route(
         .put, .servers, in: .namespace, ConfigHistoryRoutes.apply,
         doc: .init(
@@ -25,7 +25,7 @@ extension Endpoints {
           "Lists the changes of config entries, newest first.", needs: "depends on the kind",
           parameters: ["kind", "name", "set", "before", "limit"], isAddition: true))),
     Endpoint(
-      "/v1/config-rollback", [],
+      "/v1/config-rollback", .sweeps,
       Route(
         .put, .servers, in: .namespaceOrAll, ConfigHistoryRoutes.rollBack,
         doc: .init(
@@ -40,9 +40,9 @@ extension Endpoints {
           "Lists the changes of policies, newest first.", needs: "acl:read",
           parameters: ["id", "name", "before", "limit"], isAddition: true))),
     Endpoint(
-      "/v1/acl/policy-rollback", [],
+      "/v1/acl/policy-rollback", .sweeps,
       Route(
-        .put, .requires { _, request in request.query.has("dry-run") ? .aclRead : .aclWrite }, in: .namespace,
+        .put, .requires { _, request in request.query.isOn("dry-run") ? .aclRead : .aclWrite }, in: .namespace,
         ConfigHistoryRoutes.rollBackPolicy,
         doc: .init(
           "Rolls a policy back to an earlier index, even if the policy was deleted.", needs: "acl:write",
@@ -148,7 +148,7 @@ private enum ConfigHistoryRoutes {
       throw .badRequest("Set ?to to the index to roll back to, and select the policy with either ?id or ?name")
     }
     rollback.index = index
-    rollback.isDryRun = try request.isDryRun()
+    rollback.isDryRun = try request.flag("dry-run")
     rollback.unchangedSince = try request.index("cas")
     ACL.write(rollback, request, exchange) { send($0, isDryRun: true, exchange) }
   }
@@ -170,19 +170,9 @@ extension Request {
     }
   }
 
-  /// - Throws: 400 for a parameter that none of these routes knows, so that a misspelt `dry-run` does not write.
-  fileprivate func isDryRun() throws(HTTPError) -> Bool {
-    let common = ["dc", "datacenter", "ns", "partition", "token", "pretty", "stale", "consistent"]
-    let known = common + Endpoints.configHistory.flatMap(\.routes).flatMap(\.documentation.parameters)
-    if let unknown = query.names.first(where: { !known.contains($0) }) {
-      throw .badRequest("Unknown parameter \(unknown.goQuoted)" + unknown.suggestion(among: known))
-    }
-    return try flag("dry-run")
-  }
-
   fileprivate func planOptions() throws(HTTPError) -> PlanOptions {
     var options = PlanOptions()
-    options.isDryRun = try isDryRun()
+    options.isDryRun = try flag("dry-run")
     options.isForced = try flag("force")
     options.unchangedSince = try index("cas")
     options.set = try text("set")

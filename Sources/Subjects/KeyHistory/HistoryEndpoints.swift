@@ -114,7 +114,7 @@ private enum KeyHistoryRoutes {
     }
     var rollback = KVRollback(try request.selectedKeys(), to: target)
     rollback.unchangedSince = try request.index("cas")
-    rollback.skipsPurged = request.query.has("skip-purged")
+    rollback.skipsPurged = request.query.isOn("skip-purged")
     rollback.isDryRun = request.query.has("dry-run")
     exchange.write(rollback, datacenter: request.datacenter) { outcome in
       if let refusal = outcome.refusal { return exchange.refuse(refusal) }
@@ -126,7 +126,7 @@ private enum KeyHistoryRoutes {
 
 extension Request {
   fileprivate func selectedKeys() throws(HTTPError) -> KeySelection {
-    let isPrefix = query.has("recurse")
+    let isPrefix = method.isSafe ? query.has("recurse") : query.isOn("recurse")
     if suffix.isEmpty, !isPrefix { throw .badRequest("The path names no key; append one, or add ?recurse for all") }
     return KeySelection(suffix, isPrefix: isPrefix)
   }

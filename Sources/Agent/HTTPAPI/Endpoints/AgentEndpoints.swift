@@ -203,7 +203,7 @@ enum Agent {
     try requireKnownPool(of: request, api)
     exchange.respond(
       api.control.forceLeave(
-        request.suffix, in: request.scope, wan: request.query.has("wan"), prune: request.query.has("prune"),
+        request.suffix, in: request.scope, wan: request.query.isOn("wan"), prune: request.query.isOn("prune"),
         on: exchange.loop))
   }
 

@@ -44,10 +44,12 @@ final class Gate: Sendable {
   }
 
   private static let parametersMax = 256
+  /// For endpoints with `takesManyNames`, which set a lower limit on the names themselves.
+  private static let namesAndParametersMax = 2048
 
   let api: API
   let router: Router
-  private let selecting = SelectingParameters()
+  private let unlisted = UnlistedParameters()
   /// By the index of the endpoint.
   private let calls: [CallCounters?]
 
@@ -122,8 +124,11 @@ final class Gate: Sendable {
       return .respond(DirectResponse(HTTPError(.forbidden, "Endpoint is blocked by agent configuration")))
     }
     // Each `tag` and `node-meta` is compared with each instance.
-    if head.hasQuery, head.query.bytes(in: memory).count(where: { $0 == UInt8(ascii: "&") }) >= Self.parametersMax {
-      return .respond(DirectResponse(.badRequest("Too many query parameters, max: \(Self.parametersMax)")))
+    if head.hasQuery {
+      let limit = endpoint.traits.contains(.takesManyNames) ? Self.namesAndParametersMax : Self.parametersMax
+      if head.query.bytes(in: memory).count(where: { $0 == UInt8(ascii: "&") }) >= limit {
+        return .respond(DirectResponse(.badRequest("Too many query parameters, max: \(limit)")))
+      }
     }
     guard let query = head.hasQuery ? QueryParameters(head.query.bytes(in: memory)) : QueryParameters() else {
       return .respond(DirectResponse(.server("")))
@@ -144,7 +149,7 @@ final class Gate: Sendable {
         return .respond(DirectResponse(refusal))
       }
       if !query.isEmpty, !endpoint.traits.contains(.passesQueryOn),
-        let refusal = selecting.refusal(query, on: route, at: endpoint.path)
+        let refusal = unlisted.refusal(query, on: route, of: endpoint)
       {
         return .respond(DirectResponse(refusal))
       }

@@ -43,9 +43,16 @@ package struct QueryParameters: Sendable, Equatable {
     return nil
   }
 
-  /// Whether the parameter is there, whatever its value.
   package var names: [String] { pairs.map(\.name) }
+
+  /// Whether the parameter is there, whatever its value.
   package func has(_ name: String) -> Bool { pairs.contains { $0.name == name } }
+
+  /// Whether a switch that widens a write, such as `recurse`, is there and does not say no. Consul ignores the value, so
+  /// that `recurse=false` deletes a whole tree.
+  package func isOn(_ name: String) -> Bool {
+    self[name].map { !["0", "f", "false", "no", "off"].contains($0.lowercased()) } ?? false
+  }
 
   package func all(_ name: String) -> [String] { pairs.filter { $0.name == name }.map(\.value) }
 

@@ -41,8 +41,8 @@ package final class Route: Sendable {
     package let suffix: String
     /// The permissions that the route needs, such as `key:read`; empty for none.
     package let needs: String
-    /// The query parameters that the route reads, apart from those that all routes share. The gate rejects or logs any
-    /// `SelectingParameters` that are not listed.
+    /// The query parameters that the route reads, apart from those that all routes share. See `UnlistedParameters` for what
+    /// becomes of others.
     package let parameters: [String]
     /// Whether Consul's community edition lacks the route.
     package let isAddition: Bool
@@ -136,6 +136,10 @@ package final class Endpoint: Sendable {
     package static let needsTenancy = Traits(rawValue: 1 << 8)
     /// On an agent without namespaces, a request may still name the default namespace and partition, as with Consul.
     package static let acceptsDefaultScope = Traits(rawValue: 1 << 9)
+    /// A write covers everything that it does not narrow down, so it accepts no parameter that it would ignore.
+    package static let sweeps = Traits(rawValue: 1 << 10)
+    /// The query is a list of names, which may be longer than other queries.
+    package static let takesManyNames = Traits(rawValue: 1 << 11)
   }
 
   /// A path under `/v1/`. With a trailing slash, it matches everything below it.

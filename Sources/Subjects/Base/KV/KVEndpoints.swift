@@ -45,7 +45,7 @@ package enum KV {
   }
 
   package static func deletePermission(_ api: API, _ request: borrowing Request) -> Permission? {
-    request.query.has("recurse") ? .keyWritePrefix(request.suffix) : .keyWrite(request.suffix)
+    request.query.isOn("recurse") ? .keyWritePrefix(request.suffix) : .keyWrite(request.suffix)
   }
 
   static func get(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
@@ -149,11 +149,12 @@ package enum KV {
 
   static func delete(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     try request.checkKeyName(api.settings)
-    try refuseConflicts(request, ["recurse", "cas"])
+    let isRecursive = request.query.isOn("recurse")
+    if isRecursive { try refuseConflicts(request, ["recurse", "cas"]) }
     var entry = KVEntry()
     entry.key = request.suffix
     var op = KVOp.delete
-    if request.query.has("recurse") {
+    if isRecursive {
       op = .deleteTree
     } else {
       try requireKey(request)

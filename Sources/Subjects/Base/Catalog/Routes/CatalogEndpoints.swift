@@ -22,12 +22,12 @@ extension Endpoints {
         .put, .servers, in: .namespace, Catalog.register,
         doc: .init("Writes a node, service or check directly to the catalog.", needs: "node:write, service:write"))),
     Endpoint(
-      "/v1/catalog/deregister", [], countedAs: "catalog_deregister",
+      "/v1/catalog/deregister", .sweeps, countedAs: "catalog_deregister",
       Route(
         .put, .servers, in: .namespace, Catalog.deregister,
         doc: .init("Removes a node, service or check from the catalog.", needs: "node:write or service:write"))),
     Endpoint(
-      "/v1/catalog/maintenance/", [],
+      "/v1/catalog/maintenance/", .sweeps,
       Route(
         .put, .servers, in: .namespace, Catalog.maintenance,
         doc: .init(
@@ -100,7 +100,7 @@ enum Catalog {
   }
 
   static func deregister(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    let removal = try request.decode(DeregisterRequest.self, DecodingContext(.api))
+    let removal = try request.decode(DeregistrationBody.self).removal
     exchange.write(CatalogDeregister(removal), datacenter: request.datacenter(unless: removal.datacenter)) { _ in
       exchange.bool(true)
     }

@@ -43,7 +43,7 @@ extension Endpoints {
             "cached",
           ]))),
     Endpoint(
-      "/v1/health/services", .consistency,
+      "/v1/health/services", [.consistency, .takesManyNames],
       Route(
         .get, .servers, in: .namespaceOrAll, Health.services,
         doc: .init(
