@@ -17,6 +17,7 @@ struct FilterParser {
   private var expected: Set<String> = []
   /// Errors with their own message; they take precedence over "no match found".
   private var complaints: [String] = []
+  /// The parentheses and `not`s around the current place.
   private var depth = 0
 
   private init(_ text: String) { self.text = Array(text.utf8) }
@@ -36,15 +37,7 @@ struct FilterParser {
 
   // MARK: expressions
 
-  private mutating func or() -> FilterExpression? {
-    depth += 1
-    defer { depth -= 1 }
-    guard depth <= Self.depthMax else {
-      complain("expression", "too deeply nested")
-      return nil
-    }
-    return row("or", FilterExpression.or) { $0.and() }
-  }
+  private mutating func or() -> FilterExpression? { row("or", FilterExpression.or) { $0.and() } }
 
   private mutating func and() -> FilterExpression? { row("and", FilterExpression.and) { $0.not() } }
 
@@ -78,9 +71,12 @@ struct FilterParser {
   }
 
   private mutating func not() -> FilterExpression? {
+    guard depth <= Self.depthMax else {
+      complain("expression", "too deeply nested")
+      return nil
+    }
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthMax else { return nil }
     let mark = place
     if word("not"), space(), let inner = not() {
       if case .not(let twice) = inner { return twice }

@@ -103,9 +103,9 @@ struct PatternParser {
   // MARK: Structure
 
   private mutating func alternatives() throws(Pattern.Invalid) -> Piece {
+    guard depth <= Self.depthMax else { throw Pattern.Invalid(reason: "expression nests too deeply") }
     depth += 1
     defer { depth -= 1 }
-    guard depth <= Self.depthMax else { throw Pattern.Invalid(reason: "expression nests too deeply") }
     var branches = [try sequence()]
     while take("|") { branches.append(try sequence()) }
     return Self.join(branches, PatternNode.alternatives)
