@@ -7,6 +7,9 @@ import ProconsulRPCFraming
 ///
 /// It always names a datacenter: Consul's servers do not default an empty one and would find no path to it.
 package struct RPCArgument: Sendable {
+  /// The largest argument that a server reads; large ones are transactions with large values.
+  static let bytesMax = 64 << 20
+
   let body: ByteBuffer
   /// The call's namespace, if the call involves namespaces. It becomes part of the method name (`ScopedMethod`).
   private(set) var scope: Scope?

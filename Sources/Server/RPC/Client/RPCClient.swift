@@ -111,6 +111,12 @@ package final class RPCClient: Sendable {
       completion(.failure(.connecting(reason)))
       return nil
     }
+    // The server would close the stream without a reason.
+    guard argument.body.readableBytes <= RPCArgument.bytesMax else {
+      completion(
+        .failure(.malformed("the request is too large for a server, which reads \(RPCArgument.bytesMax) bytes")))
+      return nil
+    }
     guard let connection = connection(to: address, preferring: loop) else {
       completion(.failure(.shutDown))
       return nil

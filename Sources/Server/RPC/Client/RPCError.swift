@@ -11,7 +11,7 @@ package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
   case timeout
   /// The error returned by the other server.
   indirect case remote(RemoteError)
-  /// The response could not be decoded.
+  /// The response could not be decoded, or the request is too large to be sent.
   case malformed(String)
   /// `limits.rpc_rate` is exceeded; nothing was sent.
   case rateLimited

@@ -13,8 +13,8 @@ package import ProconsulTelemetry
 /// Forwarded requests and responses keep their bytes: only the server that executes a request has to understand all of it.
 package final class RPCMethods: Sendable {
   package struct Settings: Sendable {
-    /// Limit of a request in bytes; the largest are transactions with large values.
-    package var requestBytesMax = 64 << 20
+    /// Limit of a request in bytes.
+    package var requestBytesMax = RPCArgument.bytesMax
     /// Nil if calls are not audited.
     package var audit: AuditLog?
     /// Collects diagnostics of this server's process, on a thread that may block.
