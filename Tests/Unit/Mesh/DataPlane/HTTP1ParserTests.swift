@@ -36,6 +36,12 @@ import Testing
     return results[0]
   }
 
+  @Test func `The lines of chunks do not add up to the limit of a head`() {
+    let chunks = String(repeating: "1\r\nx\r\n", count: 3000) + "0\r\n\r\n"
+    let summary = read("PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks).summary
+    #expect(summary == "/ " + String(repeating: "x", count: 3000) + "$")
+  }
+
   @Test(arguments: [
     ("\r\nGET /a HTTP/1.1\r\nHost: a\r\nX: \t1 \r\n\r\nGET http://a?b HTTP/1.1\r\nHost: a\r\n\r\n", "/a1 $/?b $"),
     ("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 02\r\n\r\nokGET /b HTTP/1.0\r\n\r\nGET /c", "/ ok$/b $"),
