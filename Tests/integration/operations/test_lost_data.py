@@ -58,7 +58,7 @@ def test_each_damaged_file_is_named_once_with_its_cause_and_consequence(binary):
                 # Any text in this file is a list of tables.
                 (server.data_dir / name).mkdir()
             else:
-                (server.data_dir / name).write_bytes(b"\0garbage")
+                (server.data_dir / name).write_text("garbage")
         server.start().wait_until_ready()
         assert server.request("PUT", "/v1/acl/bootstrap").status == 403
         for name, consequence in consequences.items():
