@@ -1,4 +1,4 @@
-"""The runs of CI. Together they have every fault."""
+"""The runs of CI. Together they have every fault but the firewall, which takes long, and has cluster/test_firewall.py."""
 import pytest
 
 from .faults import FAULTS
@@ -9,7 +9,7 @@ PARTS = 3
 @pytest.mark.duration(100)
 @pytest.mark.parametrize(("part", "servers"), list(enumerate([3, 3, 5])))
 def test_all_guarantees_hold_under_faults(rig, seed, part, servers):
-    faults = list(FAULTS)[part::PARTS]
+    faults = [name for name in FAULTS if name != "forgetful-firewall"][part::PARTS]
     status, _ = rig("--seed", seed + part, "--servers", servers, "--rounds", len(faults), "--faults", *faults)
     assert status == 0
 

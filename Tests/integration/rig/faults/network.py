@@ -1,7 +1,10 @@
 """Packets between agents that are lost or slow."""
 import contextlib
+import time
 from collections.abc import Iterator, Sequence
 from random import Random
+
+from harness.firewall import SHORTEST_MEMORY, ForgetfulFirewall
 
 from ..machines.datacenter import Datacenter
 from ..machines.machine import Machine
@@ -61,3 +64,21 @@ def slow_link(datacenter: Datacenter, random: Random) -> Iterator[str]:
     server.host.throttle(rate)
     yield f"{server} receives {rate} kbit/s"
     server.host.unthrottle()
+
+
+@fault(is_exclusive=True)
+def forgetful_firewall(datacenter: Datacenter, random: Random) -> Iterator[str]:
+    """It watches for as long as it remembers before it drops anything, and is then like one that has always been there.
+
+    The crash of a server makes the others use connections that were silent. Another fault beside it would last too long.
+    """
+    firewalls = [ForgetfulFirewall(SHORTEST_MEMORY, "cluster", machine.host.wrapper) for machine in datacenter.machines]
+    time.sleep(SHORTEST_MEMORY)
+    for firewall in firewalls:
+        firewall.enforce()
+    server = one_server(datacenter, random)
+    server.kill()
+    yield f"connections are forgotten after {SHORTEST_MEMORY} s, and {server} is killed"
+    server.start()
+    for firewall in firewalls:
+        firewall.remove()
