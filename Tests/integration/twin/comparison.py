@@ -7,6 +7,8 @@ from typing import Any, NamedTuple
 Observation = Mapping[str, Any]
 ABSENT = "(not observed)"
 ANYTHING = object()
+# The phrase for what Consul itself has changed since 1.8.
+NEWER = "implements the community edition of Consul 1.21.4"
 
 
 @dataclasses.dataclass(frozen=True, eq=False)

@@ -29,12 +29,14 @@ class Setting:
     clients: int = 1
     # For all agents.
     config: Config = dataclasses.field(default_factory=dict)
+    # Goes with every request.
+    token: str = ""
 
 
 def start(agent: Agent) -> Agent:
     with _STARTING:
         agent.start()
-        wait_until(f"{agent.name} answers", lambda: not agent.is_running or agent.ask("/v1/agent/members"))
+        wait_until(f"{agent.name} answers", lambda: not agent.is_running or agent.request("GET", "/v1/agent/members"))
     agent.assert_running()
     return agent
 
@@ -43,11 +45,13 @@ class Side:
     def __init__(self, binary: str, setting: Setting) -> None:
         self.binary = binary
         self._config = {**NO_UPDATE_CHECK, **setting.config}
-        self.cluster = Cluster(binary, config=self._config, servers=setting.servers, clients=setting.clients, tuned=False)
+        self._options: dict[str, Any] = {"tuned": False, "token": setting.token}
+        self.cluster = Cluster(binary, config=self._config, servers=setting.servers, clients=setting.clients, **self._options)
         self.servers = self.cluster.servers
         self.clients = self.cluster.clients
         self._further: list[Agent] = []
         self._numbers = itertools.count(1)
+        self._writes = itertools.count()
 
     @contextlib.contextmanager
     def running(self, logs: Path) -> Iterator[None]:
@@ -70,7 +74,7 @@ class Side:
 
         Its address depends on the order in which scenarios ask, so it belongs in no observation.
         """
-        agent = Agent(self.binary, f"127.2.{next(self._numbers)}.1", {**self._config, **(config or {})}, name=name, tuned=False, **options)
+        agent = Agent(self.binary, f"127.2.{next(self._numbers)}.1", {**self._config, **(config or {})}, name=name, **self._options | options)
         self._further.append(agent)
         return agent
 
@@ -86,3 +90,10 @@ class Side:
             "Node": node, "Address": address, "Service": {"Service": service, "Port": port, **fields},
             "Check": {"CheckID": service, "Name": service, "ServiceID": fields.get("ID", service), "Status": status},
         })
+
+    def settle(self) -> None:
+        """Waits until every server can answer a stale read with what has been written."""
+        self.servers[0].put("/v1/kv/settled", str(next(self._writes)))
+        index = self.servers[0].request("GET", "/v1/kv/settled").consul_index
+        wait_until("all servers have applied a write",
+                   lambda: all(server.request("GET", "/v1/kv/settled?stale").consul_index >= index for server in self.servers))
