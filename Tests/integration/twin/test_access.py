@@ -4,7 +4,7 @@ import time
 
 from harness import wait_until
 
-from . import NEWER, About, Setting, scenario
+from . import NEWER, About, Listed, Setting, scenario
 from .names import ask, header
 from .timing import seconds_until, side_by_side
 
