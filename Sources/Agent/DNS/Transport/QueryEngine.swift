@@ -50,7 +50,8 @@ final class QueryEngine {
   let environment: EngineEnvironment
   private var writer = DNSMessageWriter()
   let upstream: UpstreamClient
-  private var random = LoopRandom()
+  /// Yields one seed for each query.
+  private var seeds = SeededRandom(seed: .random(in: 0 ... .max))
   private var draft = AnswerDraft()
   private var order: [Int] = []
   private(set) var waitingCount = 0
@@ -100,23 +101,20 @@ final class QueryEngine {
     _ subject: WaitingQuery.Subject, _ bytes: UnsafeRawBufferPointer, _ configuration: ResolverConfiguration,
     _ delivery: () -> Delivery
   ) -> Outcome {
-    let seed = random
+    let seed = seeds.next()
     let context = EngineContext(
       engine: self, configuration: configuration, waitingQuery: nil, lookups: PendingLookups(on: loop))
-    var random = seed
-    let step = resolve(subject, context, random: &random)
-    self.random = random
-    switch step {
+    switch resolve(subject, context, seed: seed) {
     case .done:
       observe(subject, configuration)
       return .ready
     case .needs(let needs):
-      let waitingQuery = WaitingQuery(subject, configuration, context.lookups, random: seed, delivery: delivery())
+      let waitingQuery = WaitingQuery(subject, configuration, context.lookups, seed: seed, delivery: delivery())
       guard begin(waitingQuery, configuration) else { return .ready }
       fetch(needs, to: waitingQuery)
       return .later
     case .forward:
-      let waitingQuery = WaitingQuery(subject, configuration, context.lookups, random: seed, delivery: delivery())
+      let waitingQuery = WaitingQuery(subject, configuration, context.lookups, seed: seed, delivery: delivery())
       guard begin(waitingQuery, configuration) else { return .ready }
       forward(Array(bytes), waitingQuery)
       return .later
@@ -132,18 +130,15 @@ final class QueryEngine {
     case forward
   }
 
-  private func resolve(
-    _ subject: WaitingQuery.Subject, _ context: EngineContext, random: inout LoopRandom
-  ) -> Step {
+  private func resolve(_ subject: WaitingQuery.Subject, _ context: EngineContext, seed: UInt64) -> Step {
     let configuration = context.configuration
     let response = ResponseWriter(subject.query, subject.transport, configuration)
     var resolver = Resolver(
       configuration: configuration, context: context, client: subject.client, now: Self.secondsSince1970(),
       // One record more than the limit shows that some were omitted.
-      answerLimit: response.answerLimit + 1, random: random, draft: take(&draft, AnswerDraft()),
+      answerLimit: response.answerLimit + 1, random: SeededRandom(seed: seed), draft: take(&draft, AnswerDraft()),
       order: take(&order, []))
     let resolution = resolver.resolve(subject.query.question)
-    random = resolver.random
     draft = resolver.draft
     order = resolver.order
     switch resolution {
@@ -218,8 +213,7 @@ final class QueryEngine {
     let context = EngineContext(
       engine: self, configuration: waitingQuery.configuration, waitingQuery: waitingQuery, lookups: waitingQuery.lookups
     )
-    var random = waitingQuery.random
-    switch resolve(waitingQuery.subject, context, random: &random) {
+    switch resolve(waitingQuery.subject, context, seed: waitingQuery.seed) {
     case .done:
       finish(waitingQuery, answer)
     case .needs(let needs) where waitingQuery.rounds < WaitingQuery.roundMax:

@@ -27,8 +27,8 @@ final class WaitingQuery {
   let subject: Subject
   /// The settings when the query arrived.
   let configuration: ResolverConfiguration
-  /// The initial random state, so that every round picks the same instances.
-  let random: LoopRandom
+  /// Determines the random choices of this query alone, so that every round picks the same instances.
+  let seed: UInt64
   let delivery: QueryEngine.Delivery
   let lookups: PendingLookups
   var upstream: [DNSQuestion: [DNSRecord]] = [:]
@@ -36,13 +36,13 @@ final class WaitingQuery {
   var rounds = 0
 
   init(
-    _ subject: Subject, _ configuration: ResolverConfiguration, _ lookups: PendingLookups, random: LoopRandom,
+    _ subject: Subject, _ configuration: ResolverConfiguration, _ lookups: PendingLookups, seed: UInt64,
     delivery: @escaping QueryEngine.Delivery
   ) {
     self.subject = subject
     self.configuration = configuration
     self.lookups = lookups
-    self.random = random
+    self.seed = seed
     self.delivery = delivery
   }
 }
@@ -61,22 +61,4 @@ struct EngineContext: ResolverContext {
   }
 
   func upstream(_ question: DNSQuestion) -> [DNSRecord]? { waitingQuery?.upstream[question] }
-}
-
-/// Random numbers for the order of answers: fast, not secure (xorshift128+ seeded by the system).
-struct LoopRandom: RandomNumberGenerator {
-  private var state: (UInt64, UInt64)
-
-  init() {
-    state = (UInt64.random(in: 1 ... .max), UInt64.random(in: 1 ... .max))
-  }
-
-  mutating func next() -> UInt64 {
-    var first = state.0
-    let second = state.1
-    state.0 = second
-    first ^= first << 23
-    state.1 = first ^ second ^ (first >> 17) ^ (second >> 26)
-    return state.1 &+ second
-  }
 }
