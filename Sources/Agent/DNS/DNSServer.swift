@@ -171,6 +171,7 @@ package final class DNSServer: Sendable {
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .clients))
       .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+      .childChannelOption(.allowRemoteHalfClosure, value: true)
       .childChannelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
           guard let engine = engines[ObjectIdentifier(channel.eventLoop)] else {

@@ -51,6 +51,8 @@ struct AnswerDraft {
   var isStale = false
   private var seenAnswers = SeenRecords()
   private var seenExtras = SeenRecords()
+  /// The host names whose records are in `extras`, in lower case.
+  private var resolvedNames: Set<String> = []
 
   mutating func removeAll() {
     answers.removeAll(keepingCapacity: true)
@@ -59,6 +61,7 @@ struct AnswerDraft {
     isStale = false
     seenAnswers.removeAll()
     seenExtras.removeAll()
+    if !resolvedNames.isEmpty { resolvedNames.removeAll() }
   }
 
   /// Adds an answer, without duplicates.
@@ -77,6 +80,21 @@ struct AnswerDraft {
   mutating func append(extra record: AnswerRecord) {
     guard seenExtras.insert(record, beside: extras.lazy.map(\.record)) else { return }
     extras.append(Extra(record: record, answer: max(0, answers.count - 1)))
+  }
+
+  /// Adds the aliases and addresses of a host name as additional records, up to the first name that already has its
+  /// records. Resolving a name twice can choose different instances, and give the name two CNAME records.
+  mutating func append(extraChain chain: [AnswerRecord], ttl: UInt32) {
+    var owners: [String] = []
+    for var record in chain {
+      guard case .name(let name) = record.owner else { continue }
+      let owner = name.description.lowercased()
+      if resolvedNames.contains(owner) { break }
+      owners.append(owner)
+      record.ttl = ttl
+      append(extra: record)
+    }
+    resolvedNames.formUnion(owners)
   }
 }
 

@@ -4,6 +4,19 @@ extension Resolver {
   /// Maximum number of aliases per response that are resolved by upstream servers.
   static var upstreamMax: Int { 16 }
 
+  /// Answers a question with a CNAME record and the records that it leads to.
+  /// - Parameter chainTTL: replaces the TTLs of the records after the first; nil keeps them.
+  mutating func appendAlias(_ alias: DNSName, _ question: DNSQuestion, ttl: UInt32, chainTTL: UInt32?, depth: Int) {
+    assert(draft.answers.isEmpty, "a name with a CNAME record has no other records")
+    draft.append(AnswerRecord(owner: .question, ttl: ttl, data: .name(.cname, .name(alias))))
+    for var record in follow(alias, question.type, depth: depth) {
+      // Aliases that form a circle would give the name a second record.
+      if case .name(let owner) = record.owner, owner.isEqual(to: question.name) { return }
+      record.ttl = chainTTL ?? record.ttl
+      draft.append(record)
+    }
+  }
+
   /// Resolves the host name that a node or instance has as address to addresses and the aliases leading to them. Names in the
   /// zone are resolved locally, others by the recursors, if there are any.
   /// - Parameter type: the type in the question. ANY and SRV get IPv4 addresses, as in Consul; types without an address get

@@ -41,8 +41,8 @@ extension Resolver {
           draft.append(AnswerRecord(owner: .question, ttl: ttl, data: .address(address)))
         }
       } else if !text.isEmpty, let alias = try? DNSName(text), !alias.isEqual(to: question.name) {
-        draft.append(AnswerRecord(owner: .question, ttl: ttl, data: .name(.cname, .name(alias))))
-        for record in follow(alias, type, depth: depth) { draft.append(record) }
+        // The node's metadata is left out, because no record may stand beside a CNAME record.
+        return appendAlias(alias, question, ttl: ttl, chainTTL: nil, depth: depth)
       }
     }
     switch type {

@@ -60,6 +60,7 @@ extension Resolver {
     let settings = configuration.settings
     let isRanked = !answer.isOrdered && (settings.ordersByWeight || settings.prefersLocalZone)
     if isRanked { rank(instances, near: settings.prefersLocalZone ? askersLocality() : nil) }
+    var alias: DNSName?
     // Instances may share an address, so more instances than records may be needed.
     for position in order.indices {
       if !answer.isOrdered, !isRanked { shuffle(position) }
@@ -67,9 +68,14 @@ extension Resolver {
       if isService {
         appendService(instance, answer)
       } else {
-        appendAddress(instance, answer)
+        appendAddress(instance, answer, alias: &alias)
       }
       if draft.answers.count >= limit { break }
+    }
+    // A name has one CNAME record or other records, but never both (RFC 2181, section 10.1). As in Consul, IP addresses
+    // take precedence.
+    if let alias, draft.answers.isEmpty {
+      appendAlias(alias, answer.question, ttl: answer.ttl, chainTTL: answer.ttl, depth: answer.depth)
     }
     return .noError
   }
@@ -136,18 +142,15 @@ extension Resolver {
     return text.isEmpty ? nil : (try? DNSName(text)).map(Endpoint.name)
   }
 
-  private mutating func appendAddress(_ instance: ServiceInstance, _ answer: ServiceAnswer) {
+  /// - Parameter alias: receives the first host name that an instance has as its address.
+  private mutating func appendAddress(_ instance: ServiceInstance, _ answer: ServiceAnswer, alias: inout DNSName?) {
     let type = answer.question.type
     switch endpoint(of: instance, answer.question) {
     case .node(let address), .address(let address):
       guard type.asks(for: address) else { return }
       draft.append(AnswerRecord(owner: .question, ttl: answer.ttl, data: .address(address)))
-    case .name(let alias) where !alias.isEqual(to: answer.question.name):
-      draft.append(AnswerRecord(owner: .question, ttl: answer.ttl, data: .name(.cname, .name(alias))))
-      for var record in follow(alias, type, depth: answer.depth) {
-        record.ttl = answer.ttl
-        draft.append(record)
-      }
+    case .name(let name) where alias == nil && !name.isEqual(to: answer.question.name):
+      alias = name
     default:
       break
     }
@@ -182,10 +185,7 @@ extension Resolver {
     case .node(let address), .address(let address):
       draft.append(extra: AnswerRecord(owner: target, ttl: answer.ttl, data: .address(address)))
     case .name(let name):
-      for var record in follow(name, .srv, depth: answer.depth) {
-        record.ttl = answer.ttl
-        draft.append(extra: record)
-      }
+      draft.append(extraChain: follow(name, .srv, depth: answer.depth), ttl: answer.ttl)
     }
     guard hasName, configuration.settings.enableAdditionalNodeMetaTXT else { return }
     for entry in instance.node.value.meta {

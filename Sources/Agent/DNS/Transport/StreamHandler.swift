@@ -11,6 +11,8 @@ final class StreamHandler: ChannelInboundHandler {
   private let engine: QueryEngine
   private var waiting = 0
   private var hasWritten = false
+  /// Whether the client has closed its direction. It still gets the responses to its queries.
+  private var isInputClosed = false
 
   init(_ engine: QueryEngine) {
     self.engine = engine
@@ -47,7 +49,14 @@ final class StreamHandler: ChannelInboundHandler {
       channel.writeAndFlush(Self.frame(bytes, channel.allocator), promise: nil)
       self.waiting -= 1
       if self.waiting == Self.waitingMax - 1 { self.setReading(true, channel) }
+      self.closeIfDone(channel)
     }
+  }
+
+  private func closeIfDone(_ channel: any Channel) {
+    guard isInputClosed, waiting == 0 else { return }
+    // Closing at once would drop the responses that the socket has not taken yet.
+    channel.writeAndFlush(ByteBuffer()).whenComplete { _ in channel.close(promise: nil) }
   }
 
   private func setReading(_ reads: Bool, _ channel: any Channel) {
@@ -65,6 +74,9 @@ final class StreamHandler: ChannelInboundHandler {
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     if event is IdleStateHandler.IdleStateEvent, waiting == 0 {
       context.close(promise: nil)
+    } else if case ChannelEvent.inputClosed = event {
+      isInputClosed = true
+      closeIfDone(context.channel)
     } else {
       context.fireUserInboundEventTriggered(event)
     }

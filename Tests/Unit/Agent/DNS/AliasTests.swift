@@ -1,4 +1,6 @@
+import Basics
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulDNS
@@ -74,6 +76,50 @@ struct AliasTests {
     let answer = try resolver.ask("ping.service.consul")?.answer ?? []
     #expect(answer.contains("ping.service.consul. 0 CNAME pong.service.consul."))
     #expect(answer.count <= 3)
+  }
+
+  @Test func oneOfSeveralHostNamesIsChosenUnlessAnInstanceHasAnIPAddress() throws {
+    var resolver = resolver
+    for host in ["a", "b"] { resolver.catalog.addService("two", on: "n1", id: host, address: "\(host).example.test") }
+    resolver.catalog.addService("mixed", on: "n1", id: "ip", address: "10.0.0.9")
+    var answers: Set<[String]> = []
+    for seed: UInt64 in 0..<20 {
+      resolver.seed = seed
+      answers.insert(try resolver.ask("two.service.consul")?.answer ?? [])
+      #expect(try resolver.ask("mixed.service.consul") == Answer(["mixed.service.consul. 0 A 10.0.0.9"]))
+    }
+    #expect(answers == Set(["a", "b"].map { ["two.service.consul. 0 CNAME \($0).example.test."] }))
+  }
+
+  /// RFC 2181, section 10.1.
+  @Test func noResponseHasAnotherRecordBesideAnAlias() throws {
+    var random = SeededRandom(seed: TestSeed.value)
+    let names = ["a", "b", "c"].map { "\($0).service.consul" } + ["x", "y"].map { "\($0).node.consul" }
+    let addresses = names + ["A.Service.consul", "one.example.test", "two.example.test", "10.0.0.1", "2001:db8::1"]
+    var aliases = 0
+    for _ in 0..<100 {
+      let resolver = TestResolver(seed: random.next(), transport: .stream)
+      for node in ["x", "y"] {
+        resolver.catalog.addNode(node, addresses.randomElement(using: &random) ?? "", meta: ["rack": "1"])
+      }
+      for id in 0..<8 {
+        resolver.catalog.addService(
+          ["a", "b", "c"][id % 3], on: ["x", "y"][id % 2], id: "\(id)", port: id + 1,
+          address: (addresses + [""]).randomElement(using: &random) ?? "")
+      }
+      for name in names {
+        for type in [DNSRecordType.a, .aaaa, .any, .cname, .srv, .txt] {
+          let message = try #require(try resolver.resolve(name, type).1)
+          for section in [message.answers, message.additionals.filter { $0.type != .txt }] {
+            for alias in section where alias.type == .cname {
+              aliases += 1
+              #expect(section.count { $0.name.isEqual(to: alias.name) } == 1, "\(Answer(message))")
+            }
+          }
+        }
+      }
+    }
+    #expect(aliases > 500)
   }
 
   @Test func otherNamesAreForwardedToRecursors() throws {

@@ -95,6 +95,30 @@ struct ServerTests {
     }
   }
 
+  @Test(arguments: [false, true], [1, 300])
+  func aClientThatHalfClosesGetsAllItsResponses(isRemote: Bool, count: Int) async throws {
+    let catalog = exampleCatalog()
+    catalog.change { $0.isRemote = isRemote }
+    try await withServer(on: "127.86.2.1", catalog) { _ async throws in
+      let queries = try (0..<count).map { try TestClient.query("big.service.consul", .srv, id: UInt16($0)) }
+      let answers = try TestClient.stream(queries, to: "127.86.2.1", halfCloses: true).map { try DNSMessage($0) }
+      #expect(Set(answers.map(\.header.id)).count == count)
+    }
+  }
+
+  /// An instance stays out of first place in 200 queries with a chance of 0.6 %, so most must get there.
+  @Test(arguments: [false, true])
+  func consecutiveQueriesGetDifferentInstances(isRemote: Bool) async throws {
+    let catalog = exampleCatalog()
+    catalog.change { $0.isRemote = isRemote }
+    try await withServer(on: "127.86.2.2", catalog) { _ async throws in
+      let query = try TestClient.query("big.service.consul")
+      let firsts = try (0..<200).map { _ in try DNSMessage(try TestClient.datagram(query, to: "127.86.2.2")).answers[0]
+      }
+      #expect(Set(firsts.map { "\($0.data)" }).count > 30)
+    }
+  }
+
   @Test func malformedMessagesGetAFormatError() async throws {
     let host = "127.86.1.4"
     try await withServer(on: host, exampleCatalog()) { _ async throws in

@@ -29,17 +29,23 @@ enum TestClient {
   }
 
   /// Sends several messages at once and returns as many responses, in order of arrival.
-  static func stream(_ messages: [[UInt8]], to host: String, port: UInt16 = 8600) throws -> [[UInt8]] {
+  static func stream(_ messages: [[UInt8]], to host: String, port: UInt16 = 8600, halfCloses: Bool = false) throws
+    -> [[UInt8]]
+  {
     let descriptor = try connect(host, port, SOCK_STREAM)
     defer { close(descriptor) }
     let bytes = messages.flatMap { [UInt8($0.count >> 8), UInt8($0.count & 0xFF)] + $0 }
     guard send(descriptor, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count else {
       throw Failure(description: "send")
     }
-    return try messages.map { _ in
+    if halfCloses { shutdown(descriptor, Int32(SHUT_WR)) }
+    let responses = try messages.map { _ in
       let length = try read(descriptor, 2)
       return try read(descriptor, Int(length[0]) << 8 | Int(length[1]))
     }
+    var byte: UInt8 = 0
+    if halfCloses, recv(descriptor, &byte, 1, 0) != 0 { throw Failure(description: "the connection stays open") }
+    return responses
   }
 
   /// Whether the peer closes the connection after these bytes.
