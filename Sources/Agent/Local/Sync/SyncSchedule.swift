@@ -77,6 +77,9 @@ package struct SyncSchedule: Sendable {
   private var denials = 0
   /// Whether `due` was brought forward because of a denial.
   private var isRetryOfDenial = false
+  /// Whether only the interval has set the time of this agent's full sync. Any other cause, such as an election, may
+  /// make all agents sync together.
+  private var isOnOwnTime = false
   private var wantsComparison = false
   private var comparisonIsPeriodic = false
   private var wantsSending = false
@@ -123,6 +126,7 @@ package struct SyncSchedule: Sendable {
   }
 
   private mutating func serversAvailable(now: UInt64, clusterSize: Int, random: (UInt64) -> UInt64) {
+    isOnOwnTime = false
     if !hasCompared {
       wantsComparison = true
     } else {
@@ -141,6 +145,7 @@ package struct SyncSchedule: Sendable {
     if success { refusals = 0 }
     if wasComparison { failedComparisons = success ? 0 : failedComparisons + 1 }
     if !success {
+      isOnOwnTime = false
       let first = hasCompared ? Self.retryInterval : Self.startInterval &* scale
       let backoff = Backoff(from: .nanoseconds(first), upTo: .nanoseconds(Self.retryInterval &* scale))
       let retry = isFirstFailure && !wasComparison ? Self.resendInterval : backoff.nanoseconds(after: failedComparisons)
@@ -149,8 +154,9 @@ package struct SyncSchedule: Sendable {
       due = min(due ?? again, again)
     } else if wasComparison {
       let interval = interval &* scale
-      // A random extra delay on the first interval permanently spreads agents that started together.
-      due = now &+ interval &+ (hasCompared ? 0 : random(interval))
+      // One random extra delay spreads agents that have synced together, until the next such event.
+      due = now &+ interval &+ (isOnOwnTime ? 0 : random(interval))
+      isOnOwnTime = true
       hasCompared = true
     }
     guard wasComparison else { return }
@@ -167,6 +173,7 @@ package struct SyncSchedule: Sendable {
     guard again < due ?? .max else { return }
     due = again
     isRetryOfDenial = true
+    isOnOwnTime = false
   }
 
   private mutating func refused(now: UInt64, random: (UInt64) -> UInt64) {
@@ -174,6 +181,7 @@ package struct SyncSchedule: Sendable {
     lastFailed = true
     // The last full sync compared with another node's entries. Changes wait for the next full sync.
     hasCompared = false
+    isOnOwnTime = false
     refusals += 1
     let delay = Self.refusalBackoff.nanoseconds(after: refusals)
     due = now &+ delay &+ random(delay)

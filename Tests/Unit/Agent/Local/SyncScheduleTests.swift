@@ -1,4 +1,6 @@
+import Basics
 import Model
+import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulLocalAgent
@@ -27,16 +29,42 @@ import Testing
     #expect(clock.step(.finished(success: true)) == [.wake(at: 151 * Self.second)])
   }
 
+  @Test(
+    "agents that were made to sync together spread out again",
+    arguments: [SyncSchedule.Event.serversAvailable, .denied])
+  func spreading(event: SyncSchedule.Event) {
+    var random = SeededRandom(seed: TestSeed.value)
+    var agentsPerTenSeconds = [Int](repeating: 0, count: 6)
+    for _ in 0..<600 {
+      var schedule = SyncSchedule()
+      var now: UInt64 = 0
+      /// Moves the clock to the timer, if the step sets one.
+      func step(_ event: SyncSchedule.Event, waits: Bool = true) {
+        let effects = schedule.step(event, now: now, clusterSize: 5) { .random(in: 0..<$0, using: &random) }
+        if waits, case .wake(let time) = effects.last { now = time }
+      }
+      step(.started)
+      step(.finished(success: true), waits: false)
+      step(event)
+      for _ in 0..<3 {
+        step(.timer)
+        step(.finished(success: true))
+      }
+      agentsPerTenSeconds[Int(now / (10 * Self.second) % 6)] += 1
+    }
+    #expect(agentsPerTenSeconds.allSatisfy { (50...150).contains($0) }, "\(agentsPerTenSeconds)")
+  }
+
   @Test("what was denied is tried again soon, then ever less often, and soon again once all went well")
   func denials() {
     var clock = Clock()
     _ = clock.step(.started)
-    for halfSeconds: UInt64 in [3, 6, 12, 24, 48, 96, 120, 120] {
+    for halfSeconds: UInt64 in [3, 6, 12, 24, 48, 96, 180, 120] {
       #expect(clock.step(.denied) == [])
       let due = clock.now + halfSeconds * Self.second / 2
       #expect(clock.step(.finished(success: true)) == [.wake(at: due)])
       clock.now = due
-      #expect(clock.step(.timer) == [.compareAll(periodic: halfSeconds == 120)])
+      #expect(clock.step(.timer) == [.compareAll(periodic: halfSeconds >= 120)])
     }
     #expect(clock.step(.finished(success: true)) == [.wake(at: clock.now + 60 * Self.second)])
     #expect(clock.step(.denied) == [.wake(at: clock.now + 3 * Self.second / 2)])
