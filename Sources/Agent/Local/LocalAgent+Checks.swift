@@ -104,8 +104,7 @@ extension LocalAgent {
   /// Persists a check and adds it to the state.
   func add(_ addition: CheckAddition) throws(LocalAgentError) {
     try keep(addition)
-    let now = Self.now
-    let replaced = try change { (core) throws(LocalAgentError) in try core.add(addition, now: now) }
+    let replaced = try change { (core) throws(LocalAgentError) in try core.add(addition) }
     replaced?.stop()
     begin([addition])
   }

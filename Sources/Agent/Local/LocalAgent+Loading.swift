@@ -119,7 +119,6 @@ extension LocalAgent {
   }
 
   private func replaceAll(with plan: LoadPlan) throws(LocalAgentError) {
-    let now = Self.now
     let stored = storedConfigurations(of: plan.services)
     let stopped = try change { (core) throws(LocalAgentError) in
       for entry in core.state.presentServices { core.state.removeService(entry.service.id) }
@@ -130,9 +129,9 @@ extension LocalAgent {
       for var service in plan.services {
         let id = service.service.id
         service.configuration = core.state.services[id]?.configuration ?? stored[id]
-        _ = try core.add(service, now: now)
+        _ = try core.add(service)
       }
-      for check in plan.checks { _ = try core.add(check, now: now) }
+      for check in plan.checks { _ = try core.add(check) }
       return stopped
     }
     for runner in stopped { runner.stop() }

@@ -75,15 +75,19 @@ extension LocalAgent {
   ) {
     perform(on: loop, completion) { [self] () throws(LocalAgentError) in
       guard service(id) != nil else { throw .unknownService(id: id) }
-      try remove(service: id)
-      let sidecar = SidecarRegistration.sidecarID(of: id)
-      if service(sidecar)?.locallyRegisteredAsSidecar == true { try remove(service: sidecar) }
-      updateExposedChecks()
-      return [.service(id: id), .service(id: sidecar)]
+      return try removeWithSidecar(service: id)
     }
   }
 
   // MARK: Steps of operations
+
+  func removeWithSidecar(service id: String) throws(LocalAgentError) -> [SyncSubject] {
+    try remove(service: id)
+    let sidecar = SidecarRegistration.sidecarID(of: id)
+    if service(sidecar)?.locallyRegisteredAsSidecar == true { try remove(service: sidecar) }
+    updateExposedChecks()
+    return [.service(id: id), .service(id: sidecar)]
+  }
 
   private func add(
     _ registration: ServiceRegistration, token: String, replacesChecks: Bool, _ configuration: ServiceConfiguration?
@@ -142,9 +146,8 @@ extension LocalAgent {
     let dropped = replacesChecks ? present.filter { !kept.contains($0) } : []
     try keep(addition)
     for id in dropped { try forget(check: id) }
-    let now = Self.now
     let replaced = try change { (core) throws(LocalAgentError) in
-      var replaced = try core.add(addition, now: now)
+      var replaced = try core.add(addition)
       for id in dropped { if let runner = core.removeCheck(id) { replaced.append(runner) } }
       return replaced
     }

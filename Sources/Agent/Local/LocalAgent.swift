@@ -289,11 +289,21 @@ package final class LocalAgent: Sendable {
   }
 
   private func reap(_ id: String) {
-    logger.info("service has been critical for too long, deregistering it", metadata: ["service": "\(id)"])
-    deregisterService(id, on: loop) { [weak self] result in
+    let report: @Sendable (Result<Void, LocalAgentError>) -> Void = { [weak self] result in
       guard case .failure(let error) = result, let self else { return }
       logger.error("failed to deregister critical service", metadata: ["service": "\(id)", "error": "\(error)"])
       wake(by: Self.now &+ Self.reapRetry)
+    }
+    perform(on: loop, report) { [self] () throws(LocalAgentError) in
+      // The service may have recovered, or registered again, while this operation waited for earlier ones.
+      let overdue = core.withLock {
+        $0.state.overdueCheck(of: id, now: Self.now, minimum: settings.criticalServiceMinimum)
+      }
+      guard let overdue else { return [] }
+      logger.info(
+        "service has been critical for too long, deregistering it",
+        metadata: ["service": "\(id)", "check": "\(overdue)"])
+      return try removeWithSidecar(service: id)
     }
   }
 

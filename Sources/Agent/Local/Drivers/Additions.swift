@@ -11,8 +11,6 @@ struct CheckAddition: Sendable {
   var token: String
   var origin: CheckOrigin
   var runner: (any RunningCheck)?
-  /// If the check was already critical: since when, in monotonic nanoseconds.
-  var criticalSince: UInt64?
   /// If the agent has yet to run the check: the time of its status, in seconds since 1970.
   var awaitedSince: Int64?
 }
@@ -32,7 +30,6 @@ struct ServiceAddition: Sendable {
 struct PreviousCheck: Sendable, Equatable {
   var status: String
   var output: String
-  var criticalSince: UInt64?
   var awaitedSince: Int64?
 }
 
@@ -51,7 +48,6 @@ extension LocalAgent {
     if let known = memory(ofCheck: registration.check.checkID) ?? storedState(of: registration) {
       addition.check.status = known.status
       addition.check.output = discardsCheckOutput ? "" : known.output
-      addition.criticalSince = known.criticalSince
       addition.awaitedSince = known.awaitedSince
     }
     addition.runner = try runner(for: addition.check, definition: registration.definition, origin: origin)
@@ -91,7 +87,7 @@ extension LocalAgent {
     core.withLock { core in
       core.state.check(id).map { entry in
         PreviousCheck(
-          status: entry.check.status, output: entry.check.output, criticalSince: entry.criticalSince,
+          status: entry.check.status, output: entry.check.output,
           awaitedSince: core.statuses.awaited[id])
       }
     }
@@ -102,10 +98,9 @@ extension LocalAgent.Core {
   /// Adds a check and its runner.
   ///
   /// - Returns: the replaced runner, to be stopped.
-  mutating func add(_ addition: CheckAddition, now: UInt64) throws(LocalAgentError) -> (any RunningCheck)? {
+  mutating func add(_ addition: CheckAddition) throws(LocalAgentError) -> (any RunningCheck)? {
     try state.put(
-      addition.check, definition: addition.definition, token: addition.token, origin: addition.origin,
-      now: addition.criticalSince ?? now)
+      addition.check, definition: addition.definition, token: addition.token, origin: addition.origin)
     let id = addition.check.checkID
     let old = runners[id]
     runners[id] = addition.runner
@@ -113,13 +108,13 @@ extension LocalAgent.Core {
     return old
   }
 
-  mutating func add(_ addition: ServiceAddition, now: UInt64) throws(LocalAgentError) -> [any RunningCheck] {
+  mutating func add(_ addition: ServiceAddition) throws(LocalAgentError) -> [any RunningCheck] {
     state.put(
       addition.service, token: addition.token, origin: addition.origin, managedProxy: addition.managedProxy,
       configuration: addition.configuration)
     var replaced: [any RunningCheck] = []
     for check in addition.checks {
-      if let old = try add(check, now: now) { replaced.append(old) }
+      if let old = try add(check) { replaced.append(old) }
     }
     return replaced
   }

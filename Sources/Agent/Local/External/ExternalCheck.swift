@@ -123,7 +123,8 @@ extension ExternalCheck {
     mutating func record(_ status: CheckStatus, output: String, now: UInt64) -> Action? {
       func elapsed(since start: UInt64) -> GoDuration { GoDuration(nanoseconds: Int64(clamping: now - start)) }
       if status == .critical {
-        let start = criticalSince ?? now
+        // If the catalog has another status, the service has been registered again since the last failure.
+        let start = check.stored.health == .critical ? criticalSince ?? now : now
         criticalSince = start
         if check.deregistersService(criticalFor: elapsed(since: start)) { return .deregisterService(of: check.stored) }
       } else {

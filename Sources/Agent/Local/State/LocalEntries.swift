@@ -46,7 +46,8 @@ struct LocalCheck: Sendable, Equatable {
   var definition: CheckType?
   var token: String
   var origin: CheckOrigin
-  /// When the check became critical, in monotonic nanoseconds; nil while it is not.
+  /// When the current series of critical results began, in monotonic nanoseconds; nil if there is none. Only the results
+  /// of this registration count: its initial status says nothing about the service.
   var criticalSince: UInt64?
   /// When to sync a change of only the output, in monotonic nanoseconds; nil if there is none.
   var outputDue: UInt64?

@@ -13,6 +13,11 @@ extension LocalState {
     return ids
   }
 
+  /// The ID of a check because of which the service has to be deregistered now.
+  func overdueCheck(of serviceID: String, now: UInt64, minimum: GoDuration) -> String? {
+    checks(of: serviceID).first { reapDeadline(of: $0, minimum: minimum) ?? .max <= now }?.check.checkID
+  }
+
   /// When the next service has to be reaped or the next output synced; nil if nothing is scheduled.
   ///
   /// - Parameter now: earlier deadlines are ignored.

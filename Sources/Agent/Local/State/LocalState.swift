@@ -158,7 +158,7 @@ struct LocalState: Sendable {
   ///
   /// - Throws: `noSuchService` if its service does not exist.
   mutating func put(
-    _ check: HealthCheck, definition: CheckType?, token: String, origin: CheckOrigin, now: UInt64
+    _ check: HealthCheck, definition: CheckType?, token: String, origin: CheckOrigin
   ) throws(LocalAgentError) {
     var check = check
     check.scope = scope
@@ -169,9 +169,6 @@ struct LocalState: Sendable {
     }
     var entry = LocalCheck(check: check, definition: definition, token: token, origin: origin)
     let old = checks[check.checkID]
-    if check.status == CheckStatus.critical.rawValue {
-      entry.criticalSince = self.check(check.checkID)?.criticalSince ?? now
-    }
     entry.sync.isInSync = old.map { $0.sync.isInSync && $0.check == check && $0.token == token } ?? false
     if entry.sync.isInSync { entry.outputDue = old?.outputDue }
     entry.sync.revision = nextRevision()
@@ -200,7 +197,7 @@ struct LocalState: Sendable {
   /// The effect of a new check result.
   enum CheckChange: Sendable, Equatable {
     case none
-    /// Only the output changed; it is synced later.
+    /// Nothing has to be synced now: only the output changed, or a result has confirmed the registered status.
     case deferred
     case changed
   }
@@ -212,12 +209,21 @@ struct LocalState: Sendable {
   mutating func update(
     check id: String, status: CheckStatus, output: String, now: UInt64, outputDelay: UInt64
   ) -> CheckChange {
+    let since = status == .critical ? check(id)?.criticalSince ?? now : nil
+    let change = set(status: status, output: output, ofCheck: id, now: now, outputDelay: outputDelay)
+    guard let entry = check(id), entry.criticalSince != since else { return change }
+    withCheck(id) { $0.criticalSince = since }
+    return change == .none ? .deferred : change
+  }
+
+  private mutating func set(
+    status: CheckStatus, output: String, ofCheck id: String, now: UInt64, outputDelay: UInt64
+  ) -> CheckChange {
     guard var entry = check(id) else { return .none }
     let sameStatus = entry.check.status == status.rawValue
     if sameStatus, entry.check.output == output { return .none }
     entry.check.status = status.rawValue
     entry.check.output = output
-    entry.criticalSince = status == .critical ? entry.criticalSince ?? now : nil
     entry.sync.revision = nextRevision()
     // A check that was never synced is sent with its first registration anyway.
     let waits = sameStatus && outputDelay > 0 && entry.sync.isInSync
@@ -235,7 +241,7 @@ struct LocalState: Sendable {
   mutating func forgetOutputs(now: UInt64) {
     for entry in presentChecks {
       guard let status = CheckStatus(rawValue: entry.check.status) else { continue }
-      _ = update(check: entry.check.checkID, status: status, output: "", now: now, outputDelay: 0)
+      _ = set(status: status, output: "", ofCheck: entry.check.checkID, now: now, outputDelay: 0)
     }
   }
 

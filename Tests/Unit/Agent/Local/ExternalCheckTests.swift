@@ -60,4 +60,14 @@ import Testing
     #expect(
       ExternalCheck(stored: stored, work: .ping(host: "db")).deregistersService(criticalFor: .seconds(seconds)) == goes)
   }
+
+  @Test(arguments: [(CheckStatus.critical, true), (.passing, false)])
+  func aServiceThatIsRegisteredAgainGetsANewPeriod(status: CheckStatus, goes: Bool) {
+    let stored = check("a") { $0.deregisterCriticalServiceAfter = .minutes(1) }.value
+    var results = ExternalCheck.Results(ExternalCheck(stored: stored, work: .ping(host: "db")))
+    _ = results.record(.critical, output: "", now: 0)
+    results.check.stored.status = status.rawValue
+    let action = results.record(.critical, output: "", now: 60_000_000_000)
+    #expect((action == .deregisterService(of: results.check.stored)) == goes)
+  }
 }

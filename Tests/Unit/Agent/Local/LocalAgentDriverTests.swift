@@ -18,7 +18,7 @@ import Testing
     let registration = try test.agent.registration(
       ServiceDefinition(
         definition: #"{"Name": "web", "Port": 1, "Connect": {"SidecarService": {}},"#
-          + #" "Check": {"TTL": "1h", "DeregisterCriticalServiceAfter": "1ms"}}"#))
+          + #" "Check": {"TTL": "1ms", "DeregisterCriticalServiceAfter": "1ms"}}"#))
     let agent = test.agent
     // The client starts waiting before the registration completes: the service may be gone right after it.
     await withCheckedContinuation { (gone: CheckedContinuation<Void, Never>) in

@@ -15,7 +15,7 @@ import Testing
     definition.ttl = .minutes(1)
     definition.deregisterCriticalServiceAfter = reapAfter
     try state.put(
-      .make("c", of: "web", status: status), definition: definition, token: "", origin: .api, now: 0)
+      .make("c", of: "web", status: status), definition: definition, token: "", origin: .api)
     return state
   }
 
@@ -29,7 +29,7 @@ import Testing
   func noService() throws {
     var state = try state()
     #expect(throws: LocalAgentError.noSuchService(id: "absent")) {
-      try state.put(.make("x", of: "absent"), definition: nil, token: "", origin: .api, now: 0)
+      try state.put(.make("x", of: "absent"), definition: nil, token: "", origin: .api)
     }
     #expect(LocalAgentError.noSuchService(id: "absent").description == "ServiceID \"absent\" does not exist")
   }
@@ -42,9 +42,9 @@ import Testing
     state.put(.make("web", name: "shop", tags: ["b"]), token: "", origin: .api)
     #expect(state.check("c")?.check.serviceTags == ["a"] && state.check("c")?.check.serviceName == "web")
     #expect(state.pendingActions() == [.registerService(id: "web", checks: [])])
-    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api, now: 0)
+    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api)
     #expect(state.check("c")?.check.serviceTags == ["b"] && state.check("c")?.check.serviceName == "shop")
-    try state.put(.make("c"), definition: nil, token: "", origin: .api, now: 0)
+    try state.put(.make("c"), definition: nil, token: "", origin: .api)
     #expect(state.checks(of: "web").isEmpty)
     #expect(state.checks(of: "").map(\.check.checkID) == ["c"])
     #expect(state.removeService("web").isEmpty)
@@ -114,9 +114,31 @@ import Testing
     #expect(state.servicesToReap(now: 99 * Self.minute, minimum: .minutes(1)) == [])
   }
 
-  @Test("the timer of a check that starts critical begins with its registration, and lasts at least the minimum")
+  @Test("the period starts with the first failed result, even if that result only confirms the registered status")
+  func reapingAfterFirstResult() throws {
+    var state = try state(reapAfter: .minutes(1), status: .critical)
+    state.forgetOutputs(now: 0)
+    #expect(state.nextDeadline(minimum: .minutes(1)) == nil)
+    #expect(state.update(check: "c", status: .critical, output: "", now: 5 * Self.minute, outputDelay: 0) == .deferred)
+    #expect(state.nextDeadline(minimum: .minutes(1)) == 6 * Self.minute)
+  }
+
+  @Test("a new registration ends the period of the former one")
+  func reapingAfterNewRegistration() throws {
+    var state = try state(reapAfter: .minutes(1))
+    state.update(check: "c", status: .critical, output: "refused", now: 0, outputDelay: 0)
+    #expect(state.overdueCheck(of: "web", now: Self.minute, minimum: .minutes(1)) == "c")
+    let known = try #require(state.check("c"))
+    try state.put(known.check, definition: known.definition, token: "", origin: .api)
+    #expect(state.overdueCheck(of: "web", now: Self.minute, minimum: .minutes(1)) == nil)
+    state.update(check: "c", status: .critical, output: "refused", now: 2 * Self.minute, outputDelay: 0)
+    #expect(state.nextDeadline(minimum: .minutes(1)) == 3 * Self.minute)
+  }
+
+  @Test("the period lasts at least the minimum")
   func reapingMinimum() throws {
     var state = try state(reapAfter: .seconds(5), status: .critical)
+    state.update(check: "c", status: .critical, output: "", now: 0, outputDelay: 0)
     #expect(state.servicesToReap(now: Self.minute - 1, minimum: .minutes(1)) == [])
     #expect(state.servicesToReap(now: Self.minute, minimum: .minutes(1)) == ["web"])
     state.removeService("web")
@@ -128,7 +150,8 @@ import Testing
     var state = try state()
     var definition = CheckType()
     definition.deregisterCriticalServiceAfter = .minutes(1)
-    try state.put(.make("n", status: .critical), definition: definition, token: "", origin: .api, now: 0)
+    try state.put(.make("n", status: .critical), definition: definition, token: "", origin: .api)
+    state.update(check: "n", status: .critical, output: "", now: 0, outputDelay: 0)
     #expect(state.servicesToReap(now: 99 * Self.minute, minimum: .minutes(1)) == [])
   }
 
@@ -152,7 +175,7 @@ import Testing
       var definition = CheckType()
       definition.http = http
       definition.grpc = grpc
-      try state.put(.make(id, of: "api"), definition: definition, token: "", origin: .api, now: 0)
+      try state.put(.make(id, of: "api"), definition: definition, token: "", origin: .api)
     }
     var proxy = NodeService.make("api-proxy")
     proxy.kind = ServiceKind.connectProxy
@@ -187,7 +210,7 @@ import Testing
       state.put(.make(id), token: "", origin: .api)
       var definition = CheckType()
       definition.http = "http://127.0.0.1:8081/"
-      try state.put(.make("\(id)-http", of: id), definition: definition, token: "", origin: .api, now: 0)
+      try state.put(.make("\(id)-http", of: id), definition: definition, token: "", origin: .api)
       var proxy = NodeService.make("\(id)-proxy")
       proxy.kind = ServiceKind.connectProxy
       var config = ConnectProxyConfig()
@@ -214,7 +237,7 @@ import Testing
         state.removeService("web")
         state.put(.make("web", tags: ["a"]), token: "", origin: .api)
       }
-      try state.put(known.check, definition: known.definition, token: "", origin: .api, now: 2)
+      try state.put(known.check, definition: known.definition, token: "", origin: .api)
       #expect(state.pendingActions() == [])
       #expect(state.nextDeadline(minimum: .minutes(1)) == 11)
     }
@@ -231,7 +254,7 @@ import Testing
       case 0, 1: state.put(.make(id, port: Int.random(in: 1...3, using: &random)), token: "", origin: .api)
       case 2, 3:
         let owner = state.service(id) == nil ? "" : id
-        try state.put(.make("c\(id)", of: owner), definition: nil, token: "", origin: .api, now: 0)
+        try state.put(.make("c\(id)", of: owner), definition: nil, token: "", origin: .api)
       case 4: state.removeService(id)
       case 5: state.removeCheck("c\(id)")
       default:

@@ -51,22 +51,22 @@ import Testing
       "a new service goes with its checks, the check of the node alone",
       local: { state in
         state.put(.make("web"), token: "", origin: .api)
-        try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api, now: 0)
-        try state.put(.make("n"), definition: nil, token: "", origin: .api, now: 0)
+        try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api)
+        try state.put(.make("n"), definition: nil, token: "", origin: .api)
       },
       expected: [.registerService(id: "web", checks: ["c"]), .registerCheck(id: "n")]),
     Case(
       "a check with a token of its own goes alone",
       local: { state in
         state.put(.make("web"), token: "a", origin: .api)
-        try state.put(.make("c", of: "web"), definition: nil, token: "b", origin: .api, now: 0)
+        try state.put(.make("c", of: "web"), definition: nil, token: "b", origin: .api)
       },
       expected: [.registerService(id: "web", checks: []), .registerCheck(id: "c")]),
     Case(
       "what agrees is left alone",
       local: { state in
         state.put(.make("web"), token: "", origin: .api)
-        try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api, now: 0)
+        try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api)
       },
       remote: { view in
         view.services = [.make("web")]
@@ -110,7 +110,7 @@ import Testing
       "a removed service goes, its checks along with it",
       local: { state in
         state.put(.make("web"), token: "", origin: .api)
-        try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api, now: 0)
+        try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api)
         state.removeService("web")
       },
       remote: { view in
@@ -130,7 +130,7 @@ import Testing
       local: { state in
         state.put(.make("web"), token: "", origin: .api)
         try state.put(
-          .make("c", of: "web", status: .critical), definition: nil, token: "", origin: .api, now: 0)
+          .make("c", of: "web", status: .critical), definition: nil, token: "", origin: .api)
       },
       remote: { view in
         view.services = [.make("web")]
@@ -142,7 +142,7 @@ import Testing
       local: { state in
         state.put(.make("web", tags: ["old"]), token: "", origin: .api)
         for id in ["untouched", "written", "foreign"] {
-          try state.put(.make(id, of: "web"), definition: nil, token: "", origin: .api, now: 0)
+          try state.put(.make(id, of: "web"), definition: nil, token: "", origin: .api)
         }
         state.put(.make("web", name: "shop", tags: ["new"]), token: "", origin: .api)
       },
@@ -188,7 +188,7 @@ import Testing
     var service = NodeService.make("web", tags: ["a"])
     service.enableTagOverride = true
     state.put(service, token: "", origin: .api)
-    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api, now: 0)
+    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api)
     let before = state.service("web")?.contentHash
     _ = state.takeChanges()
     service.tags = ["b"]
@@ -243,7 +243,7 @@ import Testing
     var state = LocalState(node: Self.node)
     func load() throws {
       state.put(.make("web"), token: "", origin: .configurationFile)
-      try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .configurationFile, now: 0)
+      try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .configurationFile)
     }
     try load()
     var catalog = CatalogModel(view: CatalogView(node: Self.row))
@@ -259,7 +259,7 @@ import Testing
     var state = LocalState(node: Self.node)
     state.isNodeInSync = true
     for id in ["web", "native", "api"] { state.put(.make(id), token: "", origin: .api) }
-    for id in ["z", "a"] { try state.put(.make(id), definition: nil, token: "", origin: .api, now: 0) }
+    for id in ["z", "a"] { try state.put(.make(id), definition: nil, token: "", origin: .api) }
     #expect(
       state.pendingActions() == [
         .registerService(id: "web", checks: []), .registerService(id: "native", checks: []),
@@ -322,13 +322,13 @@ import Testing
   func returnBeforeAnswer() throws {
     var state = LocalState(node: Self.node)
     state.put(.make("web"), token: "", origin: .api)
-    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api, now: 0)
+    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api)
     var catalog = CatalogModel(view: CatalogView(node: Self.row))
     settle(&state, &catalog)
     state.removeService("web")
     state.began(.deregisterService(id: "web"))
     state.put(.make("web"), token: "", origin: .api)
-    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api, now: 0)
+    try state.put(.make("c", of: "web"), definition: nil, token: "", origin: .api)
     #expect(state.pendingActions() == [.registerService(id: "web", checks: ["c"])])
     #expect(state.write(for: .deregisterService(id: "web"), tokens: AgentTokens()) == nil, "the removal is obsolete")
     #expect(Set(state.revisions(of: .deregisterService(id: "web")).keys) == ["service:web", "check:c"])
@@ -339,8 +339,8 @@ import Testing
     var state = LocalState(node: Self.node)
     for id in ["a", "b"] {
       state.put(.make(id), token: "", origin: .api)
-      try state.put(.make("c\(id)", of: id), definition: nil, token: "", origin: .api, now: 0)
-      try state.put(.make("n\(id)"), definition: nil, token: "", origin: .api, now: 0)
+      try state.put(.make("c\(id)", of: id), definition: nil, token: "", origin: .api)
+      try state.put(.make("n\(id)"), definition: nil, token: "", origin: .api)
     }
     #expect(state.pendingActions(of: [.service(id: "b")]) == [.registerService(id: "b", checks: ["cb"])])
     #expect(state.pendingActions(of: [.check(id: "na")]) == [.registerCheck(id: "na")])
@@ -421,7 +421,7 @@ import Testing
       let owner = state.service(id) == nil ? "" : id
       try state.put(
         .make(checkID, of: owner, status: CheckStatus.allCases.randomElement(using: &random) ?? .passing),
-        definition: nil, token: Bool.random(using: &random) ? "" : "t", origin: .api, now: 0)
+        definition: nil, token: Bool.random(using: &random) ? "" : "t", origin: .api)
     case 4: state.removeService(id)
     default: state.removeCheck(checkID)
     }
