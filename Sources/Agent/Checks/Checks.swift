@@ -58,15 +58,16 @@ package func makeCheck(
   if kind == .script || kind == .docker, !environment.allowsScripts(origin) { throw .scriptsDisabled(origin) }
   let ownLimit = definition.outputMaxSize
   let outputLimit = max(1, ownLimit > 0 ? min(ownLimit, environment.outputMaxSize) : environment.outputMaxSize)
-  if kind == .alias { return AliasCheck(id: id, definition: definition, observer: observer, environment: environment) }
+  let log = CheckLog(id: id, serviceID: serviceID, initial: initial, logger: environment.logger)
+  if kind == .alias {
+    return AliasCheck(id: id, definition: definition, log: log, observer: observer, environment: environment)
+  }
   guard let probe = try makeProbe(kind, definition, outputLimit: outputLimit, environment) else {
     return TTLCheck(
-      id: id, definition: definition, outputLimit: outputLimit, observer: observer, environment: environment)
+      id: id, definition: definition, outputLimit: outputLimit, log: log, observer: observer, environment: environment)
   }
   return IntervalCheck(
-    id: id, serviceID: serviceID, kind: kind, probe: probe, definition: definition, initial: initial,
-    observer: observer,
-    environment: environment)
+    id: id, kind: kind, probe: probe, definition: definition, log: log, observer: observer, environment: environment)
 }
 
 /// The probe for a kind of check; nil for kinds without one.

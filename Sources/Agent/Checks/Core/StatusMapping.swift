@@ -24,7 +24,12 @@ extension CheckStatus {
 struct ProbeResult: Sendable, Equatable {
   var status: CheckStatus
   var output: String
+  /// Set if a program has run. Many programs fail without output.
+  var exitCode: Int?
 
   static func passing(_ output: String) -> ProbeResult { ProbeResult(status: .passing, output: output) }
   static func critical(_ output: String) -> ProbeResult { ProbeResult(status: .critical, output: output) }
+  static func exited(_ code: Int, output: String) -> ProbeResult {
+    ProbeResult(status: CheckStatus(exitCode: code), output: output, exitCode: code)
+  }
 }

@@ -15,14 +15,16 @@ final class AliasCheck: RunningCheck {
   private let health: AliasHealth
   private let source: any AliasSource
   private let observer: any CheckObserver
+  private let log: CheckLog
   private let state = Mutex(State())
 
-  init(id: String, definition: CheckType, observer: any CheckObserver, environment: CheckEnvironment) {
+  init(id: String, definition: CheckType, log: CheckLog, observer: any CheckObserver, environment: CheckEnvironment) {
     self.id = id
     health = AliasHealth(
       target: AliasTarget(node: definition.aliasNode, serviceID: definition.aliasService), ownID: id,
       ownNode: environment.nodeName)
     source = environment.aliases
+    self.log = log
     self.observer = observer
   }
 
@@ -54,6 +56,8 @@ final class AliasCheck: RunningCheck {
       defer { state.last = result }
       return !state.isStopped && state.last != result
     }
-    if hasChanged { observer.checkUpdated(id: id, from: self, status: result.status, output: result.output) }
+    guard hasChanged else { return }
+    log.record(result, as: result.status)
+    observer.checkUpdated(id: id, from: self, status: result.status, output: result.output)
   }
 }

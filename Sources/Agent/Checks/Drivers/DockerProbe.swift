@@ -60,7 +60,7 @@ struct DockerProbe: Probe {
       guard reply.status == 200, let code = answer?["ExitCode"]?.int else {
         return refused("inspect exec in container \(container)", reply, answer)
       }
-      return ProbeResult(status: CheckStatus(exitCode: Int(code)), output: output.textWithLoss)
+      return .exited(Int(code), output: output.textWithLoss)
     }
   }
 

@@ -1,4 +1,3 @@
-import Logging
 import Model
 import NIOCore
 import Synchronization
@@ -16,36 +15,31 @@ final class IntervalCheck: RunningCheck {
     var phase = Phase.new
     var runs = 0
     var health: CheckState
-    /// The last reported status.
-    var status: CheckStatus
   }
 
   let id: String
   let kind: CheckKind
-  private let serviceID: String
   private let probe: any Probe
   private let schedule: CheckSchedule
   private let stagger: @Sendable (GoDuration) -> GoDuration
   private let loop: any EventLoop
   private let observer: any CheckObserver
-  private let logger: Logger
+  private let log: CheckLog
   private let state: Mutex<State>
 
-  /// - Parameter serviceID: "" for a check of the node.
   init(
-    id: String, serviceID: String, kind: CheckKind, probe: any Probe, definition: CheckType, initial: CheckStatus,
+    id: String, kind: CheckKind, probe: any Probe, definition: CheckType, log: CheckLog,
     observer: any CheckObserver, environment: CheckEnvironment
   ) {
     self.id = id
-    self.serviceID = serviceID
     self.kind = kind
     self.probe = probe
     schedule = CheckSchedule(definition, kind: kind)
     stagger = environment.stagger
     loop = environment.eventLoopGroup.next()
     self.observer = observer
-    logger = environment.logger
-    state = Mutex(State(health: CheckState(StatusThresholds(definition)), status: initial))
+    self.log = log
+    state = Mutex(State(health: CheckState(StatusThresholds(definition))))
   }
 
   func start() {
@@ -93,22 +87,13 @@ final class IntervalCheck: RunningCheck {
   }
 
   private func finished(_ number: Int, _ result: ProbeResult) {
-    let change: (from: CheckStatus, to: CheckStatus)? = state.withLock { state in
-      guard case .running(number, _) = state.phase else { return nil }
+    let (isCurrent, status) = state.withLock { state -> (Bool, CheckStatus?) in
+      guard case .running(number, _) = state.phase else { return (false, nil) }
       wait(schedule.interval, &state)
-      guard let status = state.health.record(result.status) else { return nil }
-      defer { state.status = status }
-      return (state.status, status)
+      return (true, state.health.record(result.status))
     }
-    guard let change else { return }
-    if change.from != change.to { log(change.to) }
-    observer.checkUpdated(id: id, from: self, status: change.to, output: result.output)
-  }
-
-  private func log(_ status: CheckStatus) {
-    let level = status == .passing ? Logger.Level.info : .warning
-    var metadata: Logger.Metadata = ["check": "\(id)"]
-    if !serviceID.isEmpty { metadata["service"] = "\(serviceID)" }
-    logger.log(level: level, "Check is now \(status)", metadata: metadata)
+    guard isCurrent else { return }
+    log.record(result, as: status)
+    if let status { observer.checkUpdated(id: id, from: self, status: status, output: result.output) }
   }
 }

@@ -21,8 +21,9 @@ package func makePingCheck(
   definition.failuresBeforeCritical = 3
   // No kind of check names a ping, so it runs as the other one that sends datagrams.
   return IntervalCheck(
-    id: id, serviceID: "", kind: .udp, probe: PingProbe(host: host, timeout: min(interval, .seconds(3))),
-    definition: definition, initial: initial, observer: observer, environment: environment)
+    id: id, kind: .udp, probe: PingProbe(host: host, timeout: min(interval, .seconds(3))),
+    definition: definition, log: CheckLog(id: id, serviceID: "", initial: initial, logger: environment.logger),
+    observer: observer, environment: environment)
 }
 
 private struct PingProbe: Probe {

@@ -16,7 +16,7 @@ struct ScriptProbe: Probe {
       switch outcome {
       case .notStarted(let reason): attempt.finish(.critical(reason))
       case .exited(let code, let output):
-        attempt.finish(ProbeResult(status: CheckStatus(exitCode: code), output: output.textWithLoss))
+        attempt.finish(.exited(code, output: output.textWithLoss))
       }
     }
     return RunningScript(attempt: attempt, script: script)

@@ -1,4 +1,3 @@
-import Logging
 import Model
 import NIOCore
 import Synchronization
@@ -20,18 +19,19 @@ final class TTLCheck: RunningCheck {
   private let outputLimit: Int
   private let loop: any EventLoop
   private let observer: any CheckObserver
-  private let logger: Logger
+  private let log: CheckLog
   private let state = Mutex(State())
 
   init(
-    id: String, definition: CheckType, outputLimit: Int, observer: any CheckObserver, environment: CheckEnvironment
+    id: String, definition: CheckType, outputLimit: Int, log: CheckLog, observer: any CheckObserver,
+    environment: CheckEnvironment
   ) {
     self.id = id
     ttl = definition.ttl
     self.outputLimit = outputLimit
     loop = environment.eventLoopGroup.next()
     self.observer = observer
-    logger = environment.logger
+    self.log = log
   }
 
   func start() {
@@ -64,7 +64,9 @@ final class TTLCheck: RunningCheck {
       }
       return false
     }
-    if !isStopped { observer.checkUpdated(id: id, from: self, status: status, output: output) }
+    if isStopped { return }
+    log.record(ProbeResult(status: status, output: output), as: status)
+    observer.checkUpdated(id: id, from: self, status: status, output: output)
   }
 
   private func wait(until deadline: UInt64, _ state: inout State) {
@@ -82,7 +84,7 @@ final class TTLCheck: RunningCheck {
       }
     }
     guard let expired else { return }
-    logger.warning("Check missed TTL, is now critical", metadata: ["check": "\(id)"])
+    log.record(.critical(expired.output), as: .critical, message: "Check missed TTL, is now critical")
     observer.checkUpdated(id: id, from: self, status: .critical, output: expired.output)
     repeatReport(after: expired.reports)
   }

@@ -30,7 +30,8 @@ private final class ScriptedProbe: Probe, CancellableRun {
 
   private func make(_ recorder: Recorder, _ change: (inout CheckType) -> Void = { _ in }) -> IntervalCheck {
     IntervalCheck(
-      id: "c", serviceID: "s", kind: .tcp, probe: probe, definition: check(change), initial: .critical,
+      id: "c", kind: .tcp, probe: probe, definition: check(change),
+      log: CheckLog(id: "c", serviceID: "s", initial: .critical, logger: testEnvironment(on: loop).logger),
       observer: recorder, environment: testEnvironment(on: loop))
   }
 
