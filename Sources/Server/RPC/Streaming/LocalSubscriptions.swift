@@ -15,7 +15,7 @@ struct LocalSubscriptions: Sendable {
 
   /// On this status, the subscriber uses blocking queries instead. It does not reveal whether the namespace exists.
   private static let notStreamed = GRPCStatus(
-    .failedPrecondition, "this token is not allowed to stream from this namespace")
+    .failedPrecondition, "this token is not allowed to stream this topic")
 
   private let server: any LocalReplica
   private let publisher: EventPublisher
@@ -38,6 +38,10 @@ struct LocalSubscriptions: Sendable {
       let state = server.store.current
       let permissions = try permissions(request.token, in: request.scope)
       guard state.tables.contains(request.scope), permissions?.reader.mayStream ?? true else { throw Self.notStreamed }
+      // A stream can only hide instances, so a query has to report the denial. Consul's agents cannot fall back to one.
+      if heldAccessIndex != nil, let reader = permissions?.reader, subject.isDenied(to: reader) {
+        throw Self.notStreamed
+      }
       let subscription = Subscription(
         call, publisher, server.store, permissions, formerNumbers: formerNumbers,
         metadata: heldAccessIndex == nil ? [:] : [SubscribeService.accessIndexName: String(state.accessIndex)])

@@ -85,6 +85,15 @@ extension TopicSubject {
     }
   }
 
+  /// Whether the query for the topic's content is denied as a whole, rather than filtered.
+  func isDenied(to reader: Reader) -> Bool {
+    guard case .health(let name, let connect, let peer, _) = self else { return false }
+    var query = HealthServiceNodes(service: name, connect: connect)
+    query.peer = peer
+    var nothing: [ServiceInstance] = []
+    return (try? query.limit(&nothing, to: reader)) == nil
+  }
+
   /// By kind: these indexes change when names are added or removed.
   private static func names(_ state: StateSnapshot) -> QueryResult<[String]> {
     let kinds = ([ServiceKind.typical] + ServiceKind.proxies).map { state.serviceNames(kind: $0) }

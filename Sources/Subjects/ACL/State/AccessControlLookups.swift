@@ -23,12 +23,22 @@ extension StateSnapshot {
   }
 
   private func tokenResult(_ row: Row<ACLToken>?) -> QueryResult<ACLToken?> {
-    QueryResult(
-      index: tables.index(of: IndexName.aclTokens), value: row.map { withCurrentLinks($0.value) },
-      watch: Self.tokenWatch)
+    ofTokens(row.map { withCurrentLinks($0.value) }, haveLinks: row?.value.hasLinks == true)
   }
 
-  private static let tokenWatch: [WatchPoint] = [.index(IndexName.aclTokens)]
+  /// A result that shows links also changes when their targets are renamed or deleted.
+  private func ofTokens<Value>(_ value: Value, haveLinks: Bool) -> QueryResult<Value> {
+    result(value, of: [IndexName.aclTokens] + (haveLinks ? [IndexName.aclPolicies, IndexName.aclRoles] : []))
+  }
+
+  private func ofRoles<Value>(_ value: Value, haveLinks: Bool) -> QueryResult<Value> {
+    result(value, of: [IndexName.aclRoles] + (haveLinks ? [IndexName.aclPolicies] : []))
+  }
+
+  private func result<Value>(_ value: Value, of indexes: [String]) -> QueryResult<Value> {
+    QueryResult(
+      index: indexes.reduce(0) { max($0, tables.index(of: $1)) }, value: value, watch: indexes.map { .index($0) })
+  }
 
   /// Whether any namespace has a token with this accessor.
   package func hasToken(accessor: String) -> Bool {
@@ -65,9 +75,7 @@ extension StateSnapshot {
     case .accessors(let ids): rows = ids.compactMap { tables.aclTokens[.of($0)] }
     case .service(let name): rows = tables.aclTokens.rows.values.filter { $0.value.isAbout(service: name) }
     }
-    return QueryResult(
-      index: tables.index(of: IndexName.aclTokens), value: rows.map { withCurrentLinks($0.value) },
-      watch: Self.tokenWatch)
+    return ofTokens(rows.map { withCurrentLinks($0.value) }, haveLinks: rows.contains(where: \.value.hasLinks))
   }
 
   private func tokens(_ index: Int, _ name: String) -> [Row<ACLToken>] {
@@ -100,7 +108,7 @@ extension StateSnapshot {
 
   /// The token with current names in its links and without links to deleted objects.
   private func withCurrentLinks(_ token: ACLToken) -> ACLToken {
-    if token.policies.isEmpty, token.roles.isEmpty, token.templatedPolicies.isEmpty { return token }
+    guard token.hasLinks else { return token }
     var token = token
     token.policies = currentPolicies(token.policies)
     token.templatedPolicies = currentTemplates(token.templatedPolicies)
@@ -165,9 +173,7 @@ extension StateSnapshot {
   }
 
   private func roleResult(_ row: Row<ACLRole>?) -> QueryResult<ACLRole?> {
-    QueryResult(
-      index: tables.index(of: IndexName.aclRoles), value: row.map { withCurrentLinks($0.value) },
-      watch: [.index(IndexName.aclRoles)])
+    ofRoles(row.map { withCurrentLinks($0.value) }, haveLinks: row?.value.hasLinks == true)
   }
 
   /// Sorted by name.
@@ -180,13 +186,11 @@ extension StateSnapshot {
       } else {
         Array(tables.aclRoles.index(Schemas.ACLRoleIndex.name).values)
       }
-    return QueryResult(
-      index: tables.index(of: IndexName.aclRoles), value: rows.map { withCurrentLinks($0.value) },
-      watch: [.index(IndexName.aclRoles)])
+    return ofRoles(rows.map { withCurrentLinks($0.value) }, haveLinks: rows.contains(where: \.value.hasLinks))
   }
 
   private func withCurrentLinks(_ role: ACLRole) -> ACLRole {
-    if role.policies.isEmpty, role.templatedPolicies.isEmpty { return role }
+    guard role.hasLinks else { return role }
     var role = role
     role.policies = currentPolicies(role.policies)
     role.templatedPolicies = currentTemplates(role.templatedPolicies)
@@ -279,4 +283,12 @@ extension ACLToken {
 extension ACLRole {
   /// The links to its policies and its stored templates.
   var policyLinks: [ACLLink] { policies + templatedPolicies.storedLinks }
+}
+
+extension ACLToken {
+  fileprivate var hasLinks: Bool { !policies.isEmpty || !roles.isEmpty || !templatedPolicies.isEmpty }
+}
+
+extension ACLRole {
+  fileprivate var hasLinks: Bool { !policies.isEmpty || !templatedPolicies.isEmpty }
 }

@@ -228,9 +228,15 @@ package struct HealthChecksInState: KeptQuery, NamespacedQuery {
     let found =
       includesNodeChecks
       ? state.withNodeChecks { $0.checks(state: status, peer: peer) } : state.checks(state: status, peer: peer)
-    return found.map {
+    var selected = found.map {
       selection.apply(to: $0, in: state) { state.node(named: $0.value.node, peer: peer) }
     }
+    if !selection.nodeMeta.isEmpty {
+      let nodes = state.read(in: state.scope.defaultNamespace) { $0.ofNodes(peer, ()) }
+      selected.index = max(selected.index, nodes.index)
+      selected.watch += nodes.watch
+    }
+    return selected
   }
 
   package var request: ChecksInStateRequest {

@@ -42,7 +42,7 @@ extension StateSnapshot {
   }
 
   /// A result that depends on all nodes.
-  private func ofNodes<Value>(_ peer: String, _ value: Value) -> QueryResult<Value> {
+  func ofNodes<Value>(_ peer: String, _ value: Value) -> QueryResult<Value> {
     QueryResult(
       index: tables.index(of: IndexName.of(peer, IndexName.nodes)), value: value, watch: [.nodes(peer: peer.folded)])
   }
@@ -213,11 +213,13 @@ extension StateSnapshot {
     return own > 0 ? own : catalogIndex(service.peer, checks: checks)
   }
 
-  /// The index of a result about the mesh instances of a service, which may have other names.
+  /// The index of a result about the mesh instances of a service, which may have other names. An instance that has left
+  /// the result no longer contributes the index of its name, so departures have an index of their own.
   func connectIndex(_ service: ServiceKey, _ entries: [ServiceEntry], checks: Bool) -> UInt64 {
     let names = Set(entries.map(\.serviceKey))
-    if names.isEmpty { return serviceIndex(service, exists: false, checks: checks) }
-    return names.map { serviceIndex($0, exists: true, checks: checks) }.max() ?? 0
+    let present = names.map { serviceIndex($0, exists: true, checks: checks) }.max()
+    let departure = tables.index(of: IndexName.of(service.peer, IndexName.meshDeparture))
+    return max(present ?? serviceIndex(service, exists: false, checks: checks), departure)
   }
 
   /// The index of a result about all services.

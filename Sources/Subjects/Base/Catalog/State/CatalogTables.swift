@@ -99,6 +99,8 @@ extension IndexName {
   static let checks = "checks"
   static let nodeExtinction = "node_last_extinction"
   static let serviceExtinction = "service_last_extinction"
+  /// The last time that an instance stopped providing a service in the mesh.
+  static let meshDeparture = "mesh_last_departure"
 
   private static func prefix(_ peer: String) -> String { peer.isEmpty ? "peer.~:" : "peer.\(peer.folded):" }
   /// The row for the part of a table imported from `peer`, or for the local part if it is "".

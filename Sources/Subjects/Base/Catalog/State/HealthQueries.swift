@@ -25,8 +25,10 @@ extension StateSnapshot {
   /// The checks of all instances of a service, sorted by node and id.
   package func checks(service: String, peer: String = "") -> QueryResult<[Row<HealthCheck>]> {
     let service = ServiceKey(service, peer: peer)
-    return QueryResult(
-      index: checkIndex(peer), value: checksOfInstances(service), watch: [.index(IndexName.service(service))])
+    let index = IndexName.service(service)
+    // The result also changes without a change of any check, when an instance gets another name.
+    let own = serviceIndex(service, exists: tables.index[exact: index] != nil, checks: true)
+    return QueryResult(index: max(checkIndex(peer), own), value: checksOfInstances(service), watch: [.index(index)])
   }
 
   /// The checks of a service's instances on nodes with this metadata.

@@ -82,6 +82,7 @@ extension StateTransaction {
       }
     }
     if let destination = old.connectDestination, destination != new?.connectDestination {
+      bumpIndex(IndexName.of(service.peer, IndexName.meshDeparture))
       notifyWatchers(of: .connect(destination))
       releaseVirtualIP(afterLeavingMesh: destination)
     }
