@@ -234,7 +234,7 @@ extension PreparedQueryAnswer {
     var place = CatalogPlace(datacenter: found.datacenter, peer: found.peer)
     place.scope = found.query.service.scope
     self.init(
-      instances: found.instances, service: found.query.service.service,
+      instances: found.instancesForResponse, service: found.query.service.service,
       ttl: ttl.isEmpty ? nil : GoDuration(ttl).map { .nanoseconds($0.nanoseconds) },
       place: place)
   }

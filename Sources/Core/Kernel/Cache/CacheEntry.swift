@@ -16,6 +16,8 @@ package final class CacheEntry: SweptEntry {
     /// Whether `core.last` may differ from the archived result, even if only in its confirmation time.
     var isUnsaved = false
     var savedVersion: UInt64?
+    /// For a question that cannot block: the fingerprint of the answer, and the ten seconds in which it was taken.
+    var fingerprint: (value: UInt64, period: Int)?
   }
 
   package let question: any CacheQuestion
@@ -123,21 +125,31 @@ package final class CacheEntry: SweptEntry {
     changing { $0.core.record(result, at: time) }
   }
 
-  /// Applies a change, and archives the result immediately if its index is new. Other changes are rare, and wait for
+  /// Applies a change, and archives the result immediately if its index or fingerprint is new. Other changes are rare, and wait for
   /// `save`.
   private func changing(_ change: (inout State) -> Void) {
     let news = state.withLock { state -> (KeptResult, KeptResult.Change)? in
       let wasWhole = state.core.last?.isWhole
       change(&state)
       guard let last = state.core.last else { return nil }
-      // An answer without an index gets a new version every ten seconds.
-      let period = state.core.canBlock ? 0 : UInt64(truncatingIfNeeded: last.confirmedAt / 10)
-      let version = last.answer.map { ($0.isFiltered ? ~$0.index : $0.index) &+ period } ?? 0
+      let version =
+        last.answer.map { answer -> UInt64 in
+          let content = state.core.canBlock ? answer.index : fingerprint(of: answer, at: last.confirmedAt, &state)
+          return answer.isFiltered ? ~content : content
+        } ?? 0
       state.isUnsaved = exchange(&state.savedVersion, with: version) == version
       if state.isUnsaved { return nil }
       return (last, last.isWhole || wasWhole == false ? .index : wasWhole == nil ? .missingPermission : .lostPermission)
     }
     if let (kept, change) = news { context.lastGood?.save(kept, of: self, change: change) }
+  }
+
+  /// Encoding an answer is too costly for every read, so a fingerprint is reused for up to ten seconds.
+  private func fingerprint(of answer: UntypedAnswer, at time: Int, _ state: inout State) -> UInt64 {
+    if let known = state.fingerprint, known.period == time / 10 { return known.value }
+    let value = UInt64(truncatingIfNeeded: question.fingerprint(of: answer))
+    state.fingerprint = (value, time / 10)
+    return value
   }
 
   /// Updates the archive, including the time at which the updater last confirmed the answer.

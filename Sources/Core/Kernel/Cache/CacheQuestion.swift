@@ -30,6 +30,8 @@ package protocol CacheQuestion: Hashable, Sendable {
   /// query.
   static func stored(_ reply: Reply) -> [UInt8]?
   static func reply(stored bytes: [UInt8]) -> Reply?
+  /// A hash of what the reply means. It stands in for the index of a question that cannot block.
+  static func fingerprint(_ reply: Reply) -> Int
   /// False if the reply could do harm once it is out of date.
   static func isSafeWhenStale(_ reply: Reply) -> Bool
   /// The reply corrected with the agent's local knowledge; nil if it needs no correction.
@@ -53,6 +55,7 @@ extension CacheQuestion {
   package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? { nil }
   package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Reply? { nil }
   package func category(for token: String) -> AnswerCategory? { .discovery }
+  package static func fingerprint(_ reply: Reply) -> Int { stored(reply).hashValue }
   package static func isSafeWhenStale(_ reply: Reply) -> Bool { true }
   package func corrected(_ reply: Reply, by facts: FirstHand) -> Reply? { nil }
   package var blankReply: Reply? { nil }
@@ -78,6 +81,7 @@ extension CacheQuestion {
   package func answer(stored bytes: [UInt8], index: UInt64) -> UntypedAnswer? {
     Self.reply(stored: bytes).map { Answer(value: $0, index: index).untyped }
   }
+  func fingerprint(of answer: UntypedAnswer) -> Int { Self.fingerprint(answer.reply()) }
   func isSafeWhenStale(_ answer: UntypedAnswer) -> Bool { Self.isSafeWhenStale(answer.reply()) }
   var blankAnswer: UntypedAnswer? { blankReply.map { Answer(value: $0, index: 1).untyped } }
 

@@ -183,7 +183,8 @@ enum PreparedQueries {
       case .success(let found):
         let meta = PreparedQueryMeta(answer, read, exchange)
         var found = found
-        found.instances = exchange.shown(Answer(value: found.instances, index: 1), in: found.datacenter).value
+        found.instances =
+          exchange.shown(Answer(value: found.instancesForResponse, index: 1), in: found.datacenter).value
         exchange.json(exchange.head(meta: meta.head)) { found.encodeJSON(&$0, meta) }
       }
     }

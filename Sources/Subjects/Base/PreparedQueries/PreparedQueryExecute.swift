@@ -11,6 +11,8 @@ package struct PreparedQueryResult: Sendable {
   package var query: PreparedQuery
   /// Sorted by distance if that was requested; otherwise in no particular order.
   package var instances: [ServiceInstance] = []
+  /// Whether the order is known to be random. Consul's servers and earlier releases do not say.
+  var isShuffled = false
   /// The instances' datacenter; "" if they come from a peer.
   package var datacenter = ""
   package var peer = ""
@@ -20,6 +22,10 @@ package struct PreparedQueryResult: Sendable {
   package var isFiltered = false
   /// The failover settings, for an empty result.
   var failover = QueryFailoverOptions()
+
+  /// The instances in the order for one response. An agent may answer many requests from one stored result, and must not
+  /// send all their callers to the same instance.
+  package var instancesForResponse: [ServiceInstance] { isShuffled ? instances.shuffled() : instances }
 }
 
 /// Executes a prepared query in one datacenter.
@@ -74,7 +80,7 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
         var result = ServiceSearch(query, connect: connect, datacenter: datacenter, reader).find(in: state)
         let near = near(query, in: state)
         result.instances = NodeSelection(near: near).apply(to: result.instances, in: state) { $0.node }
-        if !near.isEmpty { result.bringForward(near) }
+        if near.isEmpty { result.isShuffled = true } else { result.bringForward(near) }
         if limit > 0 { result.instances = Array(result.instances.prefix(limit)) }
         result.failover = query.service.failover
         return result
@@ -142,6 +148,7 @@ package struct PreparedQueryExecuteRemote: DescribedQuery {
   /// - Parameter reader: the caller; nil disables filtering.
   func evaluate(_ state: StateSnapshot, visibleTo reader: Reader?) -> QueryResult<PreparedQueryResult> {
     var result = ServiceSearch(query, connect: connect, datacenter: datacenter, reader).find(in: state)
+    result.isShuffled = true
     if limit > 0 { result.instances = Array(result.instances.prefix(limit)) }
     return .immediate(result)
   }
@@ -163,6 +170,7 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
   package private(set) var datacenter = ""
   private var peerName = ""
   package private(set) var failovers = 0
+  private var isShuffled = false
   package var meta = RPCQueryMeta()
 
   package init() {}
@@ -175,6 +183,7 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
     datacenter = value.datacenter
     peerName = value.peer
     failovers = value.failovers
+    isShuffled = value.isShuffled
   }
 
   package var value: PreparedQueryResult {
@@ -187,6 +196,7 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
     result.datacenter = datacenter
     result.peer = peerName
     result.failovers = failovers
+    result.isShuffled = isShuffled
     return result
   }
 
@@ -198,6 +208,7 @@ package struct PreparedQueryExecuteResponse: SingleValueReply {
     $0.field("Datacenter", \.datacenter)
     $0.field("PeerName", \.peerName)
     $0.field("Failovers", \.failovers)
+    $0.field("Shuffled", \.isShuffled, [.omitEmpty, .omitEmptyOnWire])
     $0.embed(\.meta)
   }
 }

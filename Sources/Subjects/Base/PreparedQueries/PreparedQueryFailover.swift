@@ -62,6 +62,13 @@ extension PreparedQueryExecute {
     return (Self.method, query.request.messagePack)
   }
 
+  /// Ignores the order of the instances, which differs in each execution.
+  package static func fingerprint(_ reply: Result<PreparedQueryResult, PreparedQueryError>) -> Int {
+    guard case .success(var result) = reply else { return 0 }
+    result.instances.sort { ($0.node.value.node, $0.service.value.id) < ($1.node.value.node, $1.service.value.id) }
+    return stored(.success(result)).hashValue
+  }
+
   /// The agent does not know the query's definition. It therefore adds only instances that resemble one of its own
   /// instances in the result, and ignores the checks that were already critical in the result.
   package func corrected(_ reply: Result<PreparedQueryResult, PreparedQueryError>, by facts: FirstHand) -> Result<
@@ -126,6 +133,7 @@ private struct FailoverSearch: Sendable {
 
   mutating func take(_ other: Answer<PreparedQueryResult>) {
     found.instances = other.value.instances
+    found.isShuffled = other.value.isShuffled
     found.datacenter = other.value.datacenter
     found.peer = other.value.peer
     if !found.instances.isEmpty { found.query.service.scope = other.value.query.service.scope }
