@@ -8,6 +8,7 @@
 - Nothing uses a private part of a library, and raw memory is under the sanitizer.
 - Few types are Sendable without the compiler's check, and each says why.
 - No error is recognised by a substring, which could be part of a key or a name.
+- Every TCP socket gets its keepalive from one place.
 """
 import re
 import sys
@@ -65,6 +66,14 @@ def system_problems(file: Path, text: str) -> Iterator[str]:
         yield f"{file.relative_to(ROOT)} imports SystemPackage, whose types Subprocess does not take on macOS: use ProconsulProcesses"
 
 
+def keepalive_problems(file: Path, text: str) -> Iterator[str]:
+    for bootstrap, remedy in [("ClientBootstrap(", ".keepingAlive("), ("ServerBootstrap(", "ConnectionGate.install(")]:
+        if text.count(bootstrap) > text.count(remedy):
+            yield f"{file.relative_to(ROOT)} has a {bootstrap}) whose connections are never probed: add {remedy})"
+    if "so_keepalive" in text and not file.is_relative_to(SYSTEM_FOLDER):
+        yield f"{file.relative_to(ROOT)} turns on keepalive with the kernel's times: use KeepAlive"
+
+
 def library_problems(library: dict[str, Target], agent_only: set[str]) -> Iterator[str]:
     """`library` has the targets that the package consists of on a Mac."""
     for name, target in library.items():
@@ -96,7 +105,7 @@ def main() -> int:
         for file in target.files():
             text = file.read_text()
             if is_source:
-                problems.update(system_problems(file, text))
+                problems.update(system_problems(file, text), keepalive_problems(file, text))
             for module in set(IMPORT.findall(text)) - target.dependencies - TOOLCHAIN - SYSTEM_MODULES:
                 problems.add(f"{target.path} imports {module}, which Package.swift does not declare for it")
             for member in PRIVATE_MEMBER.findall(text) if is_source else []:

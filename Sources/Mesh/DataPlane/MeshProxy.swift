@@ -206,7 +206,6 @@ package final class MeshProxy: Sendable {
       .childChannelOption(.recvAllocator, value: SocketBuffers.receiveAllocator)
       .childChannelOption(.maxMessagesPerRead, value: 1)
       .childChannelOption(.writeBufferWaterMark, value: SocketBuffers.writeWaterMark)
-      .childChannelOption(.socketOption(.so_keepalive), value: 1)
       .childChannelInitializer { [workers] channel in
         channel.eventLoop.makeCompletedFuture {
           if case .tcp = address { try channel.syncOptions?.setOption(.tcpOption(.tcp_nodelay), value: 1) }

@@ -58,7 +58,7 @@ package struct ProxyCluster: Record {
   }
 }
 
-/// TCP keepalive settings. Zero keeps the operating system's default.
+/// TCP keepalive settings. Zero keeps the proxy's default.
 package struct TCPKeepAlive: Record {
   /// Seconds until the first probe.
   package var time = 0

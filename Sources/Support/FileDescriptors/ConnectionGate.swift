@@ -1,5 +1,6 @@
 import Basics
 package import NIOCore
+import ProconsulSystem
 import SystemPackage
 
 /// Stops a listener from accepting connections while the process is out of file descriptors. New clients wait in the socket's
@@ -35,10 +36,11 @@ package final class ConnectionGate: ChannelInboundHandler {
     self.budget = budget
   }
 
-  /// For `ServerBootstrap.serverChannelInitializer`.
+  /// For `ServerBootstrap.serverChannelInitializer`. It also gives the accepted connections their keepalive.
   package static func install(for peers: Peers) -> @Sendable (_ listener: any Channel) -> EventLoopFuture<Void> {
     { listener in
       listener.eventLoop.makeCompletedFuture {
+        listener.keepAlive()
         try listener.pipeline.syncOperations.addHandler(ConnectionGate(peers, budget: .shared))
       }
     }

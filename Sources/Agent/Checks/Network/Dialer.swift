@@ -3,12 +3,15 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import NIOTLS
+import ProconsulSystem
 import TransportSecurity
 
 /// The address of a connection.
 enum Endpoint: Sendable {
   case tcp(HostPort)
   case unix(path: String)
+
+  var isTCP: Bool { if case .tcp = self { true } else { false } }
 }
 
 /// Opens the connections of checks.
@@ -40,9 +43,10 @@ struct Dialer: Sendable {
     _ endpoint: Endpoint, on loop: any EventLoop, timeout: TimeAmount,
     handlers: @escaping @Sendable (any Channel) throws -> Void
   ) -> EventLoopFuture<any Channel> {
-    let bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
-      channel.eventLoop.makeCompletedFuture { try handlers(channel) }
-    }
+    let bootstrap = ClientBootstrap(group: loop).keepingAlive(if: endpoint.isTCP).connectTimeout(timeout)
+      .channelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture { try handlers(channel) }
+      }
     switch endpoint {
     case .unix(let path):
       return bootstrap.connect(unixDomainSocketPath: path).flatMapErrorThrowing { error in

@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import NIOPosix
+import ProconsulSystem
 
 /// Queries upstream servers one after the other until one answers. Each query has its own socket and ID, to protect against
 /// forged responses (RFC 5452). Only used on its loop.
@@ -117,7 +118,7 @@ private struct UpstreamExchange: Sendable {
         }
         .connect(to: address)
     case .stream:
-      connected = ClientBootstrap(group: loop)
+      connected = ClientBootstrap(group: loop).keepingAlive()
         .connectTimeout(timeout)
         .channelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {

@@ -6,6 +6,7 @@ import NIOPosix
 import NIOSSL
 import ProconsulGRPC
 import ProconsulOutbound
+import ProconsulSystem
 import ProconsulTelemetry
 import Synchronization
 
@@ -110,8 +111,10 @@ final class Collector: Sendable {
     var tls = tls
     tls.applicationProtocols = ["h2"]
     let context = address.isSecure ? try NIOSSLContext(configuration: tls) : nil
-    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(Self.timeout)
-      .channelOption(.autoRead, value: false).connect(host: address.host, port: address.port).get()
+    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).keepingAlive().connectTimeout(
+      Self.timeout
+    )
+    .channelOption(.autoRead, value: false).connect(host: address.host, port: address.port).get()
     defer { channel.close(promise: nil) }
     let outcome = Outcome(channel.eventLoop.makePromise())
     let deadline = channel.eventLoop.scheduleTask(in: Self.timeout) {

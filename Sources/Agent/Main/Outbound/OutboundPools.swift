@@ -66,6 +66,12 @@ final class OutboundPools: Sendable {
     // The request's own retry rule decides about retries.
     settings.connectionPool.retryConnectionEstablishment = false
     settings.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 32
+    // These hooks are the library's only public access to its sockets.
+    let keepAlive: @Sendable (any Channel) -> EventLoopFuture<Void> = { channel in
+      channel.eventLoop.submit { channel.keepAlive() }
+    }
+    settings.http1_1ConnectionDebugInitializer = keepAlive
+    settings.http2ConnectionDebugInitializer = keepAlive
     if let name = key.route.serverName, let host = key.realHost { settings.dnsOverride = [name: host] }
     if let proxy = key.proxy {
       let authorization = proxy.credentials.map { HTTPClient.Authorization.basic(credentials: $0.revealed) }

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import ProconsulSystem
 import Synchronization
 
 /// The connections of one client. A request that finds none idle opens another, so that blocking queries delay no other requests.
@@ -58,7 +59,8 @@ final class ConnectionPool: Sendable {
   }
 
   private func dial() async throws -> AgentConnection {
-    let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(connectTimeout)
+    let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).keepingAlive(if: endpoint.isTCP)
+      .connectTimeout(connectTimeout)
     let connection =
       switch endpoint {
       case .host(let host, let port): try await bootstrap.connect(host: host, port: port, channelInitializer: prepare)

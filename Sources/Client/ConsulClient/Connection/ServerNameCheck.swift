@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 #if TLS
   import Basics
   import NIOCore
@@ -37,14 +39,16 @@
       let name = IPAddress(expected) == nil ? expected : nil
       guard let context = try? NIOSSLContext(configuration: configuration) else { return nil }
       let look = CapturedCertificate()
-      let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(3))
-        .channelInitializer { channel in
-          channel.eventLoop.makeCompletedFuture {
-            let tls = try NIOSSLClientHandler(context: context, serverHostname: name)
-            try channel.pipeline.syncOperations.addHandlers([tls, CertificateCapture(tls, look)])
-            channel.eventLoop.scheduleTask(in: .seconds(5)) { channel.close(promise: nil) }
-          }
+      let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).keepingAlive().connectTimeout(
+        .seconds(3)
+      )
+      .channelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture {
+          let tls = try NIOSSLClientHandler(context: context, serverHostname: name)
+          try channel.pipeline.syncOperations.addHandlers([tls, CertificateCapture(tls, look)])
+          channel.eventLoop.scheduleTask(in: .seconds(5)) { channel.close(promise: nil) }
         }
+      }
       guard let channel = try? await bootstrap.connect(host: host, port: port).get() else { return nil }
       try? await channel.closeFuture.get()
       return look.certificate.withLock { $0 }.flatMap {

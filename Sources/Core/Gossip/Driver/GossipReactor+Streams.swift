@@ -44,7 +44,8 @@ extension GossipReactor {
     guard let remote = recipient.address.socketAddress() else {
       return loop.makeFailedFuture(GossipError.invalidAddress)
     }
-    return ClientBootstrap(group: loop).connectTimeout(timeout).connect(to: remote).flatMapErrorThrowing {
+    return ClientBootstrap(group: loop).keepingAlive().connectTimeout(timeout).connect(to: remote).flatMapErrorThrowing
+    {
       throw GossipError.connection("dial tcp \(recipient.address): \(Self.text($0))")
     }
   }

@@ -4,6 +4,7 @@ import NIOPosix
 import NIOSSL
 import NIOTLS
 package import ProconsulProxySpec
+import ProconsulSystem
 
 extension Tap {
   /// Reads the events of one sidecar until it closes the connection or the task is cancelled.
@@ -17,7 +18,7 @@ extension Tap {
     parameters.protocols = [applicationProtocol]
     let context = try parameters.makeContext()
     let ownURIs = try NIOSSLCertificate.fromPEMBytes(Array(identity.certificate.utf8)).first?.uris
-    let bootstrap = ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+    let bootstrap = ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).keepingAlive()
     let stream = try await bootstrap.connect(host: host, port: port) { channel in
       channel.eventLoop.makeCompletedFuture {
         try channel.pipeline.syncOperations.addHandlers(

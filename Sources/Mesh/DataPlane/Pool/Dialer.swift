@@ -1,6 +1,7 @@
 import NIOCore
 import NIOPosix
 import ProconsulProxySpec
+import ProconsulSystem
 
 /// Opens plaintext connections to upstreams.
 protocol Dialer {
@@ -13,12 +14,11 @@ struct SocketDialer: Dialer {
     guard let plain = ClientBootstrap(validatingGroup: loop), (0...65535).contains(endpoint.port) else {
       return loop.makeFailedFuture(SocketAddressError.unsupported)
     }
-    let bootstrap = plain.connectTimeout(timeout)
+    let bootstrap = plain.keepingAlive(if: endpoint.socketPath.isEmpty).connectTimeout(timeout)
       .channelOption(.allowRemoteHalfClosure, value: true)
       .channelOption(.recvAllocator, value: SocketBuffers.receiveAllocator)
       .channelOption(.maxMessagesPerRead, value: 1)
       .channelOption(.writeBufferWaterMark, value: SocketBuffers.writeWaterMark)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
     if !endpoint.socketPath.isEmpty { return bootstrap.connect(unixDomainSocketPath: endpoint.socketPath) }
     if let address = try? SocketAddress(ipAddress: endpoint.address, port: endpoint.port) {
       let channel = bootstrap.connect(to: address)

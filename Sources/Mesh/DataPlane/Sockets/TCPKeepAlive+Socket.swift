@@ -3,12 +3,11 @@ import ProconsulProxySpec
 import ProconsulSystem
 
 extension TCPKeepAlive {
-  /// A value that the kernel refuses leaves its default in force.
+  /// A value that the kernel refuses leaves the value of `KeepAlive` in force.
   func apply(to channel: any Channel) {
-    guard let options = SocketOptions.keepalive else { return }
-    for (option, value) in [(options.idle, time), (options.interval, interval), (options.count, probes)] where value > 0
-    {
-      try? channel.syncOptions?.setOption(.tcpOption(option), value: min(value, Int(CInt.max)))
+    let given = [(KeepAlive.idleOption, time), (KeepAlive.intervalOption, interval), (KeepAlive.countOption, probes)]
+    for (option, value) in given where value > 0 {
+      try? channel.syncOptions?.setOption(option, value: min(value, Int(CInt.max)))
     }
   }
 }

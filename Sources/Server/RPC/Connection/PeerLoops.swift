@@ -26,8 +26,7 @@ package struct PeerLoops: Sendable {
       Socket(descriptor: $0).duplicate()?.descriptor ?? -1
     }
     guard let copy, copy >= 0 else { return false }
-    _ = ClientBootstrap(group: group)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
+    _ = ClientBootstrap(group: group).keepingAlive()
       .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try prepare(channel) } }
       .withConnectedSocket(copy)
     return true

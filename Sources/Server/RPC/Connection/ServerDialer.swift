@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
 import ProconsulServer
+import ProconsulSystem
 import Synchronization
 
 /// Opens connections to the server port of other servers, and selects their protocol.
@@ -47,8 +48,7 @@ struct ServerDialer: Sendable {
     guard let (host, port) = RPCConnection.split(address) else {
       return loop.makeFailedFuture(DialFailure(description: "address \(address): missing port in address"))
     }
-    var bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout)
-      .channelOption(.socketOption(.so_keepalive), value: 1)
+    var bootstrap = ClientBootstrap(group: loop).keepingAlive().connectTimeout(timeout)
       .channelOption(.tcpOption(.tcp_nodelay), value: 1)
     if let localAddress, let bound = try? SocketAddress(ipAddress: localAddress, port: 0) {
       bootstrap = bootstrap.bind(to: bound)

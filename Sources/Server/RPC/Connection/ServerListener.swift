@@ -112,7 +112,6 @@ package final class ServerListener: Sendable {
       .serverChannelOption(.backlog, value: ConnectionGate.backlog)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer(ConnectionGate.install(for: .agents))
-      .childChannelOption(.socketOption(.so_keepalive), value: 1)
       .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
       .childChannelInitializer { [self] channel in
         channel.eventLoop.makeCompletedFuture {

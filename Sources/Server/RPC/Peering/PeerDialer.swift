@@ -7,6 +7,7 @@ import NIOSSL
 package import ProconsulGRPC
 import ProconsulKernel
 package import ProconsulPeering
+import ProconsulSystem
 
 /// Connects to the servers of an acceptor. Each call has a connection of its own.
 package struct PeerDialer: PeerTransport {
@@ -52,7 +53,7 @@ package struct PeerDialer: PeerTransport {
   /// `completion` runs on the loop.
   private func connect(to target: PeerTarget, _ completion: @escaping StreamConnections.Completion) {
     let (host, port) = HostAndPort.split(target.address) ?? ("", 0)
-    ClientBootstrap(group: loop).connectTimeout(Self.timeout)
+    ClientBootstrap(group: loop).keepingAlive().connectTimeout(Self.timeout)
       .channelOption(.tcpOption(.tcp_nodelay), value: 1)
       // The server speaks first, and there is no handler for that yet.
       .channelOption(.autoRead, value: false)

@@ -22,6 +22,14 @@ package struct Socket: Sendable {
 
   /// Creates a socket that child processes do not inherit.
   package init(_ kind: Kind, family: NIOBSDSocket.ProtocolFamily, protocol number: Int32 = 0) throws(SystemError) {
+    try self.init(plain: kind, family: family, protocol: number)
+    guard kind == .stream, family != .unix else { return }
+    for (option, value) in KeepAlive.settings {
+      setOption(option.optionName.rawValue, Int32(value), level: option.optionLevel.rawValue)
+    }
+  }
+
+  private init(plain kind: Kind, family: NIOBSDSocket.ProtocolFamily, protocol number: Int32) throws(SystemError) {
     #if os(Linux)
       if SystemInterface.isLinux {
         descriptor = try systemCall("socket") {
@@ -76,8 +84,8 @@ package struct Socket: Sendable {
     for option in [SO_RCVTIMEO, SO_SNDTIMEO] { setOption(option, timeval(tv_sec: seconds, tv_usec: 0)) }
   }
 
-  private func setOption(_ name: Int32, _ value: some BitwiseCopyable) {
-    withUnsafeBytes(of: value) { _ = setsockopt(descriptor, SOL_SOCKET, name, $0.baseAddress, socklen_t($0.count)) }
+  private func setOption(_ name: Int32, _ value: some BitwiseCopyable, level: Int32 = SOL_SOCKET) {
+    withUnsafeBytes(of: value) { _ = setsockopt(descriptor, level, name, $0.baseAddress, socklen_t($0.count)) }
   }
 
   // MARK: Connections

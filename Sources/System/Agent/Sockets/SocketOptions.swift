@@ -12,19 +12,6 @@ package enum SocketOptions {
   /// Lets several UDP sockets share a port, among which the kernel distributes the clients. On other systems, one of the sockets
   /// would get all datagrams.
   package static var sharedPort: NIOBSDSocket.Option? { SystemInterface.isLinux ? .init(rawValue: SO_REUSEPORT) : nil }
-
-  /// The TCP options for the idle time before the first keepalive probe and the interval between probes, both in
-  /// seconds, and for the number of probes.
-  package static var keepalive: (idle: NIOBSDSocket.Option, interval: NIOBSDSocket.Option, count: NIOBSDSocket.Option)?
-  {
-    #if canImport(Darwin)
-      let idle = TCP_KEEPALIVE
-    #else
-      guard SystemInterface.isLinux else { return nil }
-      let idle = TCP_KEEPIDLE
-    #endif
-    return (.init(rawValue: idle), .init(rawValue: TCP_KEEPINTVL), .init(rawValue: TCP_KEEPCNT))
-  }
 }
 
 extension Channel {
