@@ -5,6 +5,9 @@ import ProconsulStore
 /// The keys that cannot be locked yet, because the session that held them was invalidated. The times are this process's
 /// monotonic nanoseconds, so they are not replicated. Only a leader reads them, before it logs a command.
 private struct LockDelays: Sendable {
+  /// Consul accepts a session with a longer delay, but applies only this much.
+  static let durationMax = GoDuration.seconds(60)
+
   final class Delay: Sendable {
     let key: Key
     let end: UInt64
@@ -36,7 +39,7 @@ extension StateTransaction {
   mutating func delayLock(_ key: String, by duration: GoDuration) {
     assert(duration > .zero)
     let now = clock()
-    let delay = LockDelays.Delay(key: .exact(key), end: now &+ UInt64(duration.nanoseconds))
+    let delay = LockDelays.Delay(key: .exact(key), end: now &+ UInt64(min(duration, LockDelays.durationMax).nanoseconds))
     tables[Schemas.lockDelays].add(delay, now: now, owner: owner)
   }
 }

@@ -104,7 +104,8 @@ struct FailoverTargets {
       list = failover.targets.filter { $0.datacenter.isEmpty || known.contains($0.datacenter) }
       return
     }
-    var seen: Set<String> = []
+    // One definition may serve all datacenters, and so list this one.
+    var seen: Set = [own]
     let nearest = datacenters.filter { $0 != own }.prefix(max(failover.nearestN, 0))
     let named = failover.datacenters.filter(known.contains)
     list = (nearest + named).filter { seen.insert($0).inserted }.map { datacenter in
