@@ -178,6 +178,15 @@ private let second: UInt64 = 1_000_000_000
     #expect(catalog.state.sessions().value.isEmpty)
   }
 
+  @Test func aLockDelayLastsAtMostAMinute() {
+    catalog.session("s", lockDelay: .hours(1))
+    catalog.kv(.lock, "k", session: "s")
+    clock.now = 10 * second
+    catalog.endSession("s")
+    #expect(catalog.state.isLockDelayed("k", now: 70 * second - 1))
+    #expect(!catalog.state.isLockDelayed("k", now: 70 * second))
+  }
+
   @Test func locksOfEndedSessionsAreDelayed() {
     catalog.session("s", lockDelay: .seconds(2))
     catalog.session("other")

@@ -66,7 +66,7 @@ import Testing
     let known = ["dc1", "dc2", "dc3", "dc4"]
     var failover = QueryFailoverOptions()
     failover.nearestN = 2
-    failover.datacenters = ["dc3", "dc4", "dc9"]
+    failover.datacenters = ["dc1", "dc3", "dc4", "dc9"]
     #expect(FailoverTargets(failover, datacenters: known, own: "dc1").list.map(\.datacenter) == ["dc2", "dc3", "dc4"])
     var peer = QueryFailoverTarget()
     peer.peer = "p"
