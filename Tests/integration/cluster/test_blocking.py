@@ -10,7 +10,7 @@ from .churn import Churn, reads
 from .traffic import METRICS, kept_busy
 
 CONFIG = ACCESS_CONTROL | METRICS | {
-    "connect": {"enabled": True}, "limits": {"http_max_conns_per_client": 1000}, "disable_coordinates": True,
+    "connect": {"enabled": True}, "limits": {"http_max_conns_per_client": 1000},
 }
 # These never wait, except for the feeds, whose index is a cursor that selects the body. The rig has models of the feeds.
 DO_NOT_BLOCK = re.compile(r"/v1/(agent/|operator/|catalog/changes|kv-changes)")
@@ -50,11 +50,16 @@ class Watcher:
 
 
 @pytest.mark.duration(30)
-def test_whenever_a_body_changes_the_index_rises_and_the_blocking_query_returns(binary, seed, request):
-    with Agent(binary, "127.9.1.1", CONFIG, token=ROOT_TOKEN) as agent, agent.client() as client:
+@pytest.mark.parametrize("namespaces", [(), ("default", "team", "team")], ids=["plain", "namespaces"])
+def test_whenever_a_body_changes_the_index_rises_and_the_blocking_query_returns(binary, seed, request, namespaces):
+    with Agent(binary, "127.9.1.1", CONFIG | {"tenancy": {"enabled": bool(namespaces)}}, token=ROOT_TOKEN) as agent, agent.client() as client:
         wait_until("the CA exists", lambda: (agent.ask("/v1/connect/ca/roots") or {}).get("Roots"))
-        churn = Churn(agent, seed)
-        paths = [path for path in reads() if not DO_NOT_BLOCK.match(path)]
+        churn = Churn(agent, seed, namespaces)
+        paths = reads()
+        if namespaces:
+            agent.put("/v1/namespace", {"Name": "team"})
+            paths = [f"{path}&ns=team" for path in reads(having="ns")] + [f"{path}&ns=*" for path in reads(having="ns=*")]
+        paths = [path for path in paths if not DO_NOT_BLOCK.match(path)]
         watchers, problems, changed = {}, {}, set()
         for step in range(request.config.getoption("rounds") or 150):
             for path in paths:
@@ -85,7 +90,7 @@ def test_a_quiet_agent_a_busy_agent_and_the_cache_give_the_same_answers(binary, 
             "only proxies": create_token(server, 'service_prefix "api-" { policy = "read" }\nnode_prefix "" { policy = "read" }'),
         }
         churn = Churn(server, seed)
-        paths = [path for path in reads(only_cached=True) if not path.startswith("/v1/query") and "api-proxy" not in path]
+        paths = [path for path in reads(having="cached") if not path.startswith("/v1/query") and "api-proxy" not in path]
 
         def answer(client, path, token):
             response = client.call("GET", path, headers={"X-Consul-Token": tokens[token]})
