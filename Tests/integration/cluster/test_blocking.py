@@ -39,9 +39,10 @@ class Watcher:
             while self.awaited < now.consul_index:
                 response = self.connection.getresponse()
                 body, index = response.read(), int(response.headers.get("X-Consul-Index") or 0)
-                if 0 < index <= self.awaited:
+                # A read of a missing token fails without waiting.
+                if response.status == 200 and index <= self.awaited:
                     return "the blocking query returned without a new index"
-                self.wait(index or now.consul_index)
+                self.wait(index if index > self.awaited else now.consul_index)
                 if body == now.body:
                     break
         except TimeoutError:

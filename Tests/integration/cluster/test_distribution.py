@@ -52,8 +52,10 @@ def states(cluster):
     server, client = cluster.agents
     yield "a server", server
     yield "an idle client", client
-    with kept_busy(client):
-        yield "a busy client", client
+    # With `use_cache`, load does not change how an agent answers.
+    if "use_cache" not in client.config["dns_config"]:
+        with kept_busy(client):
+            yield "a busy client", client
     server.kill()
     wait_until("the client notices the outage", lambda: "X-Consul-Last-Good-Age" in client.request("GET", "/v1/health/service/web").headers)
     yield "a client without servers", client

@@ -1,9 +1,11 @@
 """Background load that changes how a client agent answers."""
 import concurrent.futures
 import contextlib
+import socket
 import threading
 from collections.abc import Iterator
 
+import dns.message
 from harness import Agent, wait_until
 
 METRICS = {"telemetry": {"prometheus_retention_time": "10m", "disable_hostname": True}}
@@ -15,9 +17,12 @@ def kept_busy(agent: Agent) -> Iterator[None]:
     stopped = threading.Event()
 
     def read() -> None:
-        with agent.client() as client:
-            while not stopped.wait(0.002):
-                client.call("GET", "/v1/health/service/unrelated?stale")
+        """Does not wait for the responses, so that a slow machine does not lower the rate."""
+        query = dns.message.make_query("unrelated.service.consul", "A").to_wire()
+        with socket.socket(type=socket.SOCK_DGRAM) as sender:
+            while not stopped.wait(0.1):
+                for _ in range(25):
+                    sender.sendto(query, (agent.ip, 8600))
 
     def hits() -> float:
         lines = agent.request("GET", "/v1/agent/metrics?format=prometheus").text.splitlines()
