@@ -101,19 +101,19 @@ struct HCLParser {
     return HCLObject(entries: entries, position: start)
   }
 
-  /// The values between brackets, separated by commas, with an optional trailing comma.
+  /// The values between brackets, separated by commas. Surplus commas, which generated lists often have, are ignored.
   private mutating func list() throws(HCLError) -> [HCLValue] {
     try descend()
     try step()
     var values: [HCLValue] = []
     while token != .rightBracket {
       guard token != .end else { throw failure(.expectedCommaOrListEnd(found: token.name)) }
-      values.append(try value())
       if token == .comma {
         try step()
-      } else if token != .rightBracket {
-        throw failure(.expectedCommaOrListEnd(found: token.name))
+        continue
       }
+      values.append(try value())
+      guard token == .comma || token == .rightBracket else { throw failure(.expectedCommaOrListEnd(found: token.name)) }
     }
     depth -= 1
     try step()

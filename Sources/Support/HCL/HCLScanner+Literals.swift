@@ -2,7 +2,7 @@
 extension HCLScanner {
   // MARK: Numbers
 
-  /// `12`, `-3`, `0x1F`, `017` (octal), `1.5`, `2e-3`.
+  /// `12`, `-3`, `0x1F`, `017` (octal), `1.5`, `.5`, `2e-3`.
   mutating func number() throws(HCLError) -> Token {
     let start = index
     let place = position

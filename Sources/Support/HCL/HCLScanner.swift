@@ -81,6 +81,7 @@ struct HCLScanner {
     case UInt8(ascii: "\""): return (.string(try quotedString()), start)
     case UInt8(ascii: "<"): return (.string(try heredoc()), start)
     case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): return (try number(), start)
+    case UInt8(ascii: ".") where self.byte(ahead: 1)?.isDecimalDigit == true: return (try number(), start)
     case 0: throw failure(.nullCharacter)
     default: return (try word(), start)
     }
