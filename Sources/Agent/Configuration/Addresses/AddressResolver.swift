@@ -39,7 +39,11 @@ enum AddressResolver {
       throw .invalid(
         "bind_addr names several addresses: choose one. To serve clients on several, list them in client_addr")
     }
-    guard let word = words.first else { throw .invalid("bind_addr cannot be empty") }
+    guard let word = words.first else {
+      guard reader.problems.isEmpty else { throw .invalidValues(reader.problems) }
+      let isTemplate = reader.string("bind_addr").contains("{{")
+      throw .invalid("bind_addr cannot be empty" + (isTemplate ? ", but its template yields no address here" : ""))
+    }
     guard !word.hasPrefix("unix://") else { throw .invalid("bind_addr cannot be a unix socket") }
     guard let address = IPAddress(word) else { throw .invalid("bind_addr cannot be empty") }
     return address

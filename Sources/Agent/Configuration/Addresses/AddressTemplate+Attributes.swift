@@ -8,14 +8,14 @@ extension AddressTemplate {
     let network = interface.network
     switch arguments[0].lowercased() {
     case "name": return interface.name
-    case "flags": return interface.flags.joined(separator: "|")
-    case "type": return address.isIPv4 ? "IPv4" : "IPv6"
+    case "flags": return interface.linkFlags
+    case "type": return interface.family
     case "address", "host": return address.description
-    case "string": return network.hostBits == 0 ? address.description : "\(address)/\(network.length)"
+    case "string": return interface.addressWithLength
     // Interfaces have none.
     case "port": return "0"
     case "path": return ""
-    case "network": return network.description
+    case "network": return network.network.description
     case "netmask": return network.mask.description
     case "mask_bits": return String(network.length)
     case "size": return network.addressCount

@@ -2,84 +2,111 @@ import Model
 
 // The functions of address templates.
 extension AddressTemplate {
-  func call(_ function: String, _ arguments: [String], on input: Value?) throws(Failure) -> Value {
-    guard let input else { return try source(function, arguments) }
-    guard case .interfaces(let list) = input else {
+  /// Functions that start a pipeline.
+  private static let sources = [
+    "GetAllInterfaces", "GetDefaultInterfaces", "GetPrivateInterfaces", "GetPublicInterfaces", "GetPrivateIP",
+    "GetPrivateIPs", "GetPublicIP", "GetPublicIPs", "GetInterfaceIP", "GetInterfaceIPs",
+  ]
+  static let functions =
+    sources + ["include", "exclude", "sort", "unique", "limit", "offset", "math", "attr", "Attr", "join"]
+
+  func call(_ function: String, _ values: [Dynamic]) throws(Failure) -> Dynamic {
+    if Self.sources.contains(function) { return try source(function, words(function, values)) }
+    guard let list = values.last.flatMap(NetworkInterface.list) else {
       throw .arguments(function: function, "needs a list of interfaces")
     }
+    let arguments = try words(function, values.dropLast())
     switch function {
-    case "include": return .interfaces(try selected(list, function, arguments, keep: true))
-    case "exclude": return .interfaces(try selected(list, function, arguments, keep: false))
-    case "sort": return .interfaces(try sorted(list, arguments))
-    case "unique": return .interfaces(try unique(list, arguments))
-    case "limit": return .interfaces(Array(list.prefix(try number(function, arguments))))
-    case "offset": return .interfaces(offset(list, try number(function, arguments)))
-    case "math": return .interfaces(try calculated(list, arguments))
-    case "attr", "Attr":
-      return .text(try list.first.map { (first) throws(Failure) in try attribute(first, arguments) } ?? "")
-    case "join": return .text(try joined(list, arguments))
-    default: throw .unknownFunction(function)
+    case "include": return value(try included(list, arguments))
+    case "exclude": return value(try excluded(list, arguments))
+    case "sort": return value(try sorted(list, by: arguments.first ?? ""))
+    case "unique": return value(try unique(list, arguments))
+    case "limit": return value(Array(list.prefix(try number(function, arguments))))
+    case "offset": return value(offset(list, try number(function, arguments)))
+    case "math": return value(try calculated(list, arguments))
+    case "join": return .string(try joined(list, arguments))
+    default: return .string(try list.first.map { (first) throws(Failure) in try attribute(first, arguments) } ?? "")
     }
   }
 
-  /// Functions that start a pipeline.
-  private func source(_ function: String, _ arguments: [String]) throws(Failure) -> Value {
-    switch function {
-    case "GetAllInterfaces": return .interfaces(interfaces)
-    case "GetDefaultInterfaces": return .interfaces(interfaces.filter(\.isDefault))
-    case "GetPrivateInterfaces": return .interfaces(privateInterfaces)
-    case "GetPublicInterfaces": return .interfaces(publicInterfaces)
-    case "GetPrivateIP": return .text(privateInterfaces.first?.address.description ?? "")
-    case "GetPrivateIPs": return .text(addresses(privateInterfaces))
-    case "GetPublicIP": return .text(publicInterfaces.first?.address.description ?? "")
-    case "GetPublicIPs": return .text(addresses(publicInterfaces))
-    case "GetInterfaceIP": return .text(try named(function, arguments).first?.address.description ?? "")
-    case "GetInterfaceIPs": return .text(addresses(try named(function, arguments)))
-    default: throw .unknownFunction(function)
+  /// Numbers and strings are interchangeable as arguments.
+  private func words(_ function: String, _ values: [Dynamic]) throws(Failure) -> [String] {
+    try values.map { (value) throws(Failure) in
+      // The sign of an unquoted `+1` is gone by now.
+      if case .int(let number) = value { return function == "math" && number >= 0 ? "+\(number)" : String(number) }
+      guard let text = value.string else { throw .arguments(function: function, "needs strings or numbers") }
+      return text
     }
   }
 
-  /// Forwardable addresses in special-purpose ranges on interfaces that are up; the default route's first.
-  private var privateInterfaces: [NetworkInterface] {
-    ordered(interfaces.filter { usable($0) && $0.address.isSpecialPurpose })
+  private func value(_ list: [NetworkInterface]) -> Dynamic { .array(list.map(\.templateValue)) }
+
+  private func source(_ function: String, _ arguments: [String]) throws(Failure) -> Dynamic {
+    func first(_ list: [NetworkInterface]) -> Dynamic { .string(list.first?.address.description ?? "") }
+    let isPrivate = function.hasPrefix("GetPrivate")
+    switch function {
+    case "GetAllInterfaces": return value(interfaces)
+    case "GetDefaultInterfaces": return value(interfaces.filter(\.isDefault))
+    case "GetPrivateInterfaces", "GetPublicInterfaces": return value(try usable(private: isPrivate))
+    case "GetPrivateIP", "GetPublicIP": return first(try usable(private: isPrivate))
+    case "GetPrivateIPs", "GetPublicIPs":
+      let list = forwardable(interfaces.filter { $0.address.isSpecialPurpose == isPrivate })
+      return .string(addresses(try sorted(list, by: "type,size")))
+    case "GetInterfaceIP": return first(forwardable(try named(function, arguments)))
+    // Nothing can listen on a link-local IPv6 address without the name of its interface.
+    default:
+      return .string(addresses(try named(function, arguments).filter { $0.address.isIPv4 || !$0.address.isLinkLocal }))
+    }
   }
 
-  private var publicInterfaces: [NetworkInterface] {
-    ordered(interfaces.filter { usable($0) && !$0.address.isSpecialPurpose })
+  /// The private or the public addresses of interfaces that are up; the default route's first.
+  private func usable(private isPrivate: Bool) throws(Failure) -> [NetworkInterface] {
+    let list = interfaces.filter { $0.flags.contains("up") && $0.address.isSpecialPurpose == isPrivate }
+    return try sorted(forwardable(list), by: "default,type,size")
   }
 
-  private func usable(_ interface: NetworkInterface) -> Bool {
-    interface.flags.contains("up") && interface.flags.contains("forwardable")
+  /// Addresses that are reserved for documentation count only if there are no others.
+  private func forwardable(_ list: [NetworkInterface]) -> [NetworkInterface] {
+    let all = list.filter { $0.flags.contains("forwardable") }
+    let real = all.filter { interface in !Self.documentation.contains { $0.contains(interface.address) } }
+    return real.isEmpty ? all : real
   }
 
-  /// The default route's first, IPv4 before IPv6, larger networks last.
-  private func ordered(_ list: [NetworkInterface]) -> [NetworkInterface] {
-    list.enumerated().sorted { a, b in
-      (a.element.isDefault ? 0 : 1, a.element.address.isIPv4 ? 0 : 1, -a.element.network.length, a.offset)
-        < (b.element.isDefault ? 0 : 1, b.element.address.isIPv4 ? 0 : 1, -b.element.network.length, b.offset)
-    }.map(\.element)
-  }
+  private static let documentation =
+    ["192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32"].compactMap { CIDR($0) }
 
-  private func addresses(_ list: [NetworkInterface]) -> String {
-    list.map(\.address.description).joined(separator: " ")
-  }
+  func addresses(_ list: [NetworkInterface]) -> String { list.map(\.address.description).joined(separator: " ") }
 
-  /// Addresses of the interfaces whose name matches; link-local ones only if there is nothing else.
+  /// The addresses of the interfaces whose name matches a regular expression. If it matches whole names, only those
+  /// count, so that `eth1` means neither `eth10` nor `veth1`.
   private func named(_ function: String, _ arguments: [String]) throws(Failure) -> [NetworkInterface] {
     guard arguments.count == 1 else { throw .arguments(function: function, "needs the name of an interface") }
-    let matches = try matcher(function, "^(?:\(arguments[0]))$")
-    let found = interfaces.filter { matches($0.name) && $0.flags.contains("forwardable") }
-    return found.sorted { $0.address.isIPv4 && !$1.address.isIPv4 }
+    let matchesPart = try matcher(function, arguments[0])
+    let matchesWhole = try matcher(function, "^(?:\(arguments[0]))$")
+    let matches = interfaces.contains { matchesWhole($0.name) } ? matchesWhole : matchesPart
+    return try sorted(interfaces.filter { matches($0.name) }, by: "type,size")
   }
 
   // MARK: Filters
 
-  private func selected(
-    _ list: [NetworkInterface], _ function: String, _ arguments: [String], keep: Bool
-  ) throws(Failure) -> [NetworkInterface] {
-    guard arguments.count == 2 else { throw .arguments(function: function, "needs an attribute and a value") }
-    let test = try predicate(function, arguments[0].lowercased(), arguments[1])
-    return list.filter { test($0) == keep }
+  /// Of several networks or RFCs, the addresses in the first come first.
+  private func included(_ list: [NetworkInterface], _ arguments: [String]) throws(Failure) -> [NetworkInterface] {
+    guard arguments.count == 2 else { throw .arguments(function: "include", "needs an attribute and a value") }
+    let attribute = arguments[0].lowercased()
+    var rest = list
+    var result: [NetworkInterface] = []
+    for value in ["network", "rfc", "rfcs"].contains(attribute) ? alternatives(arguments[1]) : [arguments[1]] {
+      let test = try predicate("include", attribute, value)
+      result += rest.filter(test)
+      rest.removeAll(where: test)
+    }
+    return result
+  }
+
+  private func excluded(_ list: [NetworkInterface], _ arguments: [String]) throws(Failure) -> [NetworkInterface] {
+    guard arguments.count == 2 else { throw .arguments(function: "exclude", "needs an attribute and a value") }
+    let test = try predicate("exclude", arguments[0].lowercased(), arguments[1])
+    return list.filter { !test($0) }
   }
 
   private func predicate(
@@ -91,7 +118,7 @@ extension AddressTemplate {
       return { matches($0.name) }
     case "address":
       let matches = try matcher(function, value)
-      return { matches($0.address.description) }
+      return { matches($0.address.description) || matches($0.addressWithLength) }
     case "network":
       let networks = try alternatives(value).map { (text) throws(Failure) in
         guard let network = CIDR(text) else { throw .arguments(function: function, "invalid network \(text)") }
@@ -99,8 +126,11 @@ extension AddressTemplate {
       }
       return { interface in networks.contains { $0.contains(interface.address) } }
     case "flag", "flags":
+      // An interface must have all of the states, and be of one of the kinds.
       let wanted = alternatives(value.lowercased())
-      return { interface in wanted.allSatisfy { interface.has(flag: $0) } }
+      let states = wanted.filter(["up", "broadcast", "multicast", "point-to-point", "pointtopoint"].contains)
+      let kinds = wanted.filter { !states.contains($0) }
+      return { states.allSatisfy($0.has(flag:)) && (kinds.isEmpty || kinds.contains(where: $0.has(flag:))) }
     case "port": return { _ in value == "0" }
     case "type":
       return { interface in
@@ -131,7 +161,14 @@ extension AddressTemplate {
     case "3927": [CIDR("169.254.0.0/16")].compactMap { $0 }
     case "4193": [CIDR("fc00::/7")].compactMap { $0 }
     case "4291": ["::1/128", "fe80::/10", "ff00::/8"].compactMap { CIDR($0) }
-    case "5735", "5737": ["192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24"].compactMap { CIDR($0) }
+    case "5737": documentation.filter(\.network.isIPv4)
+    case "5735": documentation.filter(\.network.isIPv4) + [CIDR("198.18.0.0/15")].compactMap { $0 }
+    case "1122": ["0.0.0.0/8", "127.0.0.0/8"].compactMap { CIDR($0) }
+    case "3330":
+      [
+        "0.0.0.0/8", "10.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.0.2.0/24", "192.168.0.0/16",
+        "198.18.0.0/15", "224.0.0.0/4", "240.0.0.0/4",
+      ].compactMap { CIDR($0) }
     case "3849": [CIDR("2001:db8::/32")].compactMap { $0 }
     case "2544": [CIDR("198.18.0.0/15")].compactMap { $0 }
     case "1112", "5771": [CIDR("224.0.0.0/4")].compactMap { $0 }
@@ -149,9 +186,9 @@ extension AddressTemplate {
 
   // MARK: Order and parts
 
-  private func sorted(_ list: [NetworkInterface], _ arguments: [String]) throws(Failure) -> [NetworkInterface] {
+  private func sorted(_ list: [NetworkInterface], by keys: String) throws(Failure) -> [NetworkInterface] {
     var result = Array(list.enumerated())
-    for key in (arguments.first ?? "").split(separator: ",").reversed() {
+    for key in keys.lowercased().filter({ !$0.isWhitespace }).split(separator: ",").reversed() {
       let descending = key.hasPrefix("-")
       let name = key.drop { $0 == "+" || $0 == "-" }
       let text = try sortKey(String(name))
@@ -171,7 +208,8 @@ extension AddressTemplate {
     case "address": return { Self.hexadecimal($0.address) }
     case "default": return { $0.isDefault ? "0" : "1" }
     case "private": return { $0.address.isSpecialPurpose ? "0" : "1" }
-    case "size": return { String(UnicodeScalar(UInt8(255 - min($0.network.length, 255)))) }
+    // Larger networks first.
+    case "size": return { String(1000 + $0.network.length) }
     case "type": return { $0.address.isIPv4 ? "0" : "1" }
     case "port": return { _ in "" }
     default: throw .arguments(function: "sort", "unknown key \(name)")
@@ -179,7 +217,7 @@ extension AddressTemplate {
   }
 
   private static func hexadecimal(_ address: IPAddress) -> String {
-    (address.isIPv4 ? "4" : "6") + address.bytes.map { String(UnicodeScalar($0)) }.joined()
+    (address.isIPv4 ? "4" : "6") + address.bytes.map { String(256 + Int($0), radix: 16) }.joined()
   }
 
   private func unique(_ list: [NetworkInterface], _ arguments: [String]) throws(Failure) -> [NetworkInterface] {

@@ -12,6 +12,8 @@ package struct NetworkInterface: Sendable, Equatable {
   package var flags: [String]
   /// Whether the default route uses this interface.
   package var isDefault: Bool
+  /// The number by which the system knows the interface.
+  package var index = 0
 
   package init(name: String, address: IPAddress, network: CIDR, flags: [String], isDefault: Bool) {
     self.name = name
@@ -21,14 +23,16 @@ package struct NetworkInterface: Sendable, Equatable {
     self.isDefault = isDefault
   }
 
-  /// The interfaces of this host, in system order.
+  /// The interfaces of this host, in the order of their numbers. Linux lists all IPv4 addresses before the first IPv6 address.
   package static func ofThisHost() -> [NetworkInterface] {
     let defaultName = InterfaceAddress.defaultInterface
-    return InterfaceAddress.all.map { entry in
+    return InterfaceAddress.all.sorted { $0.index < $1.index }.map { entry in
       let address = IPAddress(entry.address)
-      return NetworkInterface(
+      var interface = NetworkInterface(
         name: entry.name, address: address, network: CIDR(address, length: entry.prefixLength),
         flags: entry.flags + flags(of: address), isDefault: entry.name == defaultName)
+      interface.index = entry.index
+      return interface
     }
   }
 

@@ -76,6 +76,7 @@ struct RuntimeBuilder {
     reader.subjectSettings()
     configuration.requireDurations(&reader)
     guard reader.problems.isEmpty else { throw .invalidValues(reader.problems) }
+    warnings += reader.warnings
     warnings += try Validation.check(configuration, host: host)
     // `bootstrap_expect = 1` means `bootstrap`.
     if configuration.bootstrapExpect == 1 {

@@ -7,6 +7,8 @@ struct SettingReader {
   private let template: AddressTemplate
   /// One message per invalid value, with its path.
   private(set) var problems: [String] = []
+  /// One message per option whose template yields nothing.
+  private(set) var warnings: [String] = []
 
   init(_ values: SettingValues, interfaces: [NetworkInterface]) {
     self.values = values
@@ -98,11 +100,22 @@ struct SettingReader {
 
   private mutating func words(of text: String, named path: String) -> [String] {
     do {
-      return try template.resolve(text).split(whereSeparator: \.isWhitespace).map(String.init)
+      let words = try template.resolve(text).split(whereSeparator: \.isWhitespace).map(String.init)
+      if words.isEmpty, text.contains("{{") { warnAboutEmptyTemplate(text, named: path) }
+      return words
     } catch {
       problem("\(path): error parsing \"\(Redaction.hidden(inJoinAddress: text))\": \(error)")
       return []
     }
+  }
+
+  private mutating func warnAboutEmptyTemplate(_ text: String, named path: String) {
+    let effect =
+      path == "client_addr" ? "so HTTP, DNS and gRPC listen only where `addresses` says" : "so it has no effect"
+    let warning =
+      "\(path): the template \(Redaction.hidden(inJoinAddress: text)) yields no address on this machine, \(effect). "
+      + "Compare it with the output of `ip address`"
+    if !warnings.contains(warning) { warnings.append(warning) }
   }
 
   /// Several addresses, separated by spaces.

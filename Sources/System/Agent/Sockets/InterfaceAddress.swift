@@ -9,6 +9,8 @@ import NIOCore
 /// One IP address of one network interface of this host.
 package struct InterfaceAddress: Sendable {
   package let name: String
+  /// The number by which the system knows the interface.
+  package let index: Int
   /// 4 or 16 bytes, in network order.
   package let address: [UInt8]
   package let prefixLength: Int
@@ -26,6 +28,7 @@ package struct InterfaceAddress: Sendable {
   private init?(_ entry: ifaddrs) {
     guard let found = SocketAddress(internet: entry.ifa_addr) else { return nil }
     name = String(cString: entry.ifa_name)
+    index = Int(if_nametoindex(entry.ifa_name))
     address = found.addressBytes
     prefixLength =
       entry.ifa_netmask.map { Self.prefixLength(of: $0, isIPv4: found.protocol == .inet) } ?? address.count * 8

@@ -16,7 +16,7 @@ import Testing
 
   @Test(arguments: [
     ("127.0.0.1", "127.0.0.1"), ("{{ GetPrivateIP }}", "10.1.2.3"), ("{{GetPublicIP}}", "8.8.4.4"),
-    ("{{ GetPrivateIPs }}", "10.1.2.3 192.168.7.9"), ("{{ GetPublicIPs }}", "8.8.4.4 2a00::5"),
+    ("{{ GetPrivateIPs }}", "192.168.7.9 172.17.0.1 10.1.2.3"), ("{{ GetPublicIPs }}", "8.8.4.4 2a00::5"),
     ("{{ GetInterfaceIP \"eth1\" }}", "192.168.7.9"), ("{{ GetInterfaceIP \"lo\" }}", ""),
     ("{{ GetInterfaceIPs \"pub0\" }}", "8.8.4.4 2a00::5"), ("{{ GetInterfaceIP \"nosuch0\" }}", ""),
     ("{{ GetPrivateInterfaces | include \"network\" \"10.0.0.0/8\" | attr \"address\" }}", "10.1.2.3"),
@@ -33,18 +33,60 @@ import Testing
     ),
     ("{{ GetAllInterfaces | sort \"name\" | unique \"name\" | offset 1 | join \"name\" \" \" }}", "eth0 eth1 lo pub0"),
     ("{{ GetAllInterfaces | sort \"name\" | unique \"name\" | offset -2 | join \"name\" \" \" }}", "lo pub0"),
-    ("{{ GetDefaultInterfaces | include \"type\" \"IPv4\" | attr \"network\" }}", "10.1.2.0/24"),
+    ("{{ GetDefaultInterfaces | include \"type\" \"IPv4\" | attr \"network\" }}", "10.1.2.0"),
     ("{{- GetPrivateIP }} {{ GetInterfaceIP `eth1` -}} ", "10.1.2.3 192.168.7.9"),
     ("{{ GetPrivateIP -}} :8300", "10.1.2.3:8300"),
     (
       "{{ GetAllInterfaces | include \"network\" \"8.8.0.0/16|10.0.0.0/8\" | join \"address\" \" \" }}",
-      "10.1.2.3 8.8.4.4"
+      "8.8.4.4 10.1.2.3"
     ),
     ("{{ GetAllInterfaces | include \"rfcs\" \"3927|4291\" | join \"address\" \" \" }}", "fe80::1"),
     ("{{ GetAllInterfaces | include \"flags\" \"down\" | Attr \"name\" }}", "docker0"),
   ])
   func templatesExpandToAddresses(template: String, result: String) throws {
     #expect(try AddressTemplate(interfaces: Self.interfaces).resolve(template) == result)
+  }
+
+  @Test(arguments: [
+    (#"{{ GetInterfaceIP "^(eth|ens)" }}"#, "192.168.7.9"), (#"{{ GetInterfaceIPs "^eth" }}"#, "192.168.7.9 10.1.2.3"),
+    (#"{{ GetInterfaceIPs "lo" }}"#, "127.0.0.1"), (#"{{ "pub" | GetInterfaceIP }}"#, "8.8.4.4"),
+    (#"{{ range GetPublicInterfaces }}{{ . | attr "address" }} {{ end }}"#, "8.8.4.4 2a00::5"),
+    (#"{{ range $i, $a := GetPublicInterfaces }}{{ if $i }},{{ end }}{{ $a.Attr "type" }}{{ end }}"#, "IPv4,IPv6"),
+    (#"{{ range . }}{{ if eq .Name "pub0" }}{{ .SockAddr.NetIP }}{{ break }}{{ end }}{{ end }}"#, "8.8.4.4"),
+    (#"{{ with GetInterfaceIP "tun0" }}{{ . }}{{ else }}127.0.0.1{{ end }}"#, "127.0.0.1"),
+    (#"{{ or (GetInterfaceIP "tun0") GetPrivateIP }}"#, "10.1.2.3"),
+    (#"{{ if eq GetPublicIP "" }}a{{ else if gt (len GetPrivateInterfaces) 1 }}b{{ end }}"#, "b"),
+    ("{{ (index GetPrivateInterfaces 1).Name }} {{ (index GetPrivateInterfaces 1).SockAddr }}", "eth1 192.168.7.9/16"),
+    (#"{{/* c */}}{{ $ip := GetPrivateIP }}{{ printf "%s:%d" $ip 8301 }}"#, "10.1.2.3:8301"),
+    (#"{{ GetAllInterfaces | sort "Type, size" | limit 2 | join "name" " " }}"#, "lo eth1"),
+    (#"{{ GetAllInterfaces | include "flags" "loopback|forwardable" | limit 2 | join "name" " " }}"#, "lo eth1"),
+    (#"{{ GetAllInterfaces | include "address" "/16$" | join "name" " " }}"#, "eth1 docker0"),
+    // A shell has taken the quotes.
+    ("{{ GetInterfaceIP eth1 }} {{ GetDefaultInterfaces | math address +1 | attr address }}", "192.168.7.9 10.1.2.4"),
+    ("{{ GetPublicInterfaces }}", "8.8.4.4 2a00::5"),
+  ])
+  func templatesHaveTheWholeLanguage(template: String, result: String) throws {
+    #expect(try AddressTemplate(interfaces: Self.interfaces).resolve(template) == result)
+  }
+
+  @Test func nameOfAnInterfaceDoesNotMatchLongerNames() throws {
+    let flags = ["up", "forwardable"]
+    let template = AddressTemplate(interfaces: [
+      .make("eth10", "10.0.0.1", 8, flags), .make("eth1", "10.1.0.1", 24, flags),
+    ])
+    #expect(try template.resolve(#"{{ GetInterfaceIPs "eth1" }}"#) == "10.1.0.1")
+  }
+
+  @Test(arguments: ["client_addr", "advertise_addr", "serf_lan"])
+  func templateWithoutAnAddressGetsOneWarning(option: String) throws {
+    let warnings = try load(#"\#(option) = "{{ GetInterfaceIP `tun0` }}""#).warnings
+    #expect(
+      warnings.count { $0.hasPrefix("\(option): the template {{ GetInterfaceIP `tun0` }} yields no address") } == 1)
+  }
+
+  @Test func mistakeInTheBindAddressIsNamed() {
+    let error = #expect(throws: ConfigurationError.self) { try load(#"bind_addr = "{{ GetPrivateIp }}""#) }
+    #expect(error?.description.contains(#""GetPrivateIp" is not supported"#) == true)
   }
 
   /// The first ones are from the documentation of go-sockaddr.
@@ -70,7 +112,7 @@ import Testing
       "127.0.0.2", 8,
       [
         "type": "IPv4", "string": "127.0.0.2/8", "host": "127.0.0.2", "address": "127.0.0.2", "port": "0",
-        "netmask": "255.0.0.0", "network": "127.0.0.0/8", "mask_bits": "8",
+        "netmask": "255.0.0.0", "network": "127.0.0.0", "mask_bits": "8",
         "binary": "01111111000000000000000000000010", "hex": "7f000002", "first_usable": "127.0.0.1",
         "last_usable": "127.255.255.254", "octets": "127 0 0 2", "size": "16777216", "broadcast": "127.255.255.255",
         "uint32": "2130706434",
@@ -95,6 +137,7 @@ import Testing
   }
 
   @Test(arguments: [
+    "{{ or GetPublicIp GetPrivateIP }}", "{{ range GetAllInterfaces }}{{ .Address }}{{ end }}",
     "{{ GetNothing }}", "{{ GetPrivateIP", "{{ }}", "{{ GetPrivateIP | include \"a\" \"b\" }}",
     "{{ GetAllInterfaces | include \"name\" }}", "{{ GetAllInterfaces | include \"name\" \"(\" }}",
     "{{ GetAllInterfaces | limit \"x\" }}", "{{ GetAllInterfaces | attr \"colour\" }}", "{{ GetInterfaceIP \"a }}",

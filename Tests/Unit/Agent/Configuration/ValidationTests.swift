@@ -16,8 +16,10 @@ import Testing
     ("bootstrap_expect = 3", "'bootstrap_expect > 0' requires 'server = true'"),
     ("bootstrap_expect = -1 server = true", "bootstrap_expect cannot be -1: choose 0 or more"),
     ("bind_addr = \"not-an-ip\"", "bind_addr cannot be empty"),
-    ("bind_addr = \"{{ GetNothing }}\"", "bind_addr cannot be empty"),
-    ("bind_addr = \"{{ GetInterfaceIP \\\"lo\\\" }}\"", "bind_addr cannot be empty"),
+    (
+      "bind_addr = \"{{ GetInterfaceIP \\\"lo\\\" }}\"",
+      "bind_addr cannot be empty, but its template yields no address here"
+    ),
     (
       "bind_addr = \"127.0.0.1 127.0.0.2\"",
       "bind_addr names several addresses: choose one. To serve clients on several, list them in client_addr"

@@ -1,11 +1,13 @@
-import Model
-
 /// The functions that templates may call.
 enum TemplateFunctions {
-  static let names = ["and", "or", "not", "eq", "ne", "lt", "le", "gt", "ge", "len", "index", "print", "printf"]
+  static let names = [
+    "and", "or", "not", "eq", "ne", "lt", "le", "gt", "ge", "len", "index", "slice", "print", "println", "printf",
+  ]
+  private static let widthMax = 1000
 
   /// Nil if the arguments do not suit the function.
   static func call(_ name: String, _ arguments: [Dynamic]) -> Dynamic? {
+    if name == "println" { return .string(arguments.map(\.printed).joined(separator: " ") + "\n") }
     guard let first = arguments.first else { return nil }
     let rest = arguments.dropFirst()
     switch (name, rest.count) {
@@ -26,6 +28,7 @@ enum TemplateFunctions {
         return nil
       }
       return list[Int(place)]
+    case ("slice", 0...2): return slice(first, Array(rest))
     case ("print", _):
       // Go separates two values unless one is a string.
       var text = first.printed
@@ -39,6 +42,17 @@ enum TemplateFunctions {
     }
   }
 
+  /// The elements or bytes from the first bound up to the second.
+  private static func slice(_ whole: Dynamic, _ bounds: [Dynamic]) -> Dynamic? {
+    guard let count = whole.array?.count ?? whole.string?.utf8.count,
+      let start = bounds.isEmpty ? 0 : bounds[0].int, let end = bounds.count < 2 ? Int64(count) : bounds[1].int,
+      0 <= start, start <= end, end <= count
+    else { return nil }
+    let range = Int(start)..<Int(end)
+    if let list = whole.array { return .array(Array(list[range])) }
+    return whole.string.map { .string(String(decoding: Array($0.utf8)[range], as: UTF8.self)) }
+  }
+
   /// Negative if the first is less; nil for values of different types.
   private static func order(_ a: Dynamic, _ b: Dynamic) -> Int? {
     switch (a, b) {
@@ -50,23 +64,34 @@ enum TemplateFunctions {
     }
   }
 
-  /// Knows `%s`, `%d`, `%t`, `%v`, `%q` and `%%`.
+  /// Knows `%s`, `%d`, `%t`, `%v`, `%q`, `%x` and `%%`, with a width as in `%3d`, `%03d` and `%-3d`.
   private static func format(_ pattern: String, _ values: ArraySlice<Dynamic>) -> String? {
     var values = values
     var rest = pattern.unicodeScalars[...]
     var text = ""
     while let scalar = rest.popFirst() {
-      let verb = scalar == "%" ? rest.popFirst() : "%"
-      if verb == "%" {
+      guard scalar == "%" else {
         text.unicodeScalars.append(scalar)
         continue
       }
-      guard let value = values.popFirst() else { return nil }
+      let layout = String(rest.prefix { $0 == "-" || ("0"..."9").contains($0) })
+      rest = rest.dropFirst(layout.utf8.count)
+      let verb = rest.popFirst()
+      if verb == "%" {
+        text += "%"
+        continue
+      }
+      guard let value = values.popFirst(), let width = layout.isEmpty ? 0 : Int(layout), width.magnitude <= widthMax
+      else { return nil }
+      let part: String
       switch (verb, value) {
-      case ("s", .string), ("d", .int), ("t", .bool), ("v", _): text += value.printed
-      case ("q", .string(let string)): text += string.goQuoted
+      case ("s", .string), ("s", .object), ("d", .int), ("t", .bool), ("v", _): part = value.printed
+      case ("q", .string(let string)): part = string.goQuoted
+      case ("x", .int(let number)): part = String(number, radix: 16)
       default: return nil
       }
+      let padding = String(repeating: layout.hasPrefix("0") ? "0" : " ", count: max(abs(width) - part.count, 0))
+      text += width < 0 ? part + padding : padding + part
     }
     return values.isEmpty ? text : nil
   }
@@ -84,9 +109,9 @@ extension Dynamic {
     }
   }
 
-  /// As a template writes it.
+  /// As a template writes it. An object describes itself in its field `String`.
   var printed: String {
-    guard let elements = array else { return string ?? json }
+    guard let elements = array else { return string ?? self["String"]?.string ?? json }
     return "[\(elements.map(\.printed).joined(separator: " "))]"
   }
 }

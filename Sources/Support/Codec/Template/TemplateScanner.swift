@@ -12,16 +12,16 @@ package struct TemplateError: Error, CustomStringConvertible {
 }
 
 /// Cuts a template in the language of Go's `text/template` into text and the tokens of actions.
-package struct TemplateScanner {
-  package enum Token: Equatable {
+struct TemplateScanner {
+  enum Token: Equatable {
     /// A keyword, function, number, variable or chain of fields.
     case word(String)
     case string(String)
-    /// One of `| ( ) , = :=`.
+    /// One of `| ( ) , = :=`, or `).` for a parenthesis that fields follow.
     case sign(String)
   }
 
-  package enum Piece {
+  enum Piece {
     case text(String)
     case action([Token], line: Int)
   }
@@ -33,7 +33,7 @@ package struct TemplateScanner {
   /// Applies trim markers, and leaves out comments.
   ///
   /// - Parameter keepsUnknownEscapes: whether `\.` in a string stands for these two characters, rather than being an error.
-  package static func pieces(of source: String, keepsUnknownEscapes: Bool = false) throws(TemplateError) -> [Piece] {
+  static func pieces(of source: String, keepsUnknownEscapes: Bool = false) throws(TemplateError) -> [Piece] {
     var scanner = TemplateScanner(rest: Array(source.utf8)[...], keepsUnknownEscapes: keepsUnknownEscapes)
     var pieces: [Piece] = []
     while !scanner.rest.isEmpty {
@@ -92,6 +92,7 @@ package struct TemplateScanner {
   }
 
   private mutating func token() throws(TemplateError) -> Token {
+    if rest.starts(with: ").".utf8), take(")") { return .sign(").") }
     for sign in ["|", "(", ")", ",", "=", ":="] where take(sign) { return .sign(sign) }
     if take("\"") { return .string(try quoted()) }
     if take("`") {
@@ -109,8 +110,10 @@ package struct TemplateScanner {
     while !take("\"") {
       if let escape = escapes.first(where: { take($0.key) }) {
         bytes += escape.value.utf8
+      } else if let scalar = codeEscape() {
+        bytes += String(scalar).utf8
       } else if !keepsUnknownEscapes, take("\\") {
-        throw TemplateError(#"of the escapes in strings, only \", \\, \n, \r and \t are supported"#, line: line)
+        throw TemplateError(#"of the escapes in strings, only \", \\, \n, \r, \t, \x and \u are supported"#, line: line)
       } else if rest.isEmpty {
         throw TemplateError("a \" is not closed", line: line)
       } else {
@@ -118,5 +121,16 @@ package struct TemplateScanner {
       }
     }
     return String(decoding: bytes, as: UTF8.self)
+  }
+
+  /// `\x2e` or `\u002e`.
+  private mutating func codeEscape() -> Unicode.Scalar? {
+    for (prefix, length) in [(#"\x"#, 2), (#"\u"#, 4)] where rest.starts(with: prefix.utf8) {
+      let digits = String(decoding: rest.dropFirst(2).prefix(length), as: UTF8.self)
+      guard let scalar = UInt32(digits, radix: 16).flatMap(Unicode.Scalar.init) else { return nil }
+      _ = read(2 + length)
+      return scalar
+    }
+    return nil
   }
 }

@@ -1,10 +1,12 @@
-import Model
-
 /// The tree of a template.
 enum TemplateNode {
   enum Block: String { case `if`, with, range }
 
+  /// What ends a round of a `range` early.
+  enum Jump: String { case `break`, `continue` }
+
   case text(String)
+  case jump(Jump)
   case action(TemplatePipeline)
   case block(Block, TemplatePipeline, body: [TemplateNode], otherwise: [TemplateNode])
 }
@@ -13,8 +15,9 @@ enum TemplateNode {
 struct TemplatePipeline {
   enum Operand {
     case constant(Dynamic)
-    /// The fields of a variable, or of the dot if that is "".
-    case fields([String], of: String)
+    case dot
+    case variable(String)
+    indirect case field(String, of: Operand)
     case function(String)
     case nested(TemplatePipeline)
   }
@@ -33,10 +36,15 @@ struct TemplateParser {
   private static let depthMax = 64
 
   private var pieces: ArraySlice<TemplateScanner.Piece>
+  private let environment: TextTemplate.Environment
   private var line = 1
+  /// The number of `range` actions around the current one.
+  private var loops = 0
 
-  static func parse(_ source: String) throws(TemplateError) -> [TemplateNode] {
-    var parser = TemplateParser(pieces: try TemplateScanner.pieces(of: source)[...])
+  static func parse(_ source: String, for environment: TextTemplate.Environment) throws(TemplateError) -> [TemplateNode]
+  {
+    let pieces = try TemplateScanner.pieces(of: source, keepsUnknownEscapes: environment.isLenient)
+    var parser = TemplateParser(pieces: pieces[...], environment: environment)
     let (nodes, ending) = try parser.nodes(depth: 0)
     guard ending == nil else { throw parser.error("this {{ else }} or {{ end }} belongs to no if, with or range") }
     return nodes
@@ -53,7 +61,10 @@ struct TemplateParser {
       case .action(let tokens, let line):
         self.line = line
         if tokens.first == .word("else") || tokens.first == .word("end") { return (nodes, tokens[...]) }
-        if let block = try block(tokens[...], depth: depth) {
+        if tokens.count == 1, case .word(let word) = tokens[0], let jump = TemplateNode.Jump(rawValue: word) {
+          guard loops > 0 else { throw error("this \(word) belongs to no range") }
+          nodes.append(.jump(jump))
+        } else if let block = try block(tokens[...], depth: depth) {
           nodes.append(block)
         } else {
           nodes.append(.action(try wholePipeline(tokens[...])))
@@ -68,7 +79,9 @@ struct TemplateParser {
     guard case .word(let word) = tokens.first, let kind = TemplateNode.Block(rawValue: word) else { return nil }
     guard depth < Self.depthMax else { throw error("actions nest too deeply") }
     let head = try wholePipeline(tokens.dropFirst(), variablesMax: kind == .range ? 2 : 1)
+    if kind == .range { loops += 1 }
     var (body, ending) = try nodes(depth: depth + 1)
+    if kind == .range { loops -= 1 }
     var otherwise: [TemplateNode] = []
     if let tokens = ending, tokens.first == .word("else") {
       // `else if` shares the `end` of the first `if`.
@@ -106,31 +119,52 @@ struct TemplateParser {
   private func pipeline(_ tokens: inout Tokens, depth: Int) throws(TemplateError) -> TemplatePipeline {
     guard depth < Self.depthMax else { throw error("parentheses nest too deeply") }
     var commands: [[TemplatePipeline.Operand]] = [[]]
-    while tokens.first != .sign(")"), let token = tokens.popFirst() {
+    while tokens.first != .sign(")"), tokens.first != .sign(")."), let token = tokens.popFirst() {
+      let last = commands.count - 1
       switch token {
       case .sign("|"): commands.append([])
       case .sign("("):
-        commands[commands.count - 1].append(.nested(try pipeline(&tokens, depth: depth + 1)))
-        guard tokens.popFirst() != nil else { throw error("a ( is not closed") }
+        var operand = TemplatePipeline.Operand.nested(try pipeline(&tokens, depth: depth + 1))
+        guard let closing = tokens.popFirst() else { throw error("a ( is not closed") }
+        if closing == .sign(")."), case .word(let chain) = tokens.popFirst() {
+          operand = try fields(chain[...], of: operand)
+        }
+        commands[last].append(operand)
       case .sign(let sign): throw error("unexpected \(sign)")
-      case .string(let text): commands[commands.count - 1].append(.constant(.string(text)))
-      case .word(let word): commands[commands.count - 1].append(try operand(word))
+      case .string(let text): commands[last].append(.constant(.string(text)))
+      case .word(let word): commands[last].append(try operand(word, after: commands[last].first))
       }
     }
     guard !commands.contains(where: \.isEmpty) else { throw error("a value is missing") }
     return TemplatePipeline(line: line, commands: commands)
   }
 
-  private func operand(_ word: String) throws(TemplateError) -> TemplatePipeline.Operand {
-    if let number = Int64(word) { return .constant(.int(number)) }
-    if let flag = Bool(word) { return .constant(.bool(flag)) }
-    let names = word.split(separator: ".").map(String.init)
-    if word.hasPrefix(".") { return .fields(names, of: "") }
-    if word.hasPrefix("$") { return .fields(Array(names.dropFirst()), of: names[0]) }
-    guard TemplateFunctions.names.contains(word) else {
-      let known = ["if", "with", "range"] + TemplateFunctions.names
-      throw error("\(word.goQuoted) is not supported; there are \(known.joined(separator: ", "))")
+  private func operand(
+    _ word: String, after first: TemplatePipeline.Operand?
+  ) throws(TemplateError) -> TemplatePipeline.Operand {
+    if let number = word.hasPrefix("0x") ? Int64(word.dropFirst(2), radix: 16) : Int64(word) {
+      return .constant(.int(number))
     }
-    return .function(word)
+    if let flag = Bool(word) { return .constant(.bool(flag)) }
+    let head = String(word.prefix { $0 != "." })
+    let chain = word.dropFirst(head.count)
+    if head.isEmpty { return try fields(chain, of: .dot) }
+    if head.hasPrefix("$") { return try fields(chain, of: .variable(head)) }
+    let functions = environment.functions + TemplateFunctions.names
+    if functions.contains(word) { return .function(word) }
+    if environment.isLenient, case .function(let name) = first, environment.functions.contains(name) {
+      return .constant(.string(word))
+    }
+    let known = ["if", "with", "range"] + functions
+    throw error("\(word.goQuoted) is not supported; there are \(known.joined(separator: ", "))")
+  }
+
+  /// - Parameter chain: such as `.A.B`.
+  private func fields(
+    _ chain: Substring, of operand: TemplatePipeline.Operand
+  ) throws(TemplateError) -> TemplatePipeline.Operand {
+    let names = chain.split(separator: ".")
+    guard names.count < Self.depthMax else { throw error("fields nest too deeply") }
+    return names.reduce(operand) { .field(String($1), of: $0) }
   }
 }
