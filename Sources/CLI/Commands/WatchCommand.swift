@@ -23,8 +23,9 @@ enum WatchCommand {
     "Whether to omit instances with failing checks; for the types service and health.")
   private static let prefix = Flag.string("prefix", "Key prefix to watch; for the type keyprefix, and for -changes.")
     .offering(.keys)
-  private static let service = Flag.string(
-    "service", "Service to watch; for the types service, health and checks."
+  private static let service = Flag.strings(
+    "service", placeholder: "string",
+    "Service to watch; for the types service, health and checks. With the type health, it may be given several times."
   ).offering(.services)
   private static let shell = Flag.bool(
     "shell", default: true, "Run the program in a shell: SHELL from the environment, or /bin/sh.")
@@ -110,8 +111,18 @@ enum WatchCommand {
       throw CommandFailure("Type \(invocation[type]) works only in the watches of an agent's configuration")
     }
     var parameters = DynamicObject()
-    for flag in [type, key, prefix, service, state, name, filter] where !invocation[flag].isEmpty {
+    for flag in [type, key, prefix, state, name, filter] where !invocation[flag].isEmpty {
       parameters.append(flag.name, .string(invocation[flag]))
+    }
+    let services = invocation[service].filter { !$0.isEmpty }
+    if invocation[type] == "health" {
+      parameters.append("service", .array(services.map { .string($0) }))
+    } else if let last = invocation[service].last, !last.isEmpty {
+      // As in Consul, the last one counts.
+      if Set(services).count > 1 {
+        invocation.console.err("Only the service \(last.goQuoted) is watched: to watch several, use -type=health")
+      }
+      parameters.append("service", .string(last))
     }
     if !invocation[tag].isEmpty { parameters.append("tag", .array(invocation[tag].map { .string($0) })) }
     if !invocation[passingOnly].isEmpty {
@@ -141,7 +152,7 @@ enum WatchCommand {
   }
 
   private static func followChanges(_ invocation: Invocation) async throws -> Int32 {
-    let others = [filter, key, name, passingOnly, service, state].map { invocation[$0] } + invocation[tag]
+    let others = [filter, key, name, passingOnly, state].map { invocation[$0] } + invocation[service] + invocation[tag]
     let isCatalog = invocation[type] == "catalog" && invocation[prefix].isEmpty
     guard others.allSatisfy(\.isEmpty), isCatalog || ["", "keyprefix"].contains(invocation[type]) else {
       throw CommandFailure(
