@@ -41,7 +41,6 @@ final class CommandApplier: StateMachine {
 
   func apply(_ entries: ArraySlice<LogEntry>, results: inout [any Sendable]) {
     var batch = AppliedBatch()
-    recordCommitLatency(entries)
     store.write { transaction in
       var start = MetricClock.now
       for entry in entries {
@@ -54,20 +53,6 @@ final class CommandApplier: StateMachine {
     }
     if let last = entries.last { tasks.applied(through: last.index) }
     applied(batch)
-  }
-
-  /// Records the time from the leader's clock to the commit. Ignores entries replayed after a start.
-  private func recordCommitLatency(_ entries: ArraySlice<LogEntry>) {
-    ServerMetrics.commitLogs.set(Double(entries.count))
-    let now = SystemClock.wallTime()
-    for entry in entries {
-      // The timestamp may come from any clock or release.
-      let (seconds, overflow) = now.seconds.subtractingReportingOverflow(entry.appendedAt.seconds)
-      guard !overflow, (0...60).contains(seconds) else { continue }
-      let milliseconds =
-        Double(seconds) * 1000 + (Double(now.nanoseconds) - Double(entry.appendedAt.nanoseconds)) / 1_000_000
-      ServerMetrics.commitTime.record(max(milliseconds, 0))
-    }
   }
 
   private func apply(

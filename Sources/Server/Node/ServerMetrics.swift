@@ -14,6 +14,8 @@ package enum ServerMetrics {
   package static let raftConnection = registry.counter("rpc.raft_handoff")
   /// Reads forwarded to another datacenter.
   package static let crossDatacenter = LabelledCounter("rpc.cross-dc", label: "datacenter")
+  /// The agent's own RPCs, as opposed to those that it receives.
+  package static let calls = registry.counter("client.rpc", isHot: true)
   /// RPCs of a client agent that exceeded its own limit, and failed ones.
   package static let callsExceeded = registry.counter("client.rpc.exceeded")
   package static let callsFailed = registry.counter("client.rpc.failed")
@@ -21,12 +23,10 @@ package enum ServerMetrics {
   static let verifyLeader = registry.counter("raft.verify_leader")
 
   static let apply = registry.counter("raft.apply", isHot: true)
-  static let commitTime = registry.sample("raft.commitTime")
   static let fsmApply = registry.sample("raft.fsm.apply")
   /// Invalid log entries.
   static let refusedEntries = registry.counter("raft.fsm.refused")
   static let comparisons = registry.counter("state.comparisons")
-  static let commitLogs = registry.gauge("raft.commitNumLogs")
   static let reconcile = registry.sample("leader.reconcile")
   static let reconcileMember = registry.sample("leader.reconcileMember")
   static let restore = registry.sample("raft.fsm.restore")

@@ -345,7 +345,6 @@ extension ServerNode: Backend {
       let overload = command.body.isEssential ? nil : settings.overload
       let admitted = overload?.admitWrite()
       if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
-      ServerMetrics.apply.increment()
       let span = Tracer.shared.step("raft.apply", .internal)
       propose(command, behind: request.fence) { result in
         if let admitted { overload?.writeFinished(admitted) }

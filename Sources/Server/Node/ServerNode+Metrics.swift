@@ -15,7 +15,6 @@ extension ServerNode {
     registry.gauge("raft.applied_index").set(Double(status.appliedIndex))
     registry.gauge("raft.last_index").set(Double(status.lastLogIndex))
     registry.gauge("raft.peers").set(Double(status.latestConfiguration.servers.count))
-    for name in ["server.isLeader", "raft.leader"] { registry.gauge(name).set(isLeader ? 1 : 0) }
     registry.gauge("state.differing_tables").set(
       Double(comparedState.differingTables.count + comparer.disputedTables.count))
     registry.gauge("session_ttl.active").set(

@@ -2,6 +2,7 @@ import ProconsulKernel
 import ProconsulRaft
 import ProconsulStore
 import ProconsulSubjects
+import ProconsulTelemetry
 import Synchronization
 
 extension ServerNode {
@@ -42,6 +43,7 @@ extension RaftNode {
       if loggable.usesNamespaces, let outdated = members.outdatedPeers(for: [.namespaces]) {
         return completion(.failure(.entryTooNew(outdated.description)))
       }
+      ServerMetrics.apply.increment()
       propose(loggable.bytes, completion: completion)
     } catch {
       completion(.failure(.unusableEntry(error.description)))

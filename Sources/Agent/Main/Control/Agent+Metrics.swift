@@ -78,6 +78,7 @@ extension Agent {
       registry.gauge("last_good.size").set(Double(status.size))
       registry.gauge("last_good.outage").set(status.outage?.inSeconds ?? 0)
     }
+    collectLeadership(into: registry)
     guard let server else { return }
     server.collectMetrics(into: registry)
     if server.isLeader {
@@ -89,6 +90,20 @@ extension Agent {
     registry.gauge("members.servers", datacenter).set(Double(members.aliveCount(role: "consul")))
     registry.gauge("members.clients", datacenter).set(Double(members.aliveCount(role: "node")))
   }
+
+  /// Cheap enough for every scrape, so that a change of the leader shows at once.
+  private func collectLeadership(into registry: MetricsRegistry) {
+    let isLeader = server?.isLeader == true
+    if server != nil {
+      for name in ["server.isLeader", "raft.leader"] { registry.gauge(name).set(isLeader ? 1 : 0) }
+    }
+    if !isLeader { for name in Self.gaugesOfLeader { registry.gauge(name).clear() } }
+  }
+
+  private static let gaugesOfLeader = [
+    "autopilot.healthy", "autopilot.failure_tolerance", "raft.leader.oldestLogAge", "raft.leader.dispatchNumLogs",
+    "raft.commitNumLogs",
+  ]
 
   /// Prints the metrics of the last minute to standard error.
   func printMetrics() {
@@ -108,6 +123,7 @@ extension Agent {
   package var prometheusMetrics: String? {
     let telemetry = configuration.telemetry
     guard telemetry.prometheusRetention > .zero else { return nil }
+    collectLeadership(into: .shared)
     return MetricsRegistry.shared.prometheusText(MetricsSettings(telemetry))
   }
 

@@ -15,6 +15,7 @@ struct GossipMetrics {
   private let labels: [MetricLabel]
   private let tallied: [((SwimTally) -> Int, MetricCounter)]
   private let members: (joined: MetricCounter, left: MetricCounter, failed: MetricCounter, updated: MetricCounter)
+  private let flaps: MetricCounter
   private let events: MetricCounter
   private let gossip: MetricSample
   private var counted = SwimTally()
@@ -44,6 +45,7 @@ struct GossipMetrics {
       counter("serf.member.left", "Members that left."), counter("serf.member.failed", "Members that failed."),
       counter("serf.member.update", "Members that announced new tags or a new address.")
     )
+    flaps = counter("serf.member.flap", "Members that came back soon after failing.")
     events = counter("serf.events", "User events received.")
     gossip = registry.sample("memberlist.gossip", labels)
     pushPull = registry.sample("memberlist.pushPullNode", labels)
@@ -55,7 +57,7 @@ struct GossipMetrics {
     case .left: members.left.increment()
     case .failed: members.failed.increment()
     case .updated: members.updated.increment()
-    case .flapped: registry.counter("serf.member.flap", labels).increment()
+    case .flapped: flaps.increment()
     case .userEvent(let event):
       events.increment()
       // Other names are chosen by users, without a limit to their number.
@@ -83,10 +85,6 @@ struct GossipMetrics {
 
   mutating func sample(_ core: SerfCore, at now: UInt64) {
     sampledAt = now
-    // An agent that is alone has no such metric, as in Consul. With a second member, an alert needs the zero before the first event.
-    if core.swim.nodes.count > 1 {
-      _ = registry.declaredCounter("serf.member.flap", labels, help: "Members that came back soon after failing.")
-    }
     let statistics = core.statistics
     registry.gauge("memberlist.health.score", labels).set(Double(statistics.healthScore))
     for (name, depth) in [

@@ -7,6 +7,8 @@ enum RaftMetrics {
   static let dispatch = registry.sample("raft.leader.dispatchLog")
   static let dispatched = registry.gauge("raft.leader.dispatchNumLogs")
   static let store = registry.sample("raft.rpc.appendEntries.storeLogs")
+  private static let commitTime = registry.sample("raft.commitTime")
+  private static let commitSize = registry.gauge("raft.commitNumLogs")
   static let enqueue = registry.sample("raft.fsm.enqueue")
   static let snapshotCreation = registry.sample("raft.snapshot.create")
   static let snapshotPersistence = registry.sample("raft.snapshot.persist")
@@ -26,6 +28,19 @@ enum RaftMetrics {
 
   private static let heartbeat = registry.sample("raft.rpc.processHeartbeat")
   private static let append = registry.sample("raft.rpc.appendEntries")
+
+  /// Records how long the leader took to commit entries. Those of earlier terms have the time of another leader.
+  static func committed(_ work: [ApplyWork], in term: Term, at now: WallTime) {
+    for case .entries(let entries, _) in work {
+      commitSize.set(Double(entries.count))
+      for entry in entries where entry.term == term && entry.appendedAt != .unset {
+        let seconds = Double(now.seconds) - Double(entry.appendedAt.seconds)
+        let milliseconds = seconds * 1000 + (Double(now.nanoseconds) - Double(entry.appendedAt.nanoseconds)) / 1_000_000
+        // Outside this range, the clock was set meanwhile.
+        if (0...60_000).contains(milliseconds) { commitTime.record(milliseconds) }
+      }
+    }
+  }
 
   /// The time until a request of another server is answered.
   static func handling(_ request: RaftRequest) -> MetricSample? {

@@ -95,9 +95,12 @@ extension RaftNode {
     }
     let isBest =
       isAlone && !isLong && entryCount <= Self.inPlaceEntriesMax && !replica.hasLogWork && inbox.withLock { $0.isEmpty }
+    // A follower learns of a commit only with the leader's next message, so its times would say nothing.
+    let isLeader = replica.role == .leader
+    if isLeader { RaftMetrics.committed(work, in: replica.core.term, at: options.wallClock()) }
     let start = MetricClock.now
     if !(isBest && executor.runInPlace(work)) { executor.submit(work) }
-    RaftMetrics.enqueue.record(since: start)
+    if isLeader { RaftMetrics.enqueue.record(since: start) }
   }
 
   // MARK: Writing the log

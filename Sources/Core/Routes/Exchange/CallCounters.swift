@@ -35,8 +35,6 @@ package struct CallCounters: Sendable {
 
 /// Metrics common to all routes.
 enum RouteMetrics {
-  static let calls = MetricsRegistry.shared.counter("client.rpc", isHot: true)
-
   /// The latency of requests with this method and path.
   static func duration(_ method: HTTPMethod, _ path: String) -> MetricSample {
     let path = path.drop { $0 == "/" }.replacing("/", with: "_")

@@ -12,7 +12,6 @@ extension Exchange {
     _ query: Query, _ options: QueryOptions, _ answer: @escaping @Sendable (Answer<Query.Reply>) -> Void
   ) {
     guard isOpen else { return }
-    RouteMetrics.calls.increment()
     delegatesToServers()
     let waiting = api.backend.query(query, options, on: loop) { [self] result in
       switch result {
@@ -82,7 +81,6 @@ extension Exchange {
     _ request: Request, in other: Scope? = nil, datacenter: String,
     _ answer: @escaping @Sendable (Request.Reply) -> Void
   ) {
-    RouteMetrics.calls.increment()
     delegatesToServers()
     api.backend.write(request, in: other ?? scope, datacenter: datacenter, token: token, on: loop) { [self] result in
       switch result {

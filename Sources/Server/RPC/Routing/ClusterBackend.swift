@@ -117,9 +117,7 @@ package final class ClusterBackend: Sendable {
   func recordFailure(_ error: RouteError, at destination: Destination) {
     guard server == nil, case .server(let address) = destination, case .remote(let error) = error else { return }
     switch error {
-    case .connecting, .broken, .timeout:
-      ServerMetrics.callsFailed.increment()
-      servers.failed(address)
+    case .connecting, .broken, .timeout: servers.failed(address)
     case .remote(let error):
       switch error.meaning {
       case .noLeader, .shuttingDown, .rateLimited(elsewhere: true), .overloaded(elsewhere: true):

@@ -154,7 +154,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     let start = MetricClock.now
     let isFirst = cache.withLock { cache in
       cache.waiting[secret, default: []].append {
-        TokenMetrics.resolution.record(since: start)
+        TokenMetrics.resolved(since: start)
         done()
       }
       return cache.waiting[secret]?.count == 1

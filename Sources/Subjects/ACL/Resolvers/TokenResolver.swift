@@ -141,7 +141,7 @@ package final class TokenResolver: AuthorizerResolver {
       found = known.token
     } else {
       TokenMetrics.cacheMiss.increment()
-      defer { TokenMetrics.resolution.record(since: start) }
+      defer { TokenMetrics.resolved(since: start) }
       // A new cluster has no anonymous token yet.
       guard row != nil || isAnonymous else {
         if known != nil { cache.withLock { $0.tokens.remove(secret) } }

@@ -115,6 +115,9 @@ package final class MetricGauge: Sendable {
     state.withLock { $0 = State(value: value, wasSetInInterval: true, isUnsent: true, wasEverSet: true) }
   }
 
+  /// Withdraws the value. A declared gauge is then NaN, since 0 would have a meaning; any other disappears.
+  package func clear() { state.withLock { $0 = State(value: .nan) } }
+
   var wasEverSet: Bool { state.withLock { $0.wasEverSet } }
 }
 

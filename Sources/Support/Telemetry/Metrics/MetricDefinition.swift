@@ -54,6 +54,7 @@ struct MetricDefinition: Sendable {
 
   private static let agent: [MetricDefinition] = [
     .sample("acl.ResolveToken", "Milliseconds to resolve a token that was not cached."),
+    .sample("acl.resolveToken", "The same as `acl.ResolveToken`, for alerts that spell it so."),
     .sample("api.http", "Milliseconds to respond to an HTTP API request.", labels: ["method", "path"]),
     .counter("cache.bypass", "Always 0; exists for dashboards made for Consul."),
     .gauge("cache.entries_count", "Entries in the agent's cache."),
@@ -85,14 +86,14 @@ struct MetricDefinition: Sendable {
     .counter(
       "catalog.service.query-tag", "Reads of the instances of a service filtered by one tag.", labels: ["service"]),
     .counter(
-      "catalog.service.query-tags", "Reads of the instances of a service filtered by several tags.", labels: ["service"]
+      "catalog.service.query-tags", "Reads of the instances of a service filtered by any tags.", labels: ["service"]
     ),
     .counter("catalog.service.not-found", "Reads of the instances of a service that found none.", labels: ["service"]),
     .counter("catalog.connect.query", "Reads of the mesh instances of a service.", labels: ["service"]),
     .counter(
       "catalog.connect.query-tag", "Reads of the mesh instances of a service filtered by one tag.", labels: ["service"]),
     .counter(
-      "catalog.connect.query-tags", "Reads of the mesh instances of a service filtered by several tags.",
+      "catalog.connect.query-tags", "Reads of the mesh instances of a service filtered by any tags.",
       labels: ["service"]),
     .counter(
       "catalog.connect.not-found", "Reads of the mesh instances of a service that found none.", labels: ["service"]),
@@ -190,14 +191,14 @@ struct MetricDefinition: Sendable {
       .counter(
         "client.api.error.catalog_service_nodes", "Requests for the instances of a service that failed.",
         labels: ["node"]),
-      .counter("client.rpc", "RPCs from this agent to the servers."),
+      .counter("client.rpc", "RPCs of this agent to the servers, including retries, DNS, the cache and its own work."),
       .counter("client.rpc.exceeded", "RPCs rejected by this agent's own rate limit."),
-      .counter("client.rpc.failed", "RPCs to the servers that failed."),
+      .counter("client.rpc.failed", "RPCs of a client agent that got no response, or an error."),
     ]
 
   private static let consensus: [MetricDefinition] = [
-    .counter("raft.apply", "Commands submitted to Raft."),
-    .sample("raft.commitTime", "Milliseconds from appending a command to applying it."),
+    .counter("raft.apply", "Commands that this server submitted to Raft, including its own."),
+    .sample("raft.commitTime", "Milliseconds from appending an entry to its commit. Recorded by the leader."),
     .gauge("raft.applied_index", "Index of the last log entry that was applied.", unit: .index),
     .gauge("raft.last_index", "Index of the last entry of the log.", unit: .index),
     .gauge(
@@ -215,8 +216,8 @@ struct MetricDefinition: Sendable {
     .sample("raft.thread.main.saturation", "Fraction of time that the Raft thread is busy.", unit: .ratio),
     .sample("raft.thread.fsm.saturation", "Fraction of time that the state machine thread is busy.", unit: .ratio),
     .gauge("server.isLeader", "1 on the leader, else 0.", unit: .boolean),
-    .gauge("autopilot.healthy", "1 if all servers are healthy, else 0.", unit: .boolean),
-    .gauge("autopilot.failure_tolerance", "Servers that can fail without loss of quorum."),
+    .gauge("autopilot.healthy", "1 if all servers are healthy, else 0. Reported by the leader.", unit: .boolean),
+    .gauge("autopilot.failure_tolerance", "Servers that can fail without loss of quorum. Reported by the leader."),
     .sample("leader.barrier", "Milliseconds that a new leader waits for earlier entries to be applied."),
     .sample("leader.reconcile", "Milliseconds to reconcile all members with the catalog."),
     .sample("leader.reconcileMember", "Milliseconds to reconcile one member with the catalog."),
@@ -427,9 +428,9 @@ struct MetricDefinition: Sendable {
     .gauge("raft.leader", "1 on the leader, else 0.", unit: .boolean),
     .gauge("raft.peers", "Servers in the Raft configuration."),
     .counter("raft.barrier", "Barriers issued by this server as a new leader."),
-    .gauge("raft.commitNumLogs", "Entries in the last committed batch."),
+    .gauge("raft.commitNumLogs", "Entries in the last batch that the leader committed."),
     .sample("raft.fsm.apply", "Milliseconds to apply committed entries."),
-    .sample("raft.fsm.enqueue", "Milliseconds to hand committed entries to the state machine."),
+    .sample("raft.fsm.enqueue", "Milliseconds for the leader to hand committed entries to the state machine."),
     .counter("raft.fsm.refused", "Invalid log entries that were skipped."),
     .sample("raft.fsm.restore", "Milliseconds to restore the state from a snapshot."),
     .sample("raft.leader.dispatchLog", "Milliseconds for the leader to write a batch of entries."),

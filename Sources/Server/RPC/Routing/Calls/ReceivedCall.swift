@@ -22,6 +22,8 @@ class ReceivedCall: RoutedCall, @unchecked Sendable {
   /// The argument for the next attempt on another server.
   var forwardedArgument: RPCArgument { argument }
 
+  final override var isOwn: Bool { false }
+
   override func send(to address: String, attempt: Int) -> (any PendingQuery)? {
     backend.client.call(requirements.method, forwardedArgument, to: address, timeout: timeout, on: loop) {
       [self] result in

@@ -56,6 +56,9 @@ class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
   /// - Parameter error: nil if the call was cancelled.
   func abandon(with error: RouteError?) { preconditionFailure("not overridden") }
 
+  /// False for a call that another agent has made.
+  var isOwn: Bool { true }
+
   /// The timeout of an attempt on another server; nil for the default.
   final var timeout: TimeAmount? { requirements.blockingTime.map { $0 + backend.holdTimeout } }
 
@@ -122,13 +125,25 @@ class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
       return scheduleRetry()
     case .local:
       guard let server = backend.server else { preconditionFailure("only a server executes requests itself") }
+      countAttempt()
       waiting = execute(on: server, attempt: attempt)
     case .server(let address):
+      countAttempt()
       wait(at: address)
       waiting = send(to: address, attempt: attempt)
     }
     // The attempt may already have ended.
     if !isOver, self.attempt == attempt, timer == nil { current = waiting }
+  }
+
+  private func countAttempt() {
+    if isOwn { ServerMetrics.calls.increment() }
+  }
+
+  /// Follows `countAttempt` at most once, so that failures never outnumber calls. The agent's own limit has another counter.
+  private func countFailure(_ error: RouteError) {
+    if case .remote(.rateLimited) = error { return }
+    if isOwn, backend.server == nil { ServerMetrics.callsFailed.increment() }
   }
 
   private func wait(at address: String) {
@@ -163,7 +178,9 @@ class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
   private func giveUp(at address: String) {
     current?.cancel()
     let reason = "\(RPCError.uncertainWrite): server \(address) is unresponsive or has lost the leader"
-    finish(with: .remote(.broken(reason)))
+    let error = RouteError.remote(.broken(reason))
+    countFailure(error)
+    finish(with: error)
   }
 
   private func scheduleRetry() {
@@ -176,6 +193,7 @@ class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
     guard !isOver, attempt == self.attempt else { return }
     endAttempt()
     startDeadline()
+    countFailure(error)
     backend.recordFailure(error, at: destination)
     if backend.isForOtherDatacenter(requirements) { return tryAnotherRemoteServer(after: error) }
     guard requirements.isHeldWithoutLeader else { return tryAnotherServer(after: error) }

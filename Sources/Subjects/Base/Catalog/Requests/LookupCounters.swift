@@ -22,7 +22,8 @@ struct LookupCounters {
 
   func count(_ service: String, tags: [String], found: Int) {
     all.increment(service)
-    if !tags.isEmpty { (tags.count == 1 ? withTag : withTags).increment(service) }
+    if !tags.isEmpty { withTags.increment(service) }
+    if tags.count == 1 { withTag.increment(service) }
     if found == 0 { empty.increment(service) }
   }
 }
