@@ -44,11 +44,14 @@ package struct CheckEnvironment: Sendable {
 
   /// Replaces the certificate and the CAs for running and new checks. Takes effect with their next connection.
   package func replaceTLS(_ agentTLS: AgentTLS?) { tls.replace(agentTLS) }
+}
 
-  func allowsScripts(_ origin: CheckOrigin) -> Bool {
-    switch (scripts, origin) {
-    case (.enabled, _), (.fromFiles, .configurationFile): true
-    default: false
+extension CheckEnvironment.Scripts {
+  /// - Throws: `scriptsDisabled` if the check runs a program that this setting forbids.
+  package func admit(_ definition: CheckType, from origin: CheckOrigin) throws(CheckError) {
+    guard definition.kind == .script || definition.kind == .docker else { return }
+    guard self == .enabled || (self == .fromFiles && origin == .configurationFile) else {
+      throw .scriptsDisabled(origin)
     }
   }
 }

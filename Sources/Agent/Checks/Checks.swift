@@ -54,8 +54,8 @@ package func makeCheck(
   observer: any CheckObserver, environment: CheckEnvironment
 ) throws(CheckError) -> any RunningCheck {
   if let problem = definition.problemText { throw .invalid(problem) }
+  try environment.scripts.admit(definition, from: origin)
   let kind = definition.kind
-  if kind == .script || kind == .docker, !environment.allowsScripts(origin) { throw .scriptsDisabled(origin) }
   let ownLimit = definition.outputMaxSize
   let outputLimit = max(1, ownLimit > 0 ? min(ownLimit, environment.outputMaxSize) : environment.outputMaxSize)
   let log = CheckLog(id: id, serviceID: serviceID, initial: initial, logger: environment.logger)

@@ -1,55 +1,40 @@
-import Logging
+package import Logging
 package import Model
-import ProconsulChecks
+package import ProconsulChecks
 import ProconsulSystem
 import Synchronization
 
 extension LocalAgent {
-  /// Validates the definitions in configuration files without registering anything.
-  ///
-  /// - Throws: `definition`, which names the invalid service or check.
+  /// Throws what `load` would throw for invalid definitions. Reads the data directory, but changes nothing.
   package static func validate(
-    services: [ServiceDefinition], checks: [CheckDefinition], node: String = ""
+    services: [ServiceDefinition], checks: [CheckDefinition], _ settings: LocalAgentSettings,
+    scripts: CheckEnvironment.Scripts, logger: Logger
   ) throws(LocalAgentError) {
-    _ = try registrations(services, node: node)
-    _ = try registrations(checks, node: node)
+    let (services, checks) = byNamespace(services, checks, in: settings.scope)
+    var taken: Set<Int> = []
+    for scope in Set(services.keys).union(checks.keys).sorted() {
+      var own = settings
+      if scope != settings.scope {
+        own.dataDirectory = settings.dataDirectory.map { "\($0)/\(namespacesFolder)/\(scope.namespace)" }
+      }
+      let configured = try ConfiguredRegistrations(
+        services: services[scope] ?? [], checks: checks[scope] ?? [], own, scripts: scripts, taken: taken,
+        logger: logger)
+      taken.formUnion(configured.ports)
+    }
   }
 
-  private static func registrations(
-    _ definitions: [ServiceDefinition], node: String, isDualStack: Bool = false
-  ) throws(LocalAgentError) -> [ServiceRegistration] {
-    var registrations: [ServiceRegistration] = []
-    for definition in definitions {
-      let service = "service \"\(definition.name)\""
-      for type in (definition.check.isEmptyValue ? [] : [definition.check.value]) + definition.checks {
-        if let problem = type.problemText {
-          throw .definition(what: "\(service): check \"\(type.name)\"", reason: problem)
-        }
-      }
-      do {
-        registrations.append(try ServiceRegistration(definition, node: node, isDualStack: isDualStack))
-      } catch {
-        throw .definition(what: service, reason: error.description)
-      }
-    }
-    return registrations
+  /// Node checks belong to the default namespace.
+  private static func byNamespace(
+    _ services: [ServiceDefinition], _ checks: [CheckDefinition], in scope: Scope
+  ) -> ([Scope: [ServiceDefinition]], [Scope: [CheckDefinition]]) {
+    (
+      Dictionary(grouping: services) { scope.with(namespace: $0.scope.namespace) },
+      Dictionary(grouping: checks) { $0.serviceID.isEmpty ? scope : scope.with(namespace: $0.scope.namespace) }
+    )
   }
 
-  private static func registrations(
-    _ definitions: [CheckDefinition], node: String
-  ) throws(LocalAgentError) -> [CheckRegistration] {
-    var registrations: [CheckRegistration] = []
-    for definition in definitions {
-      do {
-        registrations.append(try CheckRegistration(definition, origin: .configurationFile, node: node))
-      } catch .checkInvalid(let reason) {
-        throw .definition(what: "check \"\(definition.type.name)\"", reason: reason)
-      } catch {
-        throw .definition(what: "check \"\(definition.type.name)\"", reason: error.description)
-      }
-    }
-    return registrations
-  }
+  private var scripts: CheckEnvironment.Scripts { checkEnvironment?.scripts ?? .disabled }
 
   /// Registers the services and checks of configuration files and of the data directory, and removes all others. Existing
   /// checks keep their status. If a file and the API define the same id, the file wins and the persisted registration is
@@ -64,12 +49,8 @@ extension LocalAgent {
       }
       return try loadOwn(services: services, checks: checks)
     }
-    try Self.validate(services: services, checks: checks, node: nodeName)
-    let services = Dictionary(grouping: services) { scope.with(namespace: $0.scope.namespace) }
-    // Node checks belong to the default namespace.
-    let checks = Dictionary(grouping: checks) {
-      $0.serviceID.isEmpty ? scope : scope.with(namespace: $0.scope.namespace)
-    }
+    try Self.validate(services: services, checks: checks, settings, scripts: scripts, logger: logger)
+    let (services, checks) = Self.byNamespace(services, checks, in: scope)
     pauseSync()
     defer { resumeSync() }
     for scope in Set(inAllNamespaces.map(\.scope) + services.keys + checks.keys + (try storedScopes())).sorted() {
@@ -93,17 +74,17 @@ extension LocalAgent {
   }
 
   private func loadOwn(services: [ServiceDefinition], checks: [CheckDefinition]) throws(LocalAgentError) {
-    let serviceRegistrations = try Self.registrations(services, node: nodeName, isDualStack: settings.isDualStack)
-    let checkRegistrations = try Self.registrations(checks, node: nodeName)
-    for warning in serviceRegistrations.flatMap(\.warnings) { logger.warning("\(warning)") }
     pauseSync()
     defer { resumeSync() }
     let result: Result<Void, LocalAgentError> = namespaces.operations.withLock { _ in
       do throws(LocalAgentError) {
+        let configured = try ConfiguredRegistrations(
+          services: services, checks: checks, settings, scripts: scripts, taken: portsOfOtherNamespaces, logger: logger)
+        for warning in configured.services.flatMap(\.warnings) { logger.warning("\(warning)") }
         try inheritingStatuses { () throws(LocalAgentError) in
           var plan = LoadPlan(agent: self)
-          for registration in serviceRegistrations { try plan.add(registration) }
-          for registration in checkRegistrations { try plan.add(registration) }
+          for registration in configured.services { try plan.add(registration) }
+          for registration in configured.checks { try plan.add(registration) }
           if let disk { try plan.addStored(disk.store) }
           try replaceAll(with: plan)
         }
@@ -144,7 +125,7 @@ private struct LoadPlan {
   private let agent: LocalAgent
   private var latestServices = LatestByID<ServiceAddition>()
   private var latestChecks = LatestByID<CheckAddition>()
-  /// The resulting state, to find free ports and to check that services exist.
+  /// The resulting state, to check that services exist.
   private var preview: LocalState
   private var checkIDs: Set<String> = []
 
@@ -159,12 +140,7 @@ private struct LoadPlan {
   mutating func add(_ registration: ServiceRegistration) throws(LocalAgentError) {
     do throws(LocalAgentError) {
       put(try agent.addition(registration, token: "", origin: .configurationFile))
-      guard var sidecar = registration.sidecar else { return }
-      if sidecar.needsPort {
-        sidecar.listen(
-          on: try agent.settings.sidecarPort(for: sidecar.service.id, in: preview, taken: agent.portsOfOtherNamespaces)
-            .get())
-      }
+      guard let sidecar = registration.sidecar else { return }
       put(try agent.addition(sidecar, token: "", origin: .configurationFile))
     } catch {
       throw .definition(what: "service \"\(registration.service.service)\"", reason: error.description)
@@ -173,8 +149,6 @@ private struct LoadPlan {
 
   mutating func add(_ registration: CheckRegistration) throws(LocalAgentError) {
     do throws(LocalAgentError) {
-      let serviceID = registration.check.serviceID
-      if !serviceID.isEmpty, preview.service(serviceID) == nil { throw .noSuchService(id: serviceID) }
       put(try agent.addition(registration, token: "", origin: .configurationFile))
     } catch {
       throw .definition(what: "check \"\(registration.check.name)\"", reason: error.description)
@@ -211,6 +185,11 @@ private struct LoadPlan {
         ServiceAddition(
           service: record.service, token: record.token, origin: .api, managedProxy: record.managedProxy?.value,
           checks: []))
+    }
+    // The file of a service that a configured check refers to may have turned out to be unusable.
+    for check in self.checks.map(\.check) where !check.serviceID.isEmpty && preview.service(check.serviceID) == nil {
+      throw .definition(
+        what: "check \"\(check.name)\"", reason: LocalAgentError.noSuchService(id: check.serviceID).description)
     }
     for record in checks { addStored(record, store) }
   }

@@ -1,3 +1,4 @@
+import ProconsulAgent
 import ProconsulAgentConfiguration
 
 /// `consul validate`: checks a configuration.
@@ -11,7 +12,8 @@ enum ValidateCommand {
       usage: "Usage: consul validate [options] FILE_OR_DIRECTORY...",
       about: """
         Checks whether the given configuration files and directories, merged, are a valid agent configuration. The exit
-        code is 0 if they are.
+        code is 0 if they are. It refuses whatever a start with these files and no further flags refuses, except for what
+        depends on the machine, such as ports in use or missing files.
 
             $ consul validate /etc/consul.d
         """,
@@ -30,8 +32,14 @@ enum ValidateCommand {
         if case .unknownFormat = error { throw CommandFailure(error.description) }
         throw CommandFailure("Config validation failed: \(error)")
       }
+      let unchecked: [String]
+      do {
+        unchecked = try Agent.validate(loaded.configuration)
+      } catch {
+        throw CommandFailure("Config validation failed: \(describe(error))")
+      }
       guard !invocation[quiet] else { return 0 }
-      for warning in loaded.warnings { invocation.console.err(warning) }
+      for warning in loaded.warnings + unchecked { invocation.console.err(warning) }
       invocation.console.out("Configuration is valid!")
       return 0
     }

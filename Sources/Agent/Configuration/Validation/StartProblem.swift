@@ -1,6 +1,7 @@
 import Model
+import ProconsulTelemetry
 
-// Errors that `consul validate` accepts but an agent rejects at start.
+// Errors that keep an agent from starting, but not its configuration from being loaded.
 extension RuntimeConfiguration {
   /// The first reason why an agent cannot start with this configuration; nil if it can. Certificate files are checked when they
   /// are loaded.
@@ -8,6 +9,9 @@ extension RuntimeConfiguration {
     if LogLevel(logging.level) == nil {
       return .invalid(
         "Invalid log level: \(logging.level). Choose trace, debug, info, warn or error")
+    }
+    if logging.enableSyslog, !SyslogSink.knows(facility: logging.syslogFacility) {
+      return .invalid("Syslog setup error: invalid syslog facility: \(logging.syslogFacility)")
     }
     if let problem = Self.nodeIDProblem(nodeID) {
       return .invalid("node_id is not a UUID: \(problem)")

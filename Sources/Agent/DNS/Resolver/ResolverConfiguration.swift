@@ -164,3 +164,8 @@ struct RecursorAddress: Hashable, Sendable, CustomStringConvertible {
     }
   }
 }
+
+extension DNSSettings {
+  /// Throws what a server with these settings would throw.
+  package func validate() throws(DNSServerError) { _ = try ResolverConfiguration(self) }
+}

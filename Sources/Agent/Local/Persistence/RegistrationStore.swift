@@ -99,6 +99,13 @@ struct RegistrationStore: Sendable {
       }
   }
 
+  /// Whether a service is stored. Changes nothing, so it is safe beside a running agent.
+  func hasService(_ id: String) -> Bool {
+    [shortPath(.services, id: id), longPath(.services, id: id)].contains { path in
+      (try? AtomicFile.read(path)).flatMap { Kind.services.id(in: $0, Self.limits) } == id
+    }
+  }
+
   /// - Throws: as `loadServices`.
   func loadChecks() throws(SystemError) -> [PersistedCheck] {
     try load(.checks) { (record: PersistedCheck) in record.check.checkID }

@@ -13,19 +13,25 @@ extension AutoConfigService {
   init?(
     _ configuration: RuntimeConfiguration, security: TransportSecurity, keyrings: KeyringStore, members: MemberTable
   ) throws(AgentError) {
-    let settings = configuration.autoConfig.authorizer
-    guard settings.enabled else { return nil }
-    let authorizer: IntroductionAuthorizer
-    do throws(AuthenticationError) {
-      authorizer = try IntroductionAuthorizer(settings.method, assertions: settings.claimAssertions)
-    } catch {
-      throw .configuration("auto_config.authorization.static has invalid configuration: \(error)")
-    }
+    guard let authorizer = try IntroductionAuthorizer.make(configuration) else { return nil }
     self.init(authorizer: authorizer, providers: OutboundClient.shared, security: security) { [configuration] in
       let servers = members.members().filter { ServerMember($0) != nil && $0.status == .alive }
       return AutoConfigSettings(
         configuration, key: keyrings.primaryKey(wan: false),
         servers: servers.map { HostAndPort.join($0.address, $0.port) })
+    }
+  }
+}
+
+extension IntroductionAuthorizer {
+  /// Nil without `auto_config.authorization`.
+  static func make(_ configuration: RuntimeConfiguration) throws(AgentError) -> IntroductionAuthorizer? {
+    let settings = configuration.autoConfig.authorizer
+    guard settings.enabled else { return nil }
+    do throws(AuthenticationError) {
+      return try IntroductionAuthorizer(settings.method, assertions: settings.claimAssertions)
+    } catch {
+      throw .configuration("auto_config.authorization.static has invalid configuration: \(error)")
     }
   }
 }

@@ -19,10 +19,7 @@ enum LogSetup {
         throw .configuration("Failed to setup logging: \(error)")
       }
     }
-    if logging.enableSyslog {
-      guard let sink = SyslogSink(facility: logging.syslogFacility, level: level, json: logging.json) else {
-        throw .configuration("Syslog setup error: invalid syslog facility: \(logging.syslogFacility)")
-      }
+    if logging.enableSyslog, let sink = SyslogSink(facility: logging.syslogFacility, level: level, json: logging.json) {
       sinks.append(sink)
     }
     return sinks

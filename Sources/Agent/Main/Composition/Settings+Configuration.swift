@@ -91,10 +91,16 @@ extension CheckEnvironment {
     self.init(
       eventLoopGroup: group, nodeName: configuration.nodeName, aliases: aliases,
       logger: LogOutput.logger("agent.checks"), agentTLS: configuration.checkTLS(security))
-    let settings = configuration.checkSettings
-    scripts = settings.enableRemoteScripts ? .enabled : settings.enableLocalScripts ? .fromFiles : .disabled
-    outputMaxSize = settings.outputMaxSize
+    scripts = Scripts(configuration)
+    outputMaxSize = configuration.checkSettings.outputMaxSize
     if let host = Environment["DOCKER_HOST"], !host.isEmpty { dockerHost = host }
+  }
+}
+
+extension CheckEnvironment.Scripts {
+  init(_ configuration: RuntimeConfiguration) {
+    let settings = configuration.checkSettings
+    self = settings.enableRemoteScripts ? .enabled : settings.enableLocalScripts ? .fromFiles : .disabled
   }
 }
 

@@ -11,10 +11,21 @@ struct SocketPermissions: Equatable {
 
   /// Ignores the settings if the agent has no Unix sockets.
   init(_ configuration: RuntimeConfiguration) throws(AgentError) {
+    if let settings = Self.settings(inEffect: configuration) { self = try SocketPermissions(settings) }
+  }
+
+  /// Checks all but the user, who need not exist on the machine that validates a configuration.
+  static func validate(_ configuration: RuntimeConfiguration) throws(AgentError) {
+    guard var settings = settings(inEffect: configuration) else { return }
+    settings.user = ""
+    _ = try SocketPermissions(settings)
+  }
+
+  private static func settings(inEffect configuration: RuntimeConfiguration) -> RuntimeConfiguration.UnixSockets? {
     let hasSockets = (configuration.addresses.http + configuration.addresses.https).contains { address in
       if case .unix = address { true } else { false }
     }
-    if hasSockets { self = try SocketPermissions(configuration.unixSockets) }
+    return hasSockets ? configuration.unixSockets : nil
   }
 
   /// - Throws: `AgentError.configuration` for an invalid user, group or mode: a socket with wrong permissions would be a

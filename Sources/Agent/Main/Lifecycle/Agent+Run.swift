@@ -40,6 +40,7 @@ extension Agent {
       configuration = loaded.configuration
       if let problem = configuration.startProblem { throw problem }
     }
+    try check(configuration)
     let logger = LogOutput.logger("agent")
     let agent = try Agent(configuration, loader: loader, automatic: automatic, enrollment: enrollment, sinks: sinks)
     if !configuration.logging.json { console.writeText(agent.banner) }

@@ -19,9 +19,7 @@ extension Agent {
         logger.info("ignoring remote exec event: remote exec is disabled", metadata: ["id": "\(event.id)"])
       }
     }
-    guard let access = configuration.localClientConfiguration else {
-      throw .configuration("remote exec needs the HTTP API, which is disabled")
-    }
+    let access = try configuration.localAccess(for: .remoteExec)
     do throws(ClientError) {
       let executor = RemoteExecutor(
         client: try ConsulClient(access), node: configuration.nodeName,

@@ -26,6 +26,13 @@ final class AgentWatches: Sendable {
 
   /// The same in two steps: validates the definitions and returns a closure that applies them.
   func following(_ configuration: RuntimeConfiguration) throws(AgentError) -> @Sendable () -> Void {
+    let wanted = try Self.definitions(configuration)
+    let client = try client(configuration, isNeeded: !wanted.isEmpty)
+    return { [self, wanted] in run(wanted, client) }
+  }
+
+  /// By their text.
+  static func definitions(_ configuration: RuntimeConfiguration) throws(AgentError) -> [String: WatchDefinition] {
     var wanted: [String: WatchDefinition] = [:]
     for (index, watch) in configuration.watches.enumerated() {
       do {
@@ -34,8 +41,7 @@ final class AgentWatches: Sendable {
         throw .configuration("watches[\(index)]: \(error)")
       }
     }
-    let client = try client(configuration, isNeeded: !wanted.isEmpty)
-    return { [self, wanted] in run(wanted, client) }
+    return wanted
   }
 
   /// The definitions of the running watches.
@@ -60,9 +66,7 @@ final class AgentWatches: Sendable {
     guard isNeeded else { return present }
     // A client keeps its initial certificates, but the agent's may have been renewed.
     if let present, !present.configuration.address.isSecure { return present }
-    guard let access = configuration.localClientConfiguration else {
-      throw .configuration("watches need the HTTP API, which is disabled")
-    }
+    let access = try configuration.localAccess(for: .watches)
     do throws(ClientError) {
       return try ConsulClient(access)
     } catch {

@@ -5,6 +5,19 @@ import ProconsulAgentConfiguration
 import TransportSecurity
 
 extension RuntimeConfiguration {
+  /// What calls the agent's own API, as the start of a sentence.
+  enum LocalCaller: String {
+    case watches = "watches need"
+    case remoteExec = "remote exec needs"
+  }
+
+  func localAccess(for caller: LocalCaller) throws(AgentError) -> ClientConfiguration {
+    guard let access = localClientConfiguration else {
+      throw .configuration("\(caller.rawValue) the HTTP API, which is disabled")
+    }
+    return access
+  }
+
   /// The client configuration for the agent's own API; nil if it is disabled. Uses HTTPS only if HTTP is disabled.
   var localClientConfiguration: ClientConfiguration? {
     if let address = addresses.http.first { return ClientConfiguration(address: own(address, isSecure: false)) }

@@ -14,6 +14,8 @@ package final class SyslogSink: AdjustableLogSink {
   private let queue: SinkQueue
   private let current: Mutex<LogLevel>
 
+  package static func knows(facility: String) -> Bool { facilities[facility.uppercased()] != nil }
+
   /// Nil for an unknown facility.
   package init?(facility: String, level: LogLevel, json: Bool) {
     guard let number = Self.facilities[facility.uppercased()] else { return nil }
