@@ -90,7 +90,7 @@ def test_panels_have_data_alerts_fire_and_every_metric_moves(start_datacenter):
     for expression in (target["expr"] for panel in panels for target in panel.get("targets", [])):
         wait_until(expression, lambda it=expression: query(it.replace("$job", "consul").replace("$__rate_interval", "1m")))
     for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]:
-        for name in set(re.findall(r"(?:consul|process)_\w+", rule["expr"])) - {"consul_serf_member_flap"}:
+        for name in set(re.findall(r"(?:consul|process)_\w+", rule["expr"])):
             wait_until(f"{name}, which {rule['alert']} needs", lambda name=name: query(name))
 
     # Only the leader has this metric, and would take it along when it is killed.

@@ -5,7 +5,7 @@ import socket
 import subprocess
 
 import pytest
-from harness import Agent, Cluster, NoAnswer, wait_until
+from harness import Agent, Cluster, NoAnswer
 from harness.secured import ACCESS_CONTROL, ROOT_TOKEN
 
 CHECK = {"Name": "c", "HTTP": "http://127.0.0.1:1", "Interval": "30s", "Timeout": "1s", "Header": {"a": ["b"]}, "Method": "GET",
@@ -137,12 +137,6 @@ def test_the_lines_of_a_request_may_end_in_a_bare_line_feed(agents, ends):
             connection.sendall(("".join(line + end for line, end in zip(lines, ends.splitlines(keepends=True), strict=True)) + ends).encode())
             assert connection.recv(12) == b"HTTP/1.1 200"
         assert agent.request("GET", "/v1/kv/bare?raw").body == ends.encode()
-
-
-def test_the_counter_of_flaps_is_there_before_the_first_one(binary):
-    with Cluster(binary, config={"telemetry": {"prometheus_retention_time": "60s"}}, servers=1, clients=1) as cluster:
-        zero = 'consul_serf_member_flap{network="lan"} 0'
-        wait_until("it is zero", lambda: zero in cluster.servers[0].request("GET", "/v1/agent/metrics?format=prometheus").text)
 
 
 @pytest.mark.parametrize("path", ["catalog/services?tag=x", "health/checks/a?passing", "health/state/any?passing", "agent/services?tag=x",
