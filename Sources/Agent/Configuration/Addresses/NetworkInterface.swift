@@ -37,8 +37,7 @@ package struct NetworkInterface: Sendable, Equatable {
   }
 
   private static func flags(of address: IPAddress) -> [String] {
-    let scope = address.isLinkLocal ? "link-local unicast" : "global unicast"
-    let isForwardable = !address.isLoopback && !address.isLinkLocal && !address.isUnspecified
-    return isForwardable ? [scope, "forwardable"] : [scope]
+    if address.isLinkLocal { return ["link-local unicast"] }
+    return address.isLoopback || address.isUnspecified ? [] : ["global unicast", "forwardable"]
   }
 }
