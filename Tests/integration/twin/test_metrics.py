@@ -17,7 +17,7 @@ PHASE = 22
 COUNTS = {
     **dict.fromkeys([
         "catalog_service_not_found", "catalog_service_query", "catalog_service_query_tags", "client_api_catalog_nodes",
-        "client_api_catalog_service_nodes", "client_api_success_catalog_service_nodes", "client_rpc_error_catalog_nodes",
+        "client_api_catalog_service_nodes", "client_api_success_catalog_service_nodes",
         "client_rpc_failed", "dns_domain_query_count", "fsm_kvs_count", "fsm_session_count", "fsm_txn_count", "kvs_apply_count",
         "raft_state_candidate", "raft_state_leader", "serf_events", "serf_member_failed", "serf_member_flap", "serf_member_join",
         "session_apply_count", "txn_apply_count", "txn_read_count"], 0),
