@@ -59,6 +59,11 @@ def test_validate_accepts_what_starts_on_another_machine(binary, tmp_path, confi
     assert result.returncode == 0 and (warning in result.stderr if warning else not result.stderr), result.stderr
 
 
+def test_loopback_addresses_are_not_global(binary, tmp_path):
+    result = run(binary, tmp_path, {"client_addr": '{{ GetAllInterfaces | include "name" "^lo$" | include "flags" "global unicast" | include "rfc" "1122" }}'}, "validate")
+    assert "yields no address" in result.stderr
+
+
 def test_a_configured_check_may_belong_to_a_service_that_the_api_has_registered(start_agent):
     agent = start_agent(mode="server")
     agent.put("/v1/agent/service/register", {"Name": "web"})
