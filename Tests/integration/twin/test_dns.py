@@ -27,9 +27,9 @@ from .timing import side_by_side
 NAMES = Setting("names")
 
 
-def no_data(ttl, times):
+def no_data(ttl, times, *additional):
     soa = f"authority: consul. {ttl} IN SOA ns.consul. hostmaster.consul. {times} {ttl}"
-    return Listed("no data, with the SOA record (RFC 2308)", ["NOERROR QR AA RD", soa])
+    return Listed("no data, with the SOA record (RFC 2308)", ["NOERROR QR AA RD", soa, *additional])
 
 
 def variants(agent, name, kind, **options):
@@ -91,9 +91,10 @@ def test_a_tcp_connection_gets_all_of_its_answers(side):
     return {f"{name}: {way}": exchange(agent, **options) for name, agent in agents.items() for way, options in ways.items()}
 
 
-@scenario(NAMES, listed=dict.fromkeys([
-    "kinds.service.consul TXT", "plain.node.consul AAAA", "plain.node.consul SRV", "sixth.node.consul A", "sixth.node.consul TXT",
-    "sixth.node.consul SRV"], no_data(0, "3600 600 86400")))
+@scenario(NAMES, listed={
+    **dict.fromkeys(["kinds.service.consul TXT", "*.node.consul SRV", "sixth.node.consul A", "sixth.node.consul TXT"], no_data(0, "3600 600 86400")),
+    "plain.node.consul AAAA": no_data(0, "3600 600 86400", *(f'additional: plain.node.consul. 0 IN TXT "{it}"' for it in ["as it is", "rack=7"])),
+})
 def test_names_of_every_kind(side):
     agent = side.clients[0]
     side.add_instance("kinds", "Plain", "10.3.0.1", 81, Tags=["v1", "with.dot", "Upper"])
