@@ -55,7 +55,7 @@ def scenario(setting: Setting = SHARED, listed: Mapping[str, Listed] | None = No
 
 
 def run(scenarios: Sequence[Scenario], binaries: Mapping[str, str], logs: Path, at_once: int) -> Results:
-    """Returns when all have ended. The settings with the most scenarios begin first, and `at_once` of them run at a time."""
+    """Returns when all have ended. `at_once` settings run at a time."""
     results: Results = {(it, name): Future() for it in scenarios for name in binaries}
 
     def observe(it: Scenario, name: str, side: Side) -> None:
@@ -85,7 +85,9 @@ def run(scenarios: Sequence[Scenario], binaries: Mapping[str, str], logs: Path, 
         started = threading.Barrier(len(binaries))
         side_by_side({name: functools.partial(run_side, setting, name, started) for name in binaries})
 
+    # Many scenarios mean many agents, so the largest setting has the smallest beside it.
     settings = [setting for setting, _ in collections.Counter(it.setting for it in scenarios).most_common()]
+    settings[1:] = reversed(settings[1:])
     with ThreadPoolExecutor(at_once) as pool:
         list(pool.map(run_setting, settings))
     assert all(result.done() for result in results.values()), "a scenario ended without an observation or an error"

@@ -63,7 +63,7 @@ CHANGES = {
 
 
 @scenario(INDEXES, listed=dict.fromkeys(
-    ["/v1/catalog/node/one", "/v1/catalog/node-services/one", "/v1/catalog/connect/api"], Listed("rises whenever the body changes", ours=[])))
+    ["/v1/catalog/node/one", "/v1/catalog/node-services/one", "/v1/*/connect/api"], Listed("rises whenever the body changes", ours=[])))
 def test_the_index_rises_whenever_the_body_changes(side):
     agent = side.clients[0]
     # The first syncs of the agents change their nodes.

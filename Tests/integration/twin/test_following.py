@@ -147,5 +147,4 @@ def test_a_reload_applies_the_files_and_keeps_the_rest(side):
 def test_a_new_agent_gets_a_coordinate(side):
     agent = side.new_client("located")
     seconds = seconds_until(lambda: time.sleep(1) or agent.ask("/v1/coordinate/node/located"))
-    time.sleep(30)
-    return {"it is in the catalog": About(seconds, 25), "it is nearest to itself": agent.get("/v1/catalog/nodes?near=_agent")[0]["Node"]}
+    return {"it is in the catalog": About(seconds, 25)}

@@ -10,34 +10,33 @@ from . import Setting, scenario
 from .names import ask
 from .timing import side_by_side
 
+# In 75 s. A client agent renews its last good answers at growing intervals after its start, and then every five minutes.
+REWRITES_MAX = 3
 
-def rewritten(agent, seconds, act):
-    """The bytes of the files in the data directory that have changed, counted every second. For a file that grew, its growth."""
+
+def rewrites(agent, seconds, act):
+    """Acts once a second, and counts how often each file of the data directory has changed."""
     def files():
         found = {}
         for path in agent.data_dir.rglob("*"):
             with contextlib.suppress(FileNotFoundError):
                 if path.is_file():
-                    found[path] = path.stat()
+                    found[path] = path.stat().st_mtime_ns
         return found
 
-    sizes, before = collections.Counter(), files()
-    for _ in range(seconds):
-        if act:
-            act(agent)
+    counts, before = collections.Counter(), files()
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        act(agent)
         time.sleep(1)
         after = files()
-        for path, now in after.items():
-            earlier = before.get(path)
-            if not earlier or earlier.st_mtime_ns != now.st_mtime_ns:
-                has_grown = earlier and earlier.st_ino == now.st_ino and earlier.st_size < now.st_size
-                sizes[path.name] += now.st_size - (earlier.st_size if has_grown else 0)
+        counts.update(path.name for path, changed in after.items() if before.get(path) != changed)
         before = after
-    return sizes
+    return counts
 
 
 @scenario(Setting("idle"))
-def test_repeated_lookups_write_next_to_nothing_to_the_disk(side):
+def test_repeated_lookups_and_checks_do_not_keep_rewriting_files(side):
     for number in range(20):
         side.add_instance("steady", f"steady-{number}", f"10.9.0.{number + 1}")
     side.clients[0].call("POST", "/v1/query", {"Name": "steady", "Service": {"Service": "steady"}})
@@ -46,19 +45,15 @@ def test_repeated_lookups_write_next_to_nothing_to_the_disk(side):
 
     def written(name, act):
         agent = side.new_client(name)
-        time.sleep(5)
-        if not act:
-            agent.put("/v1/agent/check/register", {"Name": "steady", "TCP": f"{agent.ip}:8500", "Interval": "1s"})
-        rewritten(agent, 15, act)
-        sizes = rewritten(agent, 75, act)
-        return {file: size for file, size in sizes.items() if size > 4000}
+        agent.put("/v1/agent/check/register", {"Name": "steady", "TCP": f"{agent.ip}:8500", "Interval": "1s"})
+        rewrites(agent, 20, act)
+        return {file: count for file, count in rewrites(agent, 75, act).items() if count > REWRITES_MAX}
 
     acts = {
-        "dns": lambda agent: ask(agent, "steady.service.consul"),
-        "near": lambda agent: agent.get("/v1/health/service/steady?near=_agent"),
-        "reads": lambda agent: (agent.get("/v1/kv/steady?stale"), agent.get("/v1/health/service/steady"), agent.get("/v1/catalog/services")),
-        "queries": lambda agent: (ask(agent, "steady.query.consul"), agent.get("/v1/query/steady/execute?limit=3")),
-        "check": None,
+        "lookups": lambda agent: (ask(agent, "steady.service.consul"), agent.get("/v1/health/service/steady?near=_agent"),
+                                  agent.get("/v1/kv/steady?stale"), agent.get("/v1/catalog/services")),
+        "queries": lambda agent: (ask(agent, "steady.query.consul"), agent.get("/v1/query/steady/execute")),
+        "limited-queries": lambda agent: agent.get("/v1/query/steady/execute?limit=3"),
     }
     return side_by_side({name: functools.partial(written, name, act) for name, act in acts.items()})
 

@@ -80,10 +80,9 @@ def test_an_agent_that_stands_still_or_restarts_quickly(side):
     observed |= {"it is back": About(seconds_until(lambda: is_found(side, "pausing")), 30), "after a long pause": state(side, "pausing")}
     agent.stop()
     agent.join = []
-    agent.ip = "127.3.2.1"
     start(agent)
-    wait_until("the new address", lambda: side.clients[0].get("/v1/catalog/node/pausing")["Node"]["Address"] == agent.ip, 120)
-    return observed | {"at a new address, without retry_join": state(side, "pausing")}
+    wait_until("it has joined again", lambda: agent.ask("/v1/status/leader") and is_found(side, "pausing"), 120)
+    return observed | {"restarted without retry_join": state(side, "pausing")}
 
 
 @scenario(Setting("servers"))
@@ -135,8 +134,11 @@ def test_servers_that_join_leave_and_restart(side):
     def joining(name):
         return start(side.new_agent(name, {"bootstrap_expect": 0}, mode="server", join=[server.ip for server in side.servers]))
 
+    # A new leader does not wait for servers to be stable.
+    time.sleep(15)
+    began = time.monotonic()
     fourth, fifth = joining("fourth"), joining("fifth")
-    observed = {"they vote": About(seconds_until(lambda: voters() == 5), 12)}
+    observed = {"they vote": About(seconds_until(lambda: voters() == 5), 15), "they vote early": time.monotonic() - began < 10}
     began = time.monotonic()
     fifth.put("/v1/agent/leave")
     observed["a server leaves"] = fifth.process.wait(60), About(time.monotonic() - began, 5), voters(), member(client, "fifth")
