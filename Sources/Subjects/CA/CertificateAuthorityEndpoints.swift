@@ -68,9 +68,12 @@ enum AuthorityEndpoints {
   }
 
   static func configure(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    // Unknown fields are an error, since a misspelt `Config` would reset every option. Consul also accepts
-    // `force_without_cross_signing`.
-    let configuration = try request.decode(CAConfiguration.self, DecodingContext(.registration, refusesUnknown: true))
+    // Consul also accepts `force_without_cross_signing`, and ignores unknown fields.
+    let configuration = try request.decode(CAConfiguration.self, DecodingContext(.registration))
+    // A misspelt `Config` would reset every option.
+    if configuration.config.isEmptyValue {
+      _ = try request.decode(CAConfiguration.self, DecodingContext(.registration, refusesUnknown: true))
+    }
     exchange.write(ConnectCAConfigurationSet(configuration), datacenter: request.datacenter) { exchange.empty() }
   }
 

@@ -96,7 +96,7 @@ def test_py_consul_deregisters_with_a_token(agent):
 
 def test_the_ca_configuration_can_be_written_back(agent):
     shown = agent.get("/v1/connect/ca/configuration")
-    agent.put("/v1/connect/ca/configuration", shown | {"force_without_cross_signing": False})
+    agent.put("/v1/connect/ca/configuration", shown | {"force_without_cross_signing": False, "Comment": "ignored"})
     assert agent.get("/v1/connect/ca/configuration")["Config"] == shown["Config"]
 
 
