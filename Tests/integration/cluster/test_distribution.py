@@ -30,6 +30,7 @@ LOOKUPS = {
     "CNAME": lambda agent: f"192.0.2.{first_record(agent, 'hosts.service.consul').target[0].decode().removeprefix('host')}",
     "query in DNS": lambda agent: str(first_record(agent, "web.query.consul")),
     "query": lambda agent: first_of_query(agent, "stale"),
+    "query with a limit": lambda agent: first_of_query(agent, "stale&limit=1"),
     "cached query": lambda agent: first_of_query(agent, "cached"),
 }
 
@@ -93,6 +94,7 @@ def test_a_prepared_query_is_written_to_disk_only_when_its_instances_change(bina
             versions = set()
             for _ in range(4 * seconds):
                 first_record(client, "web.query.consul")
+                first_of_query(client, "limit=2")
                 versions.add(file.stat().st_mtime_ns if file.exists() else 0)
                 time.sleep(0.25)
             return len(versions) - 1

@@ -174,7 +174,8 @@ enum PreparedQueries {
     source.node = request.query["near"] ?? ""
     var query = PreparedQueryExecute(
       idOrName, agent: agent(exchange), source: source, datacenter: read.datacenter.isEmpty ? own : read.datacenter)
-    query.limit = try limit(request)
+    // Applied here rather than by the servers, so that a stored result has all instances to choose from.
+    let limit = try limit(request)
     query.connect = try connect(request)
     let wanted = query
     let send: @Sendable (Answer<PreparedQueryOutcome>) -> Void = { answer in
@@ -183,8 +184,8 @@ enum PreparedQueries {
       case .success(let found):
         let meta = PreparedQueryMeta(answer, read, exchange)
         var found = found
-        found.instances =
-          exchange.shown(Answer(value: found.instancesForResponse, index: 1), in: found.datacenter).value
+        let chosen = Array(found.instancesForResponse.prefix(limit > 0 ? limit : .max))
+        found.instances = exchange.shown(Answer(value: chosen, index: 1), in: found.datacenter).value
         exchange.json(exchange.head(meta: meta.head)) { found.encodeJSON(&$0, meta) }
       }
     }

@@ -12,8 +12,8 @@ struct ExternalCheckResultsTests {
       ([(0, .passing, "ok")], "-"),
       ([(0, .warning, "ok")], "write"),
       ([(0, .passing, "a"), (59, .passing, "b"), (60, .passing, "c")], "write - write"),
-      ([(0, .critical, ""), (119, .critical, ""), (120, .critical, "")], "write write deregister"),
-      ([(0, .critical, ""), (100, .passing, "ok"), (130, .critical, "")], "write - write"),
+      ([(0, .critical, ""), (119, .critical, ""), (120, .critical, "")], "write - deregister"),
+      ([(0, .critical, ""), (100, .passing, "ok"), (130, .critical, "")], "write write write"),
     ] as [([(UInt64, CheckStatus, String)], String)])
   func resultsAreWrittenWhenTheyAreNews(results: [(UInt64, CheckStatus, String)], actions: String) {
     var stored = HealthCheck()
@@ -24,9 +24,11 @@ struct ExternalCheckResultsTests {
     var recorder = ExternalCheck.Results(ExternalCheck(stored: stored, work: .ping(host: "db")))
     let taken = results.map { second, status, output in
       switch recorder.record(status, output: output, now: second * 1_000_000_000) {
-      case .write: "write"
-      case .deregisterService: "deregister"
-      case nil: "-"
+      case .write(let check):
+        recorder.check.stored = check
+        return "write"
+      case .deregisterService: return "deregister"
+      case nil: return "-"
       }
     }
     #expect(taken.joined(separator: " ") == actions)

@@ -234,7 +234,8 @@ import Testing
     try bytes.withUnsafeBytes { buffer in
       var reader = MessagePackReader(buffer)
       switch try reader.dynamic() {
-      case .object(let members): return members.map(\.key).sorted()
+      // Consul skips the field that we add to the result of a prepared query.
+      case .object(let members): return members.map(\.key).filter { $0 != "Shuffled" }.sorted()
       case .string: return ["text"]
       case .bool: return ["bool"]
       case .array: return ["list"]

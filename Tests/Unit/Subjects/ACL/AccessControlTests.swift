@@ -72,7 +72,7 @@ import Testing
     #expect(state.aclTokens(.policy(id: "p1")).value.map(\.description) == ["a"])
     store.apply(index: 4, .accessControl(.deletePolicies(ACLPolicyBatchDeleteRequest(["p1"]))))
     #expect(store.current.aclToken(accessor: "accessor-a").value?.policies.isEmpty == true)
-    #expect(store.current.aclToken(accessor: "accessor-a").index == 3)
+    #expect(store.current.aclToken(accessor: "accessor-a").index == 4)
   }
 
   @Test func linksToWhatDoesNotExistAreRefusedAsAWhole() {

@@ -27,17 +27,18 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
       ("kill -9 $$", .critical, ""), ("read line; echo \"[$line]\"", .passing, "[]\n"), ("exit 0", .passing, ""),
     ])
   func exitCodeAndOutputOfAProgramCount(text: String, status: CheckStatus, output: String) async throws {
-    #expect(try await script(["sh", "-c", text]) == ProbeResult(status: status, output: output))
+    let result = try await script(["sh", "-c", text])
+    #expect(result?.status == status && result?.output == output)
   }
 
   @Test func argumentsArriveUntouched() async throws {
     let result = try await script(["sh", "-c", "for a in \"$@\"; do echo \"[$a]\"; done", "x", "a b", "$HOME", "*"])
-    #expect(result == .passing("[a b]\n[$HOME]\n[*]\n"))
+    #expect(result == .exited(0, output: "[a b]\n[$HOME]\n[*]\n"))
   }
 
   @Test func theEndOfALongOutputIsKept() async throws {
     let result = try await script(["sh", "-c", "head -c 6000 /dev/zero | tr '\\0' y; printf end"], outputLimit: 30)
-    #expect(result == .passing("Captured 30 of 6003 bytes\n...\n\(String(repeating: "y", count: 27))end"))
+    #expect(result == .exited(0, output: "Captured 30 of 6003 bytes\n...\n\(String(repeating: "y", count: 27))end"))
   }
 
   @Test(
@@ -140,7 +141,7 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
   func exitCodeAndOutputInTheContainerCount(code: Int, status: CheckStatus) async throws {
     let server = try await daemon("127.84.1.\(code + 1)", code: code)
     let result = await docker("tcp://\(server.place)").once()
-    #expect(result == ProbeResult(status: status, output: "Captured 8 of 12 bytes\n...\n\nor not\n"))
+    #expect(result == ProbeResult(status: status, output: "Captured 8 of 12 bytes\n...\n\nor not\n", exitCode: code))
     try await server.close()
   }
 
