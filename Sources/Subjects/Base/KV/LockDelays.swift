@@ -39,7 +39,8 @@ extension StateTransaction {
   mutating func delayLock(_ key: String, by duration: GoDuration) {
     assert(duration > .zero)
     let now = clock()
-    let delay = LockDelays.Delay(key: .exact(key), end: now &+ UInt64(min(duration, LockDelays.durationMax).nanoseconds))
+    let delay = LockDelays.Delay(
+      key: .exact(key), end: now &+ UInt64(min(duration, LockDelays.durationMax).nanoseconds))
     tables[Schemas.lockDelays].add(delay, now: now, owner: owner)
   }
 }
