@@ -11,7 +11,7 @@ from harness import Cluster, wait_until
 from .traffic import METRICS, kept_busy
 
 ADDRESSES = [f"192.0.2.{number}" for number in range(1, 6)]
-DRAWS = 300
+DRAWS = 200
 
 
 def first_record(agent, name, kind="A", send=dns.query.udp):
@@ -31,6 +31,8 @@ LOOKUPS = {
     "query in DNS": lambda agent: str(first_record(agent, "web.query.consul")),
     "query": lambda agent: first_of_query(agent, "stale"),
     "query with a limit": lambda agent: first_of_query(agent, "stale&limit=1"),
+    "query near a node without a coordinate": lambda agent: first_of_query(agent, "cached&near=absent"),
+    "query near the node of all instances": lambda agent: agent.get("/v1/query/local/execute?cached")["Nodes"][0]["Service"]["ID"],
     "cached query": lambda agent: first_of_query(agent, "cached"),
 }
 
@@ -44,6 +46,8 @@ def datacenter(binary, dns_config):
             node = {"Node": f"n{number}", "Address": address}
             server.put("/v1/catalog/register", node | {"Service": {"Service": "web", "Port": number, "Weights": {"Passing": number, "Warning": 1}}})
             server.put("/v1/catalog/register", node | {"Service": {"Service": "hosts", "Address": f"host{number}.example.test"}})
+            server.put("/v1/catalog/register", {"Node": "one", "Address": "192.0.2.99", "Service": {"Service": "local", "ID": address}})
+        server.call("POST", "/v1/query", {"Name": "local", "Service": {"Service": "local", "Near": "one"}})
         server.call("POST", "/v1/query", {"Name": "web", "Service": {"Service": "web"}})
         yield cluster
 

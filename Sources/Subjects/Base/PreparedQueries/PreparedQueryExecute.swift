@@ -25,7 +25,15 @@ package struct PreparedQueryResult: Sendable {
 
   /// The instances in the order for one response. An agent may answer many requests from one stored result, and must not
   /// send all their callers to the same instance.
-  package var instancesForResponse: [ServiceInstance] { isShuffled ? instances.shuffled() : instances }
+  package var instancesForResponse: [ServiceInstance] {
+    if isShuffled { return instances.shuffled() }
+    // The instances of one node are equally near, so they may trade places.
+    var result = instances
+    for places in Dictionary(grouping: instances.indices, by: { instances[$0].node.value.node }).values {
+      for (place, other) in zip(places, places.shuffled()) { result[place] = instances[other] }
+    }
+    return result
+  }
 }
 
 /// Executes a prepared query in one datacenter.
@@ -80,7 +88,8 @@ package struct PreparedQueryExecute: CacheableQuery, DescribedQuery {
         var result = ServiceSearch(query, connect: connect, datacenter: datacenter, reader).find(in: state)
         let near = near(query, in: state)
         result.instances = NodeSelection(near: near).apply(to: result.instances, in: state) { $0.node }
-        if near.isEmpty { result.isShuffled = true } else { result.bringForward(near) }
+        let hasMoved = !near.isEmpty && result.bringForward(near)
+        result.isShuffled = !hasMoved && (near.isEmpty || state.coordinate(of: near) == nil)
         if limit > 0 { result.instances = Array(result.instances.prefix(limit)) }
         result.failover = query.service.failover
         return result
@@ -218,11 +227,14 @@ extension PreparedQueryResult {
   private static let searchDepth = 10
 
   /// Moves the source node to the front, since no node is nearer to it than itself.
-  fileprivate mutating func bringForward(_ node: String) {
+  ///
+  /// - Returns: whether an instance of that node is now first.
+  fileprivate mutating func bringForward(_ node: String) -> Bool {
     let place = instances.prefix(Self.searchDepth).firstIndex {
       $0.node.value.peerName.isEmpty && $0.node.value.node.lowercased() == node.lowercased()
     }
     if let place, place > 0 { instances.swapAt(0, place) }
+    return place != nil
   }
 }
 
