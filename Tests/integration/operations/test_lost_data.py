@@ -32,6 +32,13 @@ def test_a_command_fails_if_its_output_cannot_be_written(agent, line):
     assert done.returncode == 1 and done.stderr.count("No space left on device") == 1, done.stderr
 
 
+def test_a_certificate_that_cannot_be_written_leaves_no_file_in_the_way(binary, tmp_path):
+    line = 'trap "" XFSZ; ulimit -f 0; exec "$0" tls ca create'
+    done = subprocess.run(["sh", "-c", line, binary], cwd=tmp_path, capture_output=True, text=True, check=False, timeout=DEADLINE)
+    assert done.returncode == 1 and "File too large" in done.stderr
+    assert not list(tmp_path.iterdir())
+
+
 def test_a_closed_pipe_ends_a_command_silently(agent):
     reading, writing = os.pipe()
     os.close(reading)

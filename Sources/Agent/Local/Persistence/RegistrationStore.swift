@@ -141,7 +141,7 @@ struct RegistrationStore: Sendable {
       return nil
     }
     guard let state = try? PersistedCheckState(json: bytes), CheckStatus(rawValue: state.status) != nil else {
-      putAside(path, reason: "not the state of a check")
+      putAside(path, reason: "not the state of a check", consequence: Kind.states.consequenceOfLoss)
       return nil
     }
     return state.checkID == id ? state : nil
@@ -169,7 +169,7 @@ struct RegistrationStore: Sendable {
       do {
         let record = try R(from: Dynamic(json: AtomicFile.read(path), Self.limits), DecodingContext())
         guard let id = id(record), !id.isEmpty else {
-          putAside(path, reason: "no id")
+          putAside(path, reason: "no id", consequence: kind.consequenceOfLoss)
           continue
         }
         let new = Found(record: record, id: id, path: path, modified: try FileSystem.status(of: path).modified)
@@ -187,7 +187,7 @@ struct RegistrationStore: Sendable {
         if error.isShortage { throw error }
         logger.warning("cannot read stored registration", metadata: ["error": "\(error)"])
       } catch {
-        putAside(path, reason: "\(error)")
+        putAside(path, reason: "\(error)", consequence: kind.consequenceOfLoss)
       }
     }
     for found in all { moveToPlace(found.path, kind, id: found.id) }
@@ -213,15 +213,26 @@ struct RegistrationStore: Sendable {
     }
   }
 
-  private func putAside(_ path: String, reason: String) {
+  private func putAside(_ path: String, reason: String, consequence: String) {
     let aside = path + Self.asideSuffix
     logger.warning(
       "stored registration is invalid, moving it aside",
-      metadata: ["file": "\(path)", "aside": "\(aside)", "reason": "\(reason)"])
+      metadata: ["file": "\(path)", "aside": "\(aside)", "reason": "\(reason)", "consequence": "\(consequence)"])
     do {
       try FileSystem.move(path, to: aside)
     } catch {
       logger.warning("cannot move the invalid registration aside", metadata: ["error": "\(error)"])
+    }
+  }
+}
+
+extension RegistrationStore.Kind {
+  fileprivate var consequenceOfLoss: String {
+    switch self {
+    case .services: "a service is missing until it is registered again"
+    case .checks: "a check is missing, so its service may count as healthy until it is registered again"
+    case .states: "a TTL check has its initial status"
+    case .configurations: "a proxy lacks its central configuration until a server responds"
     }
   }
 }

@@ -37,15 +37,18 @@ enum TLSCommands {
   /// - Throws: `CommandFailure`
   static func save(certificate: String, to path: String, key: String, to keyPath: String, _ console: Console) throws {
     for path in [path, keyPath] where FileSystem.exists(path) { throw CommandFailure("\(path) already exists.") }
-    try create(path, certificate, mode: 0o644)
-    console.out("==> Saved \(path)")
-    try create(keyPath, key, mode: 0o600)
-    console.out("==> Saved \(keyPath)")
-  }
-
-  private static func create(_ path: String, _ text: String, mode: UInt32) throws {
-    do { try OpenFile(path, .writeNew, permissions: mode).write(Array(text.utf8)) } catch {
+    var created: [String] = []
+    do throws(SystemError) {
+      for (path, text, mode) in [(path, certificate, UInt32(0o644)), (keyPath, key, 0o600)] {
+        let file = try OpenFile(path, .writeNew, permissions: mode)
+        created.append(path)
+        try file.write(Array(text.utf8))
+      }
+    } catch {
+      // An incomplete pair is useless, and would make the next attempt fail.
+      for path in created { try? FileSystem.removeFile(path) }
       throw CommandFailure(error.description)
     }
+    for path in created { console.out("==> Saved \(path)") }
   }
 }

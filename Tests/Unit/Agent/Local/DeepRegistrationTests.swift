@@ -30,7 +30,8 @@ import Testing
       let path = store.path(.services, id: "deep\(lists)")
       #expect(
         log.lines.contains(
-          "warning stored registration is invalid, moving it aside aside=\(path).corrupt file=\(path) "
+          "warning stored registration is invalid, moving it aside aside=\(path).corrupt "
+            + "consequence=a service is missing until it is registered again file=\(path) "
             + "reason=exceeded max depth (96)"))
     }
     // The next start only finds valid files.
