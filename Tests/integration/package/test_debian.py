@@ -77,14 +77,14 @@ def test_the_unit_allows_port_53_and_ping_and_reports_reloads_without_a_token(ma
     machine.run("systemctl reload consul")
     assert list(ask("services")) == ["web"]
 
-    # Only the running agent can find this fault, since `validate` does not open certificates.
-    machine.write("/etc/consul.d/tls.hcl", 'tls { defaults { cert_file = "/etc/hostname"\n key_file = "/etc/hostname" } }')
+    # Only the running agent can find this fault, since `validate` allows for files that exist only where the agent runs.
+    machine.write("/etc/consul.d/tls.hcl", 'tls { defaults { cert_file = "/etc/absent.pem"\n key_file = "/etc/absent.pem" } }')
     configure(name="api")
     machine.run("consul validate -quiet /etc/consul.d")
     for _ in range(2):
         assert machine.attempt("systemctl reload consul").returncode != 0
         assert (unit(machine, "ActiveState"), list(ask("services"))) == ("active", ["web"])
-    wait_until("the reason in the journal", lambda: "/etc/hostname" in machine.run("journalctl --unit=consul"))
+    wait_until("the reason in the journal", lambda: "/etc/absent.pem" in machine.run("journalctl --unit=consul"))
     machine.run("rm /etc/consul.d/tls.hcl; systemctl reload consul")
     assert list(ask("services")) == ["api"]
 
