@@ -35,7 +35,7 @@ def test_a_command_fails_if_its_output_cannot_be_written(agent, line):
 def test_a_certificate_that_cannot_be_written_leaves_no_file_in_the_way(binary, tmp_path):
     line = 'trap "" XFSZ; ulimit -f 0; exec "$0" tls ca create'
     done = subprocess.run(["sh", "-c", line, binary], cwd=tmp_path, capture_output=True, text=True, check=False, timeout=DEADLINE)
-    assert done.returncode == 1 and "File too large" in done.stderr
+    assert done.returncode == 1 and "file too large" in done.stderr
     assert not list(tmp_path.iterdir())
 
 
