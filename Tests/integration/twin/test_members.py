@@ -53,7 +53,8 @@ def test_an_agent_that_crashes_returns_and_is_forced_to_leave(side):
     side.servers[0].put("/v1/agent/force-leave/crashing")
     observed["forced to leave"] = state(side, "crashing")
     side.servers[0].put("/v1/agent/force-leave/crashing?prune")
-    return observed | {"pruned": state(side, "crashing")}
+    # Consul's other agents sometimes keep listing a member that had left before it was pruned.
+    return observed | {"pruned": state(side, "crashing") | {"member": member(side.servers[0], "crashing")}}
 
 
 @scenario(MEMBERS)
