@@ -186,12 +186,13 @@ let support: [Target] = [
   module("ProconsulCodec", at: "Sources/Support/Codec", ["Basics", "ProconsulSystem"]),
   module(
     "ProconsulFiles", at: "Sources/Support/Files", ["Basics", "ProconsulCodec", "ProconsulSystem", "SystemPackage"]),
+  module("ProconsulDialing", at: "Sources/Support/Dialing", ["Basics", "NIOCore", "NIOPosix", "ProconsulSystem"]),
   module("ProconsulHCL", at: "Sources/Support/HCL", ["ProconsulCodec"]),
   module(
     "ProconsulTelemetry", at: "Sources/Support/Telemetry",
     [
-      "Basics", "CoreMetrics", "Logging", "NIOCore", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem",
-      "SystemPackage",
+      "Basics", "CoreMetrics", "Logging", "NIOCore", "ProconsulCodec", "ProconsulDialing", "ProconsulFiles",
+      "ProconsulSystem", "SystemPackage",
     ]),
   module(
     "ProconsulCertificates", at: "Sources/Support/Certificates",
@@ -243,8 +244,8 @@ let core: [Target] = [
   module(
     "ProconsulGossip", at: "Sources/Core/Gossip",
     [
-      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulFileDescriptors", "ProconsulFiles",
-      "ProconsulSystem", "ProconsulTelemetry",
+      "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulDialing", "ProconsulFileDescriptors",
+      "ProconsulFiles", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module("ProconsulRPCFraming", at: "Sources/Core/RPCFraming", ["Model", "NIOCore"]),
   module(
@@ -367,11 +368,11 @@ let server: [Target] = [
     "ProconsulRPC", at: "Sources/Server/RPC",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL",
-      "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulEnrollment",
-      "ProconsulFederation", "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulKernel", "ProconsulMeshRules",
-      "ProconsulOperator", "ProconsulPeering", "ProconsulPlantedBugs", "ProconsulRPCFraming", "ProconsulRaft",
-      "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects",
-      "ProconsulSystem", "ProconsulTelemetry", "SystemPackage", "TransportSecurity",
+      "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulDialing",
+      "ProconsulEnrollment", "ProconsulFederation", "ProconsulFileDescriptors", "ProconsulGRPC", "ProconsulKernel",
+      "ProconsulMeshRules", "ProconsulOperator", "ProconsulPeering", "ProconsulPlantedBugs", "ProconsulRPCFraming",
+      "ProconsulRaft", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI",
+      "ProconsulSubjects", "ProconsulSystem", "ProconsulTelemetry", "SystemPackage", "TransportSecurity",
     ]),
 ]
 
@@ -405,7 +406,7 @@ let mesh: [Target] = [
     "ProconsulDataPlane", at: "Sources/Mesh/DataPlane",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL",
-      "NIOTLS", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulHTTPServer", "ProconsulJWT",
+      "NIOTLS", "ProconsulDialing", "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulHTTPServer", "ProconsulJWT",
       "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSystem", "ProconsulTelemetry", "SystemPackage",
       "TransportSecurity",
     ]),
@@ -429,8 +430,8 @@ let agent: [Target] = [
     "ProconsulChecks", at: "Sources/Agent/Checks",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPCompression", "NIOPosix",
-      "NIOSSL", "NIOTLS", "ProconsulGRPC", "ProconsulProcesses", "ProconsulSystem", "Subprocess", "SystemPackage",
-      "TransportSecurity",
+      "NIOSSL", "NIOTLS", "ProconsulDialing", "ProconsulGRPC", "ProconsulProcesses", "ProconsulSystem", "Subprocess",
+      "SystemPackage", "TransportSecurity",
     ]),
   module(
     "ProconsulLocalAgent", at: "Sources/Agent/Local",
@@ -441,8 +442,8 @@ let agent: [Target] = [
   module(
     "ProconsulDNS", at: "Sources/Agent/DNS",
     [
-      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBaseSubjects", "ProconsulFileDescriptors",
-      "ProconsulKernel", "ProconsulSystem", "ProconsulTelemetry",
+      "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBaseSubjects", "ProconsulDialing",
+      "ProconsulFileDescriptors", "ProconsulKernel", "ProconsulSystem", "ProconsulTelemetry",
     ]),
   module(
     "ProconsulLastGood", at: "Sources/Agent/LastGood",
@@ -466,10 +467,10 @@ let agent: [Target] = [
       "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL", "ProconsulAge", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulAuthorization", "ProconsulBaseSubjects",
       "ProconsulCA", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
-      "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulEnrollment", "ProconsulFileDescriptors",
-      "ProconsulFiles", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI", "ProconsulHTTPServer",
-      "ProconsulKernel", "ProconsulLastGood", "ProconsulLocalAgent", "ProconsulMeshRules", "ProconsulOperator",
-      "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses", "ProconsulProxyConfiguration",
+      "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulDialing", "ProconsulEnrollment",
+      "ProconsulFileDescriptors", "ProconsulFiles", "ProconsulGRPC", "ProconsulGossip", "ProconsulHTTPAPI",
+      "ProconsulHTTPServer", "ProconsulKernel", "ProconsulLastGood", "ProconsulLocalAgent", "ProconsulMeshRules",
+      "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses", "ProconsulProxyConfiguration",
       "ProconsulProxySpec", "ProconsulRPC", "ProconsulRaft", "ProconsulRoutes", "ProconsulServer",
       "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjectAPI", "ProconsulSubjects", "ProconsulSystem",
       "ProconsulTelemetry", "ProconsulWebUI", "Subprocess", "SystemPackage", "TransportSecurity", "UnixSignals",
@@ -483,8 +484,8 @@ let client: [Target] = [
   module(
     "ConsulClient", at: "Sources/Client/ConsulClient",
     [
-      "Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS", "ProconsulFiles", "ProconsulSystem",
-      "SystemPackage",
+      "Basics", "Model", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOTLS", "ProconsulDialing", "ProconsulFiles",
+      "ProconsulSystem", "SystemPackage",
     ],
     optional: dependencies(["NIOSSL", "TransportSecurity"], trait: "TLS")),
   module(
@@ -503,7 +504,7 @@ let kubernetes: [Target] = [
     "ProconsulKubernetes", at: "Sources/Kubernetes",
     [
       "Basics", "ConsulClient", "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "ProconsulCertificates",
-      "ProconsulHTTPServer", "ProconsulMeshRules",
+      "ProconsulHTTPServer", "ProconsulMeshRules", "TransportSecurity",
     ])
 ]
 
@@ -515,11 +516,12 @@ let commandLine: [Target] = [
       "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulACL", "ProconsulAWS",
       "ProconsulAge", "ProconsulAgent", "ProconsulAgentConfiguration", "ProconsulAuthentication",
       "ProconsulAuthorization", "ProconsulBaseSubjects", "ProconsulCertificates", "ProconsulCloudJoin",
-      "ProconsulComparison", "ProconsulDataPlane", "ProconsulEnrollment", "ProconsulFiles", "ProconsulHCL",
-      "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes", "ProconsulMeshRules",
-      "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses", "ProconsulProxySpec",
-      "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore", "ProconsulSubjects",
-      "ProconsulSystem", "ProconsulTelemetry", "ProconsulTextDiff", "ProconsulXML", "Subprocess", "SystemPackage",
+      "ProconsulComparison", "ProconsulDataPlane", "ProconsulDialing", "ProconsulEnrollment", "ProconsulFiles",
+      "ProconsulHCL", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulKubernetes",
+      "ProconsulMeshRules", "ProconsulOperator", "ProconsulOutbound", "ProconsulPeering", "ProconsulProcesses",
+      "ProconsulProxySpec", "ProconsulRoutes", "ProconsulServer", "ProconsulSnapshotArchive", "ProconsulStore",
+      "ProconsulSubjects", "ProconsulSystem", "ProconsulTelemetry", "ProconsulTextDiff", "ProconsulXML", "Subprocess",
+      "SystemPackage",
     ]),
   program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
 ]
@@ -687,7 +689,7 @@ let unitTests: [Target] = [
     "ProconsulChecksTests", at: "Tests/Unit/Agent/Checks",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOPosix",
-      "NIOSSL", "ProconsulChecks", "ProconsulGRPC", "ProconsulSystem",
+      "NIOSSL", "ProconsulChecks", "ProconsulDialing", "ProconsulGRPC", "ProconsulSystem", "TransportSecurity",
     ]),
   tests(
     "ProconsulLocalAgentTests", at: "Tests/Unit/Agent/Local",
@@ -805,7 +807,9 @@ let checks: [Target] =
 #endif
 
 let libraryModules = Set(
-  client.map(\.name) + ["Basics", "Model", "ProconsulCodec", "ProconsulFiles", "ProconsulSystem", "TransportSecurity"])
+  client.map(\.name) + [
+    "Basics", "Model", "ProconsulCodec", "ProconsulDialing", "ProconsulFiles", "ProconsulSystem", "TransportSecurity",
+  ])
 if !hasAgent { system[0].exclude = ["Agent"] }
 
 let allTargets = [
