@@ -1,6 +1,7 @@
 import Basics
 import NIOCore
 import NIOPosix
+import ProconsulDialing
 import ProconsulSystem
 
 /// A network error, worded like the output of Consul's checks.
@@ -21,6 +22,7 @@ struct NetworkFailure: Error, Sendable, Equatable {
   static func dialing(_ network: String, _ hostPort: String, _ error: any Error) -> NetworkFailure {
     switch error {
     case let failure as NetworkFailure: return failure
+    case let failure as LookupFailure: return NetworkFailure("dial \(network): \(failure)")
     case let error as NIOConnectionError:
       guard let last = error.connectionErrors.last else {
         return NetworkFailure("dial \(network): lookup \(error.host): no such host")
