@@ -211,8 +211,8 @@ let support: [Target] = [
   module(
     "ProconsulHTTPServer", at: "Sources/Support/HTTPServer",
     [
-      "Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulFileDescriptors",
-      "ProconsulSystem", "ProconsulZlib", "SystemPackage", "TransportSecurity",
+      "Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulDialing",
+      "ProconsulFileDescriptors", "ProconsulSystem", "ProconsulZlib", "SystemPackage", "TransportSecurity",
     ]),
   module(
     "ProconsulGRPC", at: "Sources/Support/GRPC", ["Basics", "NIOCore", "NIOHPACK", "NIOHTTP2", "ProconsulTelemetry"]),

@@ -1,31 +1,30 @@
+import ProconsulDialing
 import NIOCore
+import NIOPosix
 import ProconsulSystem
-import SystemPackage
 
 /// Whether a TCP port accepts connections.
 enum TCPProbe {
   /// Opens a connection and closes it.
   /// - Returns: why the connection failed; nil on success.
   static func connect(to place: HostPort, timeout: Duration) async -> String? {
-    await SystemThread.run(name: "probe") { attempt(place, timeout) }
+    do {
+      try await Connector(on: MultiThreadedEventLoopGroup.singleton.any(), timeout: TimeAmount(timeout))
+        .connect(host: place.host, port: Int(place.port)).get().close(promise: nil)
+      return nil
+    } catch let failure as LookupFailure {
+      return "dial tcp: \(failure)"
+    } catch {
+      return "dial tcp \(place): \(reason(error))"
+    }
   }
 
-  private static func attempt(_ place: HostPort, _ timeout: Duration) -> String? {
-    let addresses: [SocketAddress]
-    do { addresses = try SystemResolver.addresses(of: place.host, port: Int(place.port)) } catch {
-      return "dial tcp \(place): \(error)"
+  private static func reason(_ error: any Error) -> String {
+    switch error {
+    case let error as NIOConnectionError: error.connectionErrors.last.map { reason($0.error) } ?? "\(error)"
+    case let error as IOError: "connect: \(errnoText(error.errnoCode))"
+    case ChannelError.connectTimeout: "i/o timeout"
+    default: "\(error)"
     }
-    var failure = SystemError("connect", code: .timedOut)
-    for address in addresses {
-      do throws(SystemError) {
-        let socket = try Socket(.stream, family: address.protocol)
-        defer { socket.close() }
-        try socket.connect(to: address, timeout: timeout)
-        return nil
-      } catch {
-        failure = error
-      }
-    }
-    return "dial tcp \(place): connect: \(failure.reason)"
   }
 }

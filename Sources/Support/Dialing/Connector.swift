@@ -34,6 +34,17 @@ package struct Connector {
     return self
   }
 
+  /// For a connection whose bytes are passed on to another: either direction can end alone, and each event reads once.
+  ///
+  /// Unlike `option`, this is compiled for the types of its options, which matters to a proxy that opens many connections.
+  package func relaying(
+    into allocator: any RecvByteBufferAllocator, waterMark: ChannelOptions.Types.WriteBufferWaterMark
+  ) -> Connector {
+    _ = bootstrap.channelOption(.allowRemoteHalfClosure, value: true).channelOption(.recvAllocator, value: allocator)
+      .channelOption(.maxMessagesPerRead, value: 1).channelOption(.writeBufferWaterMark, value: waterMark)
+    return self
+  }
+
   /// Sets the source address; nil lets the system choose.
   package func from(_ source: SocketAddress?) -> Connector {
     if let source { _ = bootstrap.bind(to: source) }
@@ -46,10 +57,36 @@ package struct Connector {
 
   package func connect(path: String) -> EventLoopFuture<any Channel> { bootstrap.connect(unixDomainSocketPath: path) }
 
+  /// Tries all addresses of a name, as RFC 8305 describes.
+  ///
   /// - Parameter host: a name or an IP address.
-  /// - Returns: an active channel. A name without an address fails with `LookupFailure`.
+  /// - Returns: an active channel. Fails with `LookupFailure` if the name has no address, or the time ends during the lookup.
   package func connect(host: String, port: Int) -> EventLoopFuture<any Channel> {
-    if let address = try? SocketAddress(ipAddress: host, port: port) { return connect(to: address) }
-    return bootstrap.keepingAlive().connect(host: host, port: port)
+    if UInt16(exactly: port) != nil, let address = try? SocketAddress(ipAddress: host, port: port) {
+      return bootstrap.keepingAlive().connect(to: address)
+    }
+    let found = HostResolver.addresses(of: host, port: port, within: timeout, on: loop)
+    return bootstrap.keepingAlive().resolver(FoundAddresses(found: found)).connect(host: host, port: port)
+      .flatMapError { error in found.flatMapThrowing { _ in throw error } }
   }
+
+  /// Makes a channel of a TCP socket that is connected already, and takes ownership of it.
+  package func adopt(_ descriptor: Int32) -> EventLoopFuture<any Channel> {
+    bootstrap.keepingAlive().withConnectedSocket(descriptor)
+  }
+}
+
+/// Hands the result of one lookup to NIO, which asks for each family separately.
+private struct FoundAddresses: Resolver, Sendable {
+  let found: EventLoopFuture<[SocketAddress]>
+
+  func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
+    found.map { $0.filter { $0.protocol == .inet } }
+  }
+
+  func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[SocketAddress]> {
+    found.map { $0.filter { $0.protocol == .inet6 } }
+  }
+
+  func cancelQueries() {}
 }

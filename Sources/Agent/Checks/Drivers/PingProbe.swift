@@ -1,3 +1,4 @@
+import ProconsulDialing
 import Basics
 package import Model
 import NIOCore
@@ -32,14 +33,9 @@ private struct PingProbe: Probe {
 
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
+    let found = HostResolver.addresses(of: host, port: 0, within: TimeAmount(timeout.duration), on: loop)
     attempt.limit { .critical("ping \(host): no reply within \(timeout)") }
-    // The system's resolver blocks its thread.
-    NIOThreadPool.singleton.runIfActive(eventLoop: loop) {
-      guard let address = try? SocketAddress.makeAddressResolvingHost(host, port: 0) else {
-        throw NetworkFailure("no such host")
-      }
-      return (address, try Self.connectedSocket(to: address))
-    }.flatMap { address, descriptor in
+    found.flatMapThrowing { ($0[0], try Self.connectedSocket(to: $0[0])) }.flatMap { address, descriptor in
       let request = EchoRequest(isIPv4: address.protocol == .inet, payload: (0..<16).map { _ in .random(in: 0...255) })
       return DatagramBootstrap(group: loop).withBoundSocket(descriptor).flatMap { channel in
         attempt.opened(channel)
@@ -55,7 +51,6 @@ private struct PingProbe: Probe {
     guard let error else { return .passing("ping \(host): reply received") }
     let reason =
       (error as? IOError).map { errnoText($0.errnoCode) } ?? (error as? SystemError)?.reason
-      ?? (error as? NetworkFailure)?.text
     return .critical("ping \(host): \(reason ?? "\(error)")")
   }
 

@@ -1,3 +1,4 @@
+import ProconsulDialing
 import Model
 import NIOCore
 import NIOPosix
@@ -12,8 +13,6 @@ struct UDPProbe: Probe {
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let passing = ProbeResult.passing("UDP connect \(address): Success")
-    let unresolved = ProbeResult.critical("dial udp: lookup \(address): i/o timeout")
-    attempt.limit { attempt.hasOpened ? passing : unresolved }
     let hostPort: HostPort
     do {
       hostPort = try HostPort(address)
@@ -21,6 +20,8 @@ struct UDPProbe: Probe {
       attempt.finish(.critical("dial udp: \(error.text)"))
       return attempt
     }
+    let unresolved = LookupFailure(host: hostPort.host, reason: .timeout)
+    attempt.limit { attempt.hasOpened ? passing : .critical("dial udp: \(unresolved)") }
     resolve(hostPort, on: loop).flatMap { address in
       DatagramBootstrap(group: loop).channelInitializer { channel in
         attempt.opened(channel)
@@ -45,10 +46,10 @@ struct UDPProbe: Probe {
 
   private func resolve(_ hostPort: HostPort, on loop: any EventLoop) -> EventLoopFuture<SocketAddress> {
     if let address = hostPort.numeric { return loop.makeSucceededFuture(address) }
-    // The system's resolver blocks its thread.
-    return NIOThreadPool.singleton.runIfActive(eventLoop: loop) {
-      try SocketAddress.makeAddressResolvingHost(hostPort.host, port: hostPort.port)
-    }.flatMapErrorThrowing { _ in throw NetworkFailure("dial udp: lookup \(hostPort.host): no such host") }
+    return HostResolver.addresses(
+      of: hostPort.host, port: hostPort.port, within: TimeAmount(timeout.duration), on: loop
+    )
+    .map { $0[0] }
   }
 }
 

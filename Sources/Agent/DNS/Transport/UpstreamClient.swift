@@ -1,7 +1,7 @@
+import ProconsulDialing
 import Logging
 import NIOCore
 import NIOPosix
-import ProconsulSystem
 
 /// Queries upstream servers one after the other until one answers. Each query has its own socket and ID, to protect against
 /// forged responses (RFC 5452). Only used on its loop.
@@ -118,15 +118,10 @@ private struct UpstreamExchange: Sendable {
         }
         .connect(to: address)
     case .stream:
-      connected = ClientBootstrap(group: loop).keepingAlive()
-        .connectTimeout(timeout)
-        .channelInitializer { channel in
-          channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandlers(
-              ByteToMessageHandler(DNSFrameDecoder()), UpstreamStreamHandler(exchange, promise))
-          }
-        }
-        .connect(to: address)
+      connected = Connector(on: loop, timeout: timeout) { channel in
+        try channel.pipeline.syncOperations.addHandlers(
+          ByteToMessageHandler(DNSFrameDecoder()), UpstreamStreamHandler(exchange, promise))
+      }.connect(to: address)
     }
     connected.whenFailure { promise.fail($0) }
     promise.futureResult.whenComplete { _ in

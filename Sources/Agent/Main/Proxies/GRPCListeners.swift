@@ -64,7 +64,7 @@ struct GRPCListeners: Sendable {
         case .ip(let address, let port):
           channels.append(
             try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-              .bind(host: address.description, port: port).get())
+              .bind(to: SocketAddress(ipAddress: address.description, port: port)).get())
         case .unix(let path):
           channels.append(try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get())
         }

@@ -228,21 +228,26 @@ package final class GossipPool: Sendable {
   package func join(_ addresses: [String], ignoresOldEvents: Bool = true) async -> JoinResult {
     var result = JoinResult()
     var resolved: [GossipRecipient] = []
-    for text in addresses {
-      // Its credentials must reach neither a name server nor the log.
-      if let provider = JoinAddress.cloudProvider(in: text) {
-        let error = GossipError.unresolvable(host: provider, reason: "cloud auto-join works only in retry_join")
-        result.failures.append(.init(address: provider, error: error))
-        continue
+    // All names are looked up at once, so that silent name servers delay the join only once.
+    let lookups = addresses.map { text in
+      Task { [port = settings.advertised.port] () -> Result<[GossipRecipient], JoinResult.Failure> in
+        // Its credentials must reach neither a name server nor the log.
+        if let provider = JoinAddress.cloudProvider(in: text) {
+          let error = GossipError.unresolvable(host: provider, reason: "cloud auto-join works only in retry_join")
+          return .failure(.init(address: provider, error: error))
+        }
+        let address = JoinAddress(text, defaultPort: port)
+        do throws(GossipError) {
+          return .success(try await address.resolve().map { GossipRecipient(name: address.node, address: $0) })
+        } catch {
+          return .failure(.init(address: text, error: error))
+        }
       }
-      let address = JoinAddress(text, defaultPort: settings.advertised.port)
-      let found = await files.run { () -> Result<[NodeAddress], GossipError> in
-        do throws(GossipError) { return .success(try address.resolve()) } catch { return .failure(error) }
-      }
-      switch found {
-      case .success(let all): resolved += all.map { GossipRecipient(name: address.node, address: $0) }
-      case .failure(let error): result.failures.append(.init(address: text, error: error))
-      case nil: result.failures.append(.init(address: text, error: .notRunning))
+    }
+    for lookup in lookups {
+      switch await lookup.value {
+      case .success(let all): resolved += all
+      case .failure(let failure): result.failures.append(failure)
       }
     }
     guard !resolved.isEmpty else { return result }

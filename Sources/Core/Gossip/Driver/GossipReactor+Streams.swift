@@ -1,7 +1,7 @@
+import ProconsulDialing
 import Logging
 import Model
 import NIOCore
-import NIOPosix
 import ProconsulSystem
 import ProconsulTelemetry
 
@@ -44,8 +44,7 @@ extension GossipReactor {
     guard let remote = recipient.address.socketAddress() else {
       return loop.makeFailedFuture(GossipError.invalidAddress)
     }
-    return ClientBootstrap(group: loop).keepingAlive().connectTimeout(timeout).connect(to: remote).flatMapErrorThrowing
-    {
+    return Connector(on: loop, timeout: timeout).connect(to: remote).flatMapErrorThrowing {
       throw GossipError.connection("dial tcp \(recipient.address): \(Self.text($0))")
     }
   }

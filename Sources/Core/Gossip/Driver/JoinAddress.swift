@@ -1,3 +1,4 @@
+import ProconsulDialing
 import Basics
 import NIOCore
 import ProconsulSystem
@@ -27,23 +28,28 @@ struct JoinAddress: Sendable, Equatable {
     return "provider=" + provider.dropFirst("provider=".count).drop { $0 == "\"" }.prefix { $0.isLetter || $0.isNumber }
   }
 
-  /// Resolves all addresses of the host. Blocks during the DNS lookup.
+  /// Resolves all addresses of the host.
   ///
   /// - Throws: `unresolvable`.
-  func resolve() throws(GossipError) -> [NodeAddress] {
+  func resolve() async throws(GossipError) -> [NodeAddress] {
     if let ip = IPAddress(host) { return [NodeAddress(ip, port)] }
-    guard !host.isEmpty else { throw .unresolvable(host: host, reason: "no such host") }
     let resolved: [SocketAddress]
     do {
-      resolved = try SystemResolver.addresses(of: host, onlyConfiguredFamilies: true)
+      resolved = try await HostResolver.addresses(of: host)
     } catch {
-      throw .unresolvable(host: host, reason: error.isUnknownName ? "no such host" : error.description)
+      throw .unresolvable(host: host + (error.server.map { " on " + $0 } ?? ""), reason: error.reason.description)
     }
-    var found: [NodeAddress] = []
-    for ip in resolved.compactMap({ IPAddress(bytes: $0.addressBytes) }) where !found.contains(where: { $0.ip == ip }) {
-      found.append(NodeAddress(ip, port))
+    let own = InterfaceAddress.all.compactMap { IPAddress(bytes: $0.address) }
+    return Self.usable(resolved.compactMap { IPAddress(bytes: $0.addressBytes) }, from: own).map {
+      NodeAddress($0, port)
     }
-    guard !found.isEmpty else { throw .unresolvable(host: host, reason: "no such host") }
-    return found
+  }
+
+  /// Each address once, without those of a family that this machine has only for loopback, unless none would be left.
+  static func usable(_ addresses: [IPAddress], from own: [IPAddress]) -> [IPAddress] {
+    var seen = Set<IPAddress>()
+    let distinct = addresses.filter { seen.insert($0).inserted }
+    let usable = distinct.filter { address in own.contains { !$0.isLoopback && $0.isIPv4 == address.isIPv4 } }
+    return usable.isEmpty ? distinct : usable
   }
 }

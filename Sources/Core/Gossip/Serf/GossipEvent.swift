@@ -109,7 +109,7 @@ package struct JoinResult: Sendable, Equatable {
   /// The errors of the others.
   package var failures: [Failure] = []
 
-  package struct Failure: Sendable, Equatable {
+  package struct Failure: Error, Equatable {
     /// As passed to `join`, without credentials.
     package var address: String
     package var error: GossipError

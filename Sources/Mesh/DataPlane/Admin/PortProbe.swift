@@ -1,13 +1,12 @@
+import ProconsulDialing
 import NIOCore
-import NIOPosix
-import ProconsulSystem
 
 /// Tells whether the service accepts connections. With its traffic redirected, a probe from outside reaches only the proxy.
 enum PortProbe {
   static func path(_ port: Int) -> String { "/probe/\(port)" }
 
   static func isOpen(_ port: Int, on loop: any EventLoop) -> EventLoopFuture<Bool> {
-    ClientBootstrap(group: loop).keepingAlive().connectTimeout(.seconds(5)).connect(host: "127.0.0.1", port: port)
+    Connector(on: loop, timeout: .seconds(5)).connect(host: "127.0.0.1", port: port)
       .map { channel in
         channel.close(promise: nil)
         return true

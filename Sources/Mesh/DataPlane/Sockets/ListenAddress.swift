@@ -1,3 +1,4 @@
+import ProconsulDialing
 import NIOCore
 import ProconsulProxySpec
 import ProconsulSystem
@@ -62,7 +63,7 @@ package enum ListenAddress: Hashable, Sendable, CustomStringConvertible {
     case .tcp(let host, let port):
       guard (1...65535).contains(port) else { throw ProxyError("\(self): invalid port") }
       let aliases = ["": "0.0.0.0", "localhost": "127.0.0.1"]
-      return try .makeAddressResolvingHost(aliases[host] ?? host, port: port)
+      return try HostResolver.waitForAddresses(of: aliases[host] ?? host, port: port)[0]
     }
   }
 }

@@ -1,3 +1,4 @@
+import ProconsulDialing
 import Basics
 import Model
 import NIOCore
@@ -213,14 +214,14 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   /// Describes why connecting to an address failed.
   static func failure(_ error: any Error, dialling address: String) -> String {
     if let error = error as? DialFailure { return error.description }
+    if error is LookupFailure { return "dial tcp: \(error)" }
     return "dial tcp \(address): \(reason(error))"
   }
 
   static func reason(_ error: any Error) -> String {
     switch error {
     case let error as NIOConnectionError:
-      let inner = error.connectionErrors.first?.error ?? error.dnsAAAAError ?? error.dnsAError
-      return inner.map { reason($0) } ?? "no address"
+      return error.connectionErrors.first.map { reason($0.error) } ?? "no address"
     case let error as IOError where error.errnoCode == Errno.connectionRefused.rawValue:
       return "connect: connection refused"
     case let error as IOError: return "connect: \(error.description)"

@@ -1,6 +1,6 @@
+import ProconsulDialing
 import Basics
 package import NIOCore
-import NIOPosix
 package import ProconsulServer
 import ProconsulSystem
 
@@ -26,9 +26,7 @@ package struct PeerLoops: Sendable {
       Socket(descriptor: $0).duplicate()?.descriptor ?? -1
     }
     guard let copy, copy >= 0 else { return false }
-    _ = ClientBootstrap(group: group).keepingAlive()
-      .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try prepare(channel) } }
-      .withConnectedSocket(copy)
+    _ = Connector(on: group.next(), timeout: .zero, prepare: prepare).adopt(copy)
     return true
   }
 }

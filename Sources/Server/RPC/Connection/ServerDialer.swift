@@ -1,9 +1,8 @@
+import ProconsulDialing
 import Basics
 import NIOCore
-import NIOPosix
 import ProconsulRPCFraming
 import ProconsulServer
-import ProconsulSystem
 import Synchronization
 
 /// Opens connections to the server port of other servers, and selects their protocol.
@@ -48,14 +47,8 @@ struct ServerDialer: Sendable {
     guard let (host, port) = RPCConnection.split(address) else {
       return loop.makeFailedFuture(DialFailure(description: "address \(address): missing port in address"))
     }
-    var bootstrap = ClientBootstrap(group: loop).keepingAlive().connectTimeout(timeout)
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-    if let localAddress, let bound = try? SocketAddress(ipAddress: localAddress, port: 0) {
-      bootstrap = bootstrap.bind(to: bound)
-    }
-    // An IP address needs no resolver thread.
-    if let numeric = try? SocketAddress(ipAddress: host, port: port) { return bootstrap.connect(to: numeric) }
-    return bootstrap.connect(host: host, port: port)
+    let source = localAddress.flatMap { try? SocketAddress(ipAddress: $0, port: 0) }
+    return Connector(on: loop, timeout: timeout).from(source).connect(host: host, port: port)
   }
 }
 

@@ -1,3 +1,4 @@
+import ProconsulDialing
 import ProconsulKernel
 package import Logging
 package import NIOCore
@@ -108,6 +109,7 @@ package final class ServerListener: Sendable {
   /// - Returns: the bound address with the actual port.
   @discardableResult
   package func start(host: String, port: Int) async throws -> SocketAddress? {
+    let address = try await HostResolver.addresses(of: host, port: port)[0]
     let listening = try await ServerBootstrap(group: group)
       .serverChannelOption(.backlog, value: ConnectionGate.backlog)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -120,7 +122,7 @@ package final class ServerListener: Sendable {
           try accept(channel)
         }
       }
-      .bind(host: host, port: port).get()
+      .bind(to: address).get()
     if !track(listening) { listening.close(promise: nil) }
     open.withLock { $0.listening = listening }
     return listening.localAddress

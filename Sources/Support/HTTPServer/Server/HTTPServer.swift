@@ -1,3 +1,4 @@
+import ProconsulDialing
 package import NIOCore
 import NIOPosix
 import NIOSSL
@@ -106,8 +107,8 @@ package final class HTTPServer: Sendable {
       }
     switch listener.address {
     case .tcp(let host, let port):
-      return try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-        .bind(host: host, port: port).get()
+      let address = try await HostResolver.addresses(of: host, port: port)[0]
+      return try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1).bind(to: address).get()
     case .unix(let path, let mode):
       let channel = try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
       do {

@@ -1,3 +1,4 @@
+import ProconsulDialing
 import Basics
 import NIOCore
 import ProconsulSystem
@@ -76,9 +77,8 @@ final class MetricsConnection {
     switch address.endpoint {
     case .unix(let path): return [try SocketAddress(unixDomainSocketPath: path)]
     case .host(let host, let port):
-      let all = try SystemResolver.addresses(of: host, port: Int(port))
       // Connecting over UDP always succeeds, and servers on `localhost` often listen on IPv4 only.
-      return all.filter { $0.protocol == .inet } + all.filter { $0.protocol != .inet }
+      return try HostResolver.waitForAddresses(of: host, port: Int(port)).preferringIPv4
     }
   }
 

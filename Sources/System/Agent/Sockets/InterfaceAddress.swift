@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 
 #if canImport(Darwin)
   import Darwin
@@ -62,17 +62,22 @@ package struct InterfaceAddress: Sendable {
     return nil
   }
 
-  /// Connecting a UDP socket sends nothing, but makes the kernel choose a route. No network has this address (RFC 5737).
+  /// No network has this address (RFC 5737).
   private static var defaultSourceAddress: [UInt8]? {
-    guard let nowhere = try? SocketAddress(ipAddress: "203.0.113.1", port: 9),
-      let socket = try? Socket.open(
-        .datagram, family: .inet, { (socket) throws(SystemError) in try socket.connect(to: nowhere) })
-    else { return nil }
+    try? source(towards: SocketAddress(ipAddress: "203.0.113.1", port: 9))
+  }
+
+  /// The address from which this host would send to `destination`. Connecting a UDP socket sends nothing, but makes the kernel
+  /// choose a route.
+  package static func source(towards destination: SocketAddress) throws(SystemError) -> [UInt8] {
+    let socket = try Socket(.datagram, family: destination.protocol)
     defer { socket.close() }
-    return withUnsafeTemporaryAllocation(of: sockaddr.self, capacity: 1) { address in
-      var size = socklen_t(MemoryLayout<sockaddr>.size)
-      guard getsockname(socket.descriptor, address.baseAddress, &size) == 0 else { return nil }
-      return SocketAddress(internet: address.baseAddress)?.addressBytes
+    try socket.connect(to: destination)
+    return withUnsafeTemporaryAllocation(byteCount: MemoryLayout<sockaddr_storage>.size, alignment: 8) { storage in
+      var size = socklen_t(storage.count)
+      let address = storage.baseAddress?.assumingMemoryBound(to: sockaddr.self)
+      guard getsockname(socket.descriptor, address, &size) == 0 else { return [] }
+      return SocketAddress(internet: address)?.addressBytes ?? []
     }
   }
 }

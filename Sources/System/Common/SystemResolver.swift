@@ -6,7 +6,7 @@ package import NIOCore
   import Glibc
 #endif
 
-/// Resolves host names with the system's resolver. Calls block.
+/// The C library's resolver. Only `HostResolver` and its backends use it.
 package enum SystemResolver {
   package struct Failure: Error, CustomStringConvertible {
     fileprivate let code: Int32
@@ -16,17 +16,29 @@ package enum SystemResolver {
     package var description: String { String(cString: gai_strerror(code)) }
   }
 
-  /// - Parameter onlyConfiguredFamilies: leaves out the addresses of a family of which this host has none.
-  /// - Returns: the addresses in the system's order of preference.
-  package static func addresses(
-    of host: String, port: Int = 0, onlyConfiguredFamilies: Bool = false
-  ) throws(Failure) -> [SocketAddress] {
+  /// Blocks until the name servers have answered.
+  ///
+  /// - Returns: the addresses in the system's order of preference, with port 0.
+  package static func addresses(of host: String) throws(Failure) -> [SocketAddress] {
+    try addresses(of: host, flags: 0)
+  }
+
+  /// Parses an address in any notation of inet(3), such as `127.1`. Does not block.
+  package static func address(writtenAs text: String) -> SocketAddress? {
+    try? addresses(of: text, flags: AI_NUMERICHOST).first
+  }
+
+  private static func addresses(of host: String, flags: Int32) throws(Failure) -> [SocketAddress] {
     var hints = addrinfo()
     // Otherwise each address would be listed once for each kind of socket.
-    hints.ai_socktype = Socket.Kind.stream.number
-    if onlyConfiguredFamilies { hints.ai_flags = AI_ADDRCONFIG }
+    #if canImport(Darwin)
+      hints.ai_socktype = SOCK_STREAM
+    #else
+      hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
+    #endif
+    hints.ai_flags = flags
     var list: UnsafeMutablePointer<addrinfo>?
-    let code = getaddrinfo(host, String(port), &hints, &list)
+    let code = getaddrinfo(host, nil, &hints, &list)
     guard code == 0, let first = list?.pointee else { throw Failure(code: code) }
     defer { freeaddrinfo(list) }
     return sequence(first: first) { $0.ai_next?.pointee }.compactMap { SocketAddress(internet: $0.ai_addr) }

@@ -102,6 +102,9 @@ private func setThreadName(_ name: String) {
     pthread_setname_np(name)
   #else
     guard SystemInterface.isLinux else { return }
-    try? OpenFile("/proc/thread-self/comm", OpenFile.Mode(rawValue: O_WRONLY)).write(Array(name.utf8))
+    let file = open("/proc/thread-self/comm", O_WRONLY | O_CLOEXEC)
+    guard file >= 0 else { return }
+    _ = write(file, name, name.utf8.count)
+    close(file)
   #endif
 }
