@@ -117,7 +117,6 @@ let staticRuntime: [LinkerSetting] = [
 
 /// The products of other packages that modules import, by package.
 let libraries = [
-  "async-http-client": ["AsyncHTTPClient"],
   "grpc-swift-2": ["GRPCCore"],
   "grpc-swift-nio-transport": ["GRPCNIOTransportHTTP2Posix"],
   "swift-asn1": ["SwiftASN1"],
@@ -463,8 +462,8 @@ let agent: [Target] = [
   module(
     "ProconsulAgent", at: "Sources/Agent/Main",
     [
-      "AsyncHTTPClient", "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK",
-      "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL", "ProconsulAge", "ProconsulAgentConfiguration",
+      "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1",
+      "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL", "ProconsulAge", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulAuthorization", "ProconsulBaseSubjects",
       "ProconsulCA", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
       "ProconsulControlPlane", "ProconsulDNS", "ProconsulDataPlane", "ProconsulDialing", "ProconsulEnrollment",
@@ -580,7 +579,10 @@ let unitTests: [Target] = [
     ["Basics", "Crypto", "CryptoExtras", "ProconsulCertificates", "SwiftASN1", "X509"]),
   tests(
     "TransportSecurityTests", at: "Tests/Unit/Support/TransportSecurity",
-    ["Basics", "NIOCore", "NIOEmbedded", "NIOSSL", "NIOTLS", "ProconsulCertificates", "TransportSecurity"]),
+    [
+      "Basics", "Crypto", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulCertificates",
+      "ProconsulSystem", "SwiftASN1", "TransportSecurity", "X509",
+    ]),
   tests(
     "ProconsulFileDescriptorsTests", at: "Tests/Unit/Support/FileDescriptors",
     ["Logging", "NIOCore", "NIOEmbedded", "ProconsulFileDescriptors"]),
@@ -878,7 +880,6 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
     .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
     .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
-    .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
@@ -891,12 +892,10 @@ let package = Package(
 let indirectDependencies: [(package: String, version: Version, product: String)] = [
   ("swift-algorithms", "1.2.1", "Algorithms"),
   ("swift-atomics", "1.3.0", "Atomics"),
-  ("swift-distributed-tracing", "1.7.3", "Tracing"),
   ("swift-http-structured-headers", "1.7.0", "StructuredFieldValues"),
   ("swift-http-types", "1.8.0", "HTTPTypes"),
   ("swift-nio-transport-services", "1.28.0", "NIOTransportServices"),
   ("swift-numerics", "1.1.1", "RealModule"),
-  ("swift-service-context", "1.5.1", "ServiceContextModule"),
 ]
 
 // Builds through `make` take the lowest version of each range above, which is the tested one. Users of the library keep the ranges.

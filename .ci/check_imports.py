@@ -8,7 +8,7 @@
 - Nothing uses a private part of a library, and raw memory is under the sanitizer.
 - Few types are Sendable without the compiler's check, and each says why.
 - No error is recognised by a substring, which could be part of a key or a name.
-- Every TCP socket gets its keepalive from one place.
+- Outgoing connections, name lookups, TLS contexts and keepalive each come from one place, never from a library's defaults.
 """
 import re
 import sys
@@ -41,6 +41,16 @@ LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
 UNCHECKED = re.compile(r"((?:^ *///.*\n)*)([^/\n].*(?:\n.*)?)@unchecked Sendable", re.MULTILINE)
 CLASS = re.compile(r"\bclass (\w+)(?:<.*>)?: (\w*)")
 UNCHECKED_MAX = 14
+# What only some folders below Sources may call, and what all others use instead.
+RESERVED_CALLS = [
+    (re.compile(r"\b(?:ClientBootstrap|NIOClientTCPBootstrap|URLSession)\b"), ["Support/Dialing", "System"], "Connector"),
+    (re.compile(r"\b(?:makeAddressResolvingHost|getaddrinfo|SystemResolver)\b"), ["Support/Dialing", "System"], "HostResolver"),
+    (re.compile(r"\b(?:TLSConfiguration\b|make(?:Client|Server)Configuration\b|NIOSSL(?:Context|ClientHandler|ServerHandler)(?:\(|\.init))"),
+     ["Support/TransportSecurity"], "TLSContext"),
+    (re.compile(r"\bclientHandlerWithoutNameCheck\b"),
+     ["Support/TransportSecurity", "Mesh/DataPlane/Pool/ConnectAttempt.swift", "Client/ConsulClient/Following/MeshIdentity.swift"],
+     "ClientTLS"),
+]
 SYSTEM_CONDITION = re.compile(r"^\s*#(?:if|elseif) .*\b(?:os\(|canImport\((?!Foundation))", re.MULTILINE)
 
 
@@ -66,10 +76,13 @@ def system_problems(file: Path, text: str) -> Iterator[str]:
         yield f"{file.relative_to(ROOT)} imports SystemPackage, whose types Subprocess does not take on macOS: use ProconsulProcesses"
 
 
-def keepalive_problems(file: Path, text: str) -> Iterator[str]:
-    for bootstrap, remedy in [("ClientBootstrap(", ".keepingAlive("), ("ServerBootstrap(", "ConnectionGate.install(")]:
-        if text.count(bootstrap) > text.count(remedy):
-            yield f"{file.relative_to(ROOT)} has a {bootstrap}) whose connections are never probed: add {remedy})"
+def connection_problems(file: Path, text: str) -> Iterator[str]:
+    code = "\n".join(line for line in text.splitlines() if not line.lstrip().startswith("//"))
+    for pattern, homes, remedy in RESERVED_CALLS:
+        if (found := pattern.search(code)) and not any(file.is_relative_to(ROOT / "Sources" / home) for home in homes):
+            yield f"{file.relative_to(ROOT)} uses {found[0].rstrip('(')} with the library's defaults: use {remedy}"
+    if text.count("ServerBootstrap(") > text.count("ConnectionGate.install("):
+        yield f"{file.relative_to(ROOT)} has a ServerBootstrap() whose connections are never probed: add ConnectionGate.install()"
     if "so_keepalive" in text and not file.is_relative_to(SYSTEM_FOLDER):
         yield f"{file.relative_to(ROOT)} turns on keepalive with the kernel's times: use KeepAlive"
 
@@ -105,7 +118,7 @@ def main() -> int:
         for file in target.files():
             text = file.read_text()
             if is_source:
-                problems.update(system_problems(file, text), keepalive_problems(file, text))
+                problems.update(system_problems(file, text), connection_problems(file, text))
             for module in set(IMPORT.findall(text)) - target.dependencies - TOOLCHAIN - SYSTEM_MODULES:
                 problems.add(f"{target.path} imports {module}, which Package.swift does not declare for it")
             for member in PRIVATE_MEMBER.findall(text) if is_source else []:

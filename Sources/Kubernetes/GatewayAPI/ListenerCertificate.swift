@@ -1,5 +1,6 @@
 import Model
 import NIOSSL
+import TransportSecurity
 
 /// The certificate chain and private key of a Secret, verified to be usable by a gateway.
 struct ListenerCertificate: Sendable, Equatable {
@@ -24,10 +25,7 @@ extension ListenerCertificate {
     guard !key.revealed.isEmpty,
       let parsed = try? NIOSSLPrivateKey(bytes: Base64.decode(key.revealed).get(), format: .pem)
     else { throw ObjectProblem("has no unencrypted PEM key in tls.key") }
-    var configuration = TLSConfiguration.makeServerConfiguration(
-      certificateChain: certificates.map { .certificate($0) }, privateKey: .privateKey(parsed))
-    configuration.trustRoots = .certificates([])
-    guard (try? NIOSSLContext(configuration: configuration)) != nil else {
+    guard CertificatePair(chain: certificates, key: parsed).isUsable else {
       throw ObjectProblem("has a key in tls.key that does not belong to the certificate in tls.crt")
     }
   }

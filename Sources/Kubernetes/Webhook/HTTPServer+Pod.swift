@@ -1,9 +1,9 @@
-import NIOSSL
 import ProconsulHTTPServer
+import TransportSecurity
 
 extension HTTPServer {
   /// Listens at the pod's addresses of both families, or of IPv4 where the kernel has no IPv6.
-  func startOnAllAddresses(port: Int, tls: (@Sendable () -> NIOSSLContext?)? = nil) async throws -> Listening {
+  func startOnAllAddresses(port: Int, tls: (@Sendable () -> TLSContext?)? = nil) async throws -> Listening {
     do {
       return try await start([HTTPListener(.tcp(host: "::", port: port), tls: tls)])
     } catch {

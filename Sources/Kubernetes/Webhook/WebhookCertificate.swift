@@ -1,8 +1,8 @@
 import Logging
 import Model
-import NIOSSL
 import ProconsulCertificates
 import Synchronization
+import TransportSecurity
 
 /// The certificate that all replicas of the webhook share through a Secret. Any of them creates or renews it.
 ///
@@ -10,7 +10,7 @@ import Synchronization
 /// so that the API server knows the new CA by then.
 final class WebhookCertificate: Sendable {
   private struct State {
-    var context: NIOSSLContext?
+    var context: TLSContext?
     var served = ""
     var seen = ""
   }
@@ -33,7 +33,7 @@ final class WebhookCertificate: Sendable {
   }
 
   /// Nil until the API server trusts a certificate.
-  var context: NIOSSLContext? { state.withLock { $0.context } }
+  var context: TLSContext? { state.withLock { $0.context } }
 
   func maintain() async {
     await RetryLoop("renew the webhook's certificate", logger).run(pause: min(.seconds(10), lifetime / 12)) {
@@ -76,11 +76,7 @@ final class WebhookCertificate: Sendable {
       return state.served != certificate && (state.context == nil || state.seen == certificate)
     }
     guard isTime else { return }
-    var configuration = TLSConfiguration.makeServerConfiguration(
-      certificateChain: try NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)).map { .certificate($0) },
-      privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(key.utf8), format: .pem)))
-    configuration.minimumTLSVersion = .tlsv12
-    let context = try NIOSSLContext(configuration: configuration)
+    let context = try TLSContext(.server, .init(trust: nil, certificate: CertificatePair(pem: certificate, key: key)))
     state.withLock { state in
       state.context = context
       state.served = certificate

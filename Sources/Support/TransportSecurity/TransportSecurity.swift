@@ -1,11 +1,13 @@
-// TransportSecurity: the TLS settings of an agent's connections.
+// TransportSecurity: the TLS of every connection.
 //
-// It owns the certificates, keys and CAs in force, the TLS library contexts built from them, and the texts that explain failed
-// handshakes. It does not know who listens or connects, nor how certificates are issued.
+// It owns the TLS library's contexts, the rules by which certificates are trusted and names compared, the texts that explain
+// failed handshakes, and the certificates, keys and CAs that an agent has in force. It does not know who listens or connects,
+// nor how certificates are issued.
 //
-//     settings, PEM files ─▶ TransportSecurity ─▶ serverContext(.https), clientConfiguration(.internalRPC) …
+//     TrustStore, CertificatePair ─▶ TLSContext.Options ─▶ TLSContext ─▶ ClientTLS, ServerTLS
+//     an agent's settings, PEM files ─▶ TransportSecurity ─▶ a TLSContext for each of its interfaces
 
-import NIOCore
+import Basics
 public import NIOSSL
 import Synchronization
 
@@ -160,12 +162,12 @@ public final class TransportSecurity: Sendable {
   // MARK: Servers
 
   /// The context for accepted connections; nil without a certificate.
-  public func serverContext(_ interface: Interface) -> NIOSSLContext? {
+  package func acceptingContext(_ interface: Interface) -> TLSContext? {
     state.withLock { $0.interfaces[interface]?.serverContext }
   }
 
   /// The context for connections from peered clusters; nil until the mesh has issued a certificate to this server.
-  package var peeringContext: NIOSSLContext? { state.withLock { $0.interfaces[.grpc]?.peeringContext } }
+  package var peeringContext: TLSContext? { state.withLock { $0.interfaces[.grpc]?.peeringContext } }
 
   /// When the first of the agent's certificates expires, in seconds since 1970; nil without any. The mesh certificate
   /// does not count: it is renewed automatically.
@@ -184,7 +186,7 @@ public final class TransportSecurity: Sendable {
   }
 
   /// The context for a connection to the server port that began this way; nil without a certificate.
-  public func serverContext(_ opening: RPCOpening) -> NIOSSLContext? {
+  package func acceptingContext(_ opening: RPCOpening) -> TLSContext? {
     state.withLock { state in
       guard let interface = state.interfaces[.internalRPC] else { return nil }
       switch opening {
@@ -212,23 +214,11 @@ public final class TransportSecurity: Sendable {
 
   // MARK: Clients
 
-  /// The configuration for connecting to the same interface of another agent.
-  ///
-  /// With `verifiesServerHostname`, the caller must expect `serverHostname(datacenter:)`.
-  public func clientConfiguration(_ interface: Interface) -> TLSConfiguration {
-    state.withLock { state in
-      let settings = state.settings[interface]
-      var configuration = state.interfaces[interface]?.clientConfiguration ?? .makeClientConfiguration()
-      configuration.certificateVerification = settings.outgoingVerification(state.issued.automatic)
-      return configuration
-    }
-  }
-
   /// The context for connecting to another agent's server port; nil if TLS is not configured.
-  public var rpcClientContext: NIOSSLContext? { state.withLock { $0.interfaces[.internalRPC]?.rpcClientContext } }
+  package var diallingContext: TLSContext? { state.withLock { $0.interfaces[.internalRPC]?.rpcClientContext } }
 
   /// The context for connecting to a server through a mesh gateway. It verifies the chain, and the caller must verify the name.
-  package func gatewayContext(for protocolName: String) -> NIOSSLContext? {
+  package func gatewayContext(for protocolName: String) -> TLSContext? {
     state.withLock { $0.interfaces[.internalRPC]?.gatewayContexts[protocolName] }
   }
 
@@ -236,13 +226,10 @@ public final class TransportSecurity: Sendable {
   ///
   /// - Parameter authorities: the trusted CA certificates in PEM. Nil accepts any server, for a call that sends no
   ///   secret.
-  package static func enrollmentContext(trusting authorities: [String]?) throws(TLSError) -> NIOSSLContext {
-    var configuration = TLSConfiguration.makeClientConfiguration()
-    configuration.trustRoots = .certificates(try AutomaticCertificate.load(authorities ?? []))
-    configuration.certificateVerification = authorities == nil ? .none : .fullVerification
-    configuration.minimumTLSVersion = .tlsv13
-    configuration.shutdownTimeout = .seconds(1)
-    return try InterfaceCredentials.context(.internalRPC, configuration)
+  package static func enrollmentContext(trusting authorities: [String]?) throws -> TLSContext {
+    var options = TLSContext.Options(trust: try authorities.map { TrustStore(try AutomaticCertificate.load($0)) })
+    options.minimumVersion = .tlsv13
+    return try TLSContext(.client, options)
   }
 
   /// The names in this agent's certificate for internal RPC; nil without one.
@@ -284,6 +271,51 @@ public final class TransportSecurity: Sendable {
   public func serverHostname(datacenter: String) -> String {
     let domain = state.withLock { $0.settings.domain }
     return "server.\(datacenter).\(domain.hasSuffix(".") ? String(domain.dropLast()) : domain)"
+  }
+
+  /// What a server of this datacenter must be called.
+  package func serverName(datacenter: String) -> ServerName {
+    verifiesServerHostname(.internalRPC) ? ServerName(serverHostname(datacenter: datacenter)).orCommonName : .any
+  }
+
+  /// The options of health checks that use the agent's certificate. They have no trust store if the agent has no CAs.
+  package var checkOptions: TLSContext.Options { clientOptions(.internalRPC) }
+
+  private func clientOptions(_ interface: Interface) -> TLSContext.Options {
+    state.withLock { $0.interfaces[interface] }?.clientOptions ?? TLSContext.Options(trust: nil)
+  }
+}
+
+/// The same settings in the types of NIOSSL, for programs that make their own handlers.
+extension TransportSecurity {
+  /// The context for accepted connections; nil without a certificate.
+  public func serverContext(_ interface: Interface) -> NIOSSLContext? { acceptingContext(interface)?.library }
+
+  /// The context for a connection to the server port that began this way; nil without a certificate.
+  public func serverContext(_ opening: RPCOpening) -> NIOSSLContext? { acceptingContext(opening)?.library }
+
+  /// The context for connecting to another agent's server port; nil if TLS is not configured.
+  public var rpcClientContext: NIOSSLContext? {
+    guard var configuration = diallingContext?.library.configuration else { return nil }
+    if configuration.certificateVerification != .none, verifiesServerHostname(.internalRPC) {
+      configuration.certificateVerification = .fullVerification
+    }
+    return try? NIOSSLContext(configuration: configuration)
+  }
+
+  /// The configuration for connecting to the same interface of another agent.
+  ///
+  /// With `verifiesServerHostname`, the caller must expect `serverHostname(datacenter:)`. NIOSSL also accepts a certificate
+  /// for the socket's address, so compare the name with `CertificateNames`, too.
+  public func clientConfiguration(_ interface: Interface) -> TLSConfiguration {
+    let options = clientOptions(interface)
+    let authorities = options.trust?.selection(for: .server, now: Int(WallClock.seconds))
+    var configuration = options.configuration(authorities: authorities.map { $0.authorities + $0.pinned } ?? [])
+    if authorities == nil { configuration.trustRoots = .default }
+    let verifies = state.withLock { $0.settings[interface].verifiesServers($0.issued.automatic) }
+    configuration.certificateVerification =
+      verifiesServerHostname(interface) ? .fullVerification : verifies ? .noHostnameVerification : .none
+    return configuration
   }
 
   /// The client configuration for health checks that use the agent's certificate (internal RPC).

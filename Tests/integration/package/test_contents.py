@@ -46,7 +46,7 @@ def test_the_notices_cover_every_kind_of_bundled_code(usr):
 @pytest.mark.parametrize(("files", "complaint"), [
     (["NOTICE"], "has no license file"),
     (["LICENSE", "Sources/CNew/src/new.c"], "has C code in CNew"),
-    (["LICENSE"], "has no checkout of async-http-client"),
+    (["LICENSE"], "has no checkout of grpc-swift-nio-transport"),
 ])
 def test_there_are_no_notices_while_a_dependency_is_unaccounted_for(tmp_path, files, complaint):
     new = {"packageRef": {"identity": "new", "location": "https://example.org/new"}, "state": {"checkoutState": {}}, "subpath": "new"}

@@ -1,9 +1,6 @@
 import Basics
 import NIOCore
-import NIOPosix
-import NIOSSL
-import NIOTLS
-import ProconsulSystem
+import ProconsulDialing
 import TransportSecurity
 
 /// The address of a connection.
@@ -11,7 +8,8 @@ enum Endpoint: Sendable {
   case tcp(HostPort)
   case unix(path: String)
 
-  var isTCP: Bool { if case .tcp = self { true } else { false } }
+  /// "" for a Unix socket.
+  var host: String { if case .tcp(let hostPort) = self { hostPort.host } else { "" } }
 }
 
 /// Opens the connections of checks.
@@ -32,51 +30,45 @@ struct Dialer: Sendable {
     return contexts.context(tls, on: loop).flatMapErrorThrowing { error in
       throw NetworkFailure("tls: cannot use the agent's TLS settings: \(error)", .handshake)
     }.flatMap { context in
-      connect(endpoint, on: loop, timeout: timeout) { channel in
-        try channel.pipeline.syncOperations.addHandlers(tlsHandlers(context, tls, endpoint, channel))
-        try handlers(channel)
-      }.flatMap { channel in channel.outcome(of: HandshakeGate.self).map { channel } }
+      @Sendable func secure(_ server: ServerName) -> EventLoopFuture<any Channel> {
+        connect(endpoint, on: loop, timeout: timeout) { channel in
+          try ClientTLS.add(to: channel, context, server, timeout: nil)
+          try handlers(channel)
+        }.flatMap { channel in ClientTLS.handshake(of: channel).map { channel } }
+      }
+      let (server, fallback) = Self.names(of: endpoint.host, check: tls.serverName, agent: contexts.serverName)
+      return secure(server).flatMapError { error in
+        guard let fallback, error is TLSFailure else { return loop.makeFailedFuture(error) }
+        return secure(fallback).flatMapErrorThrowing { _ in throw error }
+      }.flatMapErrorThrowing { error in throw error is TLSFailure ? NetworkFailure("\(error)", .handshake) : error }
     }
+  }
+
+  /// What to call the target. With the agent's TLS settings, older releases of Consul expect the agent's name and newer ones the
+  /// target's host, so either is accepted. A server may choose its certificate by the name that it is asked for, so
+  /// a host name that fails is followed by the agent's.
+  static func names(of host: String, check: String, agent: String) -> (first: ServerName, fallback: ServerName?) {
+    guard check.isEmpty else { return (ServerName(check), nil) }
+    guard !agent.isEmpty else { return (ServerName(host.isEmpty ? "localhost" : host), nil) }
+    let accepted = host.isEmpty ? [agent] : [host, agent]
+    let byAgent = ServerName(asked: agent, accepted: accepted)
+    guard !host.isEmpty, host != agent, IPAddress(host) == nil else { return (byAgent, nil) }
+    return (ServerName(asked: host, accepted: accepted), byAgent)
   }
 
   private func connect(
     _ endpoint: Endpoint, on loop: any EventLoop, timeout: TimeAmount,
     handlers: @escaping @Sendable (any Channel) throws -> Void
   ) -> EventLoopFuture<any Channel> {
-    let bootstrap = ClientBootstrap(group: loop).keepingAlive(if: endpoint.isTCP).connectTimeout(timeout)
-      .channelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture { try handlers(channel) }
-      }
+    let connector = Connector(on: loop, timeout: timeout, prepare: handlers)
     switch endpoint {
     case .unix(let path):
-      return bootstrap.connect(unixDomainSocketPath: path).flatMapErrorThrowing { error in
-        throw NetworkFailure.dialing("unix", path, error)
-      }
+      return connector.connect(path: path).flatMapErrorThrowing { throw NetworkFailure.dialing("unix", path, $0) }
     case .tcp(let hostPort):
-      // An IP address needs no resolver thread.
       let connected =
-        hostPort.numeric.map { bootstrap.connect(to: $0) }
-        ?? bootstrap.connect(host: hostPort.host, port: hostPort.port)
-      return connected.flatMapErrorThrowing { error in throw NetworkFailure.dialing("tcp", hostPort.description, error)
-      }
+        hostPort.numeric.map(connector.connect) ?? connector.connect(host: hostPort.host, port: hostPort.port)
+      return connected.flatMapErrorThrowing { throw NetworkFailure.dialing("tcp", hostPort.description, $0) }
     }
-  }
-
-  private func tlsHandlers(
-    _ context: NIOSSLContext, _ options: TLSOptions, _ endpoint: Endpoint, _ channel: any Channel
-  ) throws -> [any ChannelHandler] {
-    var expected = options.serverName.isEmpty ? contexts.serverName : options.serverName
-    if expected.isEmpty, case .tcp(let hostPort) = endpoint { expected = hostPort.host }
-    // SNI does not allow IP addresses (RFC 6066, section 3); the certificate is then matched against the peer's address.
-    let name = expected.isEmpty || IPAddress(expected) != nil ? nil : expected
-    let tls: NIOSSLClientHandler
-    do {
-      tls = try NIOSSLClientHandler(context: context, serverHostname: name)
-    } catch {
-      throw NetworkFailure("tls: \"\(expected)\" is not a server name", .handshake)
-    }
-    let failure = HandshakeFailure(expected: expected, now: Int(WallClock.seconds))
-    return [tls, HandshakeGate(tls, failure, verifies: !options.skipsVerification, channel.eventLoop)]
   }
 }
 
@@ -97,57 +89,5 @@ extension Channel {
     } catch {
       return eventLoop.makeFailedFuture(NetworkFailure.endOfStream)
     }
-  }
-}
-
-/// Waits for the TLS handshake and explains its failure.
-private final class HandshakeGate: ChannelInboundHandler, ExchangeHandler {
-  typealias InboundIn = ByteBuffer
-
-  private let tls: NIOSSLClientHandler
-  private let failure: HandshakeFailure
-  private let verifies: Bool
-  private let handshake: EventLoopPromise<Void>
-  private var isOver = false
-
-  var outcome: EventLoopFuture<Void> { handshake.futureResult }
-
-  init(_ tls: NIOSSLClientHandler, _ failure: HandshakeFailure, verifies: Bool, _ loop: any EventLoop) {
-    self.tls = tls
-    self.failure = failure
-    self.verifies = verifies
-    handshake = loop.makePromise()
-  }
-
-  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-    if case .handshakeCompleted? = event as? TLSUserEvent {
-      // NIOSSL also accepts a certificate for the peer's address where a name is expected.
-      if verifies, let refusal = failure.refusal(tls.peerCertificate) {
-        end(NetworkFailure(refusal, .handshake))
-        return context.close(promise: nil)
-      }
-      end(nil)
-    }
-    context.fireUserInboundEventTriggered(event)
-  }
-
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    if isOver { return context.fireErrorCaught(error) }
-    let text = (error as? NetworkFailure)?.text ?? failure.describe(error, certificate: tls.peerCertificate)
-    end(NetworkFailure(text, .handshake))
-    context.close(promise: nil)
-  }
-
-  func channelInactive(context: ChannelHandlerContext) {
-    end(NetworkFailure("EOF", .handshake))
-    context.fireChannelInactive()
-  }
-
-  func handlerRemoved(context: ChannelHandlerContext) { end(NetworkFailure("EOF", .handshake)) }
-
-  private func end(_ failure: NetworkFailure?) {
-    guard !isOver else { return }
-    isOver = true
-    if let failure { handshake.fail(failure) } else { handshake.succeed() }
   }
 }

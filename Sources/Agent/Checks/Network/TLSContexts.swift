@@ -1,7 +1,8 @@
 import NIOCore
 import NIOPosix
-package import NIOSSL
+import NIOSSL
 import Synchronization
+package import TransportSecurity
 
 /// The TLS options of one check.
 struct TLSOptions: Sendable, Equatable {
@@ -14,13 +15,13 @@ struct TLSOptions: Sendable, Equatable {
 
 /// The TLS settings that an agent shares with its checks (`enable_agent_tls_for_checks`).
 package struct AgentTLS: Sendable {
-  /// The agent's certificate and CAs.
-  package var configuration: TLSConfiguration
-  /// The expected server name unless a check sets another (`server_name`, or the node's name).
+  /// The agent's certificate and CAs. Without a trust store, checks trust the machine's CAs.
+  package var options: TLSContext.Options
+  /// What a target's certificate may name instead of its host (`server_name`, or the node's name).
   package var serverName: String
 
-  package init(_ configuration: TLSConfiguration, serverName: String) {
-    self.configuration = configuration
+  package init(_ options: TLSContext.Options, serverName: String) {
+    self.options = options
     self.serverName = serverName
   }
 }
@@ -31,38 +32,48 @@ final class TLSContexts: Sendable {
     var skipsVerification: Bool
     var offersHTTP2: Bool
   }
+  private struct Entry {
+    let context: TLSContext
+    let trust: TrustStore?
+    /// When to look whether the machine's CAs have changed.
+    let expiry: NIODeadline
+  }
   private struct State {
     var agent: AgentTLS?
-    var cached: [Key: NIOSSLContext] = [:]
+    var generation = 0
+    var cached: [Key: Entry] = [:]
   }
   private let state: Mutex<State>
 
   init(_ agent: AgentTLS?) { state = Mutex(State(agent: agent)) }
 
   /// Replaces the certificate and the CAs for new connections.
-  func replace(_ agent: AgentTLS?) { state.withLock { $0 = State(agent: agent) } }
+  func replace(_ agent: AgentTLS?) { state.withLock { $0 = State(agent: agent, generation: $0.generation + 1) } }
 
-  /// The expected server name unless a check sets another; "" for the target's host.
+  /// The agent's name that targets may use; "" for none.
   var serverName: String { state.withLock { $0.agent?.serverName ?? "" } }
 
-  func context(_ options: TLSOptions, on loop: any EventLoop) -> EventLoopFuture<NIOSSLContext> {
+  func context(_ options: TLSOptions, on loop: any EventLoop) -> EventLoopFuture<TLSContext> {
     let key = Key(skipsVerification: options.skipsVerification, offersHTTP2: options.offersHTTP2)
-    if let cached = state.withLock({ $0.cached[key] }) { return loop.makeSucceededFuture(cached) }
+    if let cached = state.withLock({ $0.cached[key] }), cached.expiry > loop.now {
+      return loop.makeSucceededFuture(cached.context)
+    }
     return NIOThreadPool.singleton.runIfActive(eventLoop: loop) { try self.make(key) }
   }
 
-  private func make(_ key: Key) throws -> NIOSSLContext {
-    try state.withLock { state in
-      if let cached = state.cached[key] { return cached }
-      var configuration = state.agent?.configuration ?? .makeClientConfiguration()
-      if key.skipsVerification {
-        configuration.certificateVerification = .none
-        if state.agent == nil { configuration.trustRoots = .certificates([]) }
-      }
-      configuration.applicationProtocols = key.offersHTTP2 ? ["h2"] : []
-      let context = try NIOSSLContext(configuration: configuration)
-      state.cached[key] = context
-      return context
-    }
+  /// Reads files, and so holds no lock that event loops take.
+  private func make(_ key: Key) throws -> TLSContext {
+    let before = state.withLock { $0 }
+    var options = before.agent?.options ?? TLSContext.Options(trust: nil)
+    // A check only reports whether its target answers, and old appliances have nothing newer.
+    if before.agent == nil { options.minimumVersion = .tlsv1 }
+    options.trust = key.skipsVerification ? nil : options.trust ?? .system()
+    options.protocols = key.offersHTTP2 ? ["h2"] : []
+    let unchanged = state.withLock { $0.generation == before.generation ? $0.cached[key] : nil }
+      .flatMap { $0.trust === options.trust ? $0.context : nil }
+    let entry = Entry(
+      context: try unchanged ?? TLSContext(.client, options), trust: options.trust, expiry: .now() + .seconds(10))
+    state.withLock { if $0.generation == before.generation { $0.cached[key] = entry } }
+    return entry.context
   }
 }

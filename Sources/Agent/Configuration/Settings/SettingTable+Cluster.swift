@@ -1,4 +1,5 @@
 import Model
+import ProconsulSystem
 
 // Service mesh, Raft, gossip, telemetry, and options of Consul Enterprise.
 extension SettingTable {
@@ -56,8 +57,11 @@ extension SettingTable {
       "tracing.otlp.headers", .stringMap, traits: [.ours, .secret],
       "Headers to add to OTLP requests. Every proxy receives these headers."),
     Setting(
-      "tracing.ca_file", .string, default: "/etc/ssl/certs/ca-certificates.crt", traits: [.ours],
-      "File with the CA certificates that verify an HTTPS collector. The path refers to the proxy's machine."),
+      "tracing.ca_file", .string, default: .string(SystemTrust.debianBundle), traits: [.ours],
+      """
+      File with the CA certificates that verify an HTTPS collector. Proxies read it on their own machines. With the \
+      default, the agent trusts the system's CAs.
+      """),
     Setting(
       "tracing.sample_ratio", .double, default: 1, traits: [.ours],
       "Fraction of requests to trace, 0 to 1."),
@@ -212,8 +216,8 @@ extension SettingTable {
     Setting("telemetry.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers to add to OTLP requests."),
     Setting("telemetry.otlp.interval", .duration, default: "10s", traits: [.ours], "Time between two exports."),
     Setting(
-      "telemetry.otlp.ca_file", .string, default: "/etc/ssl/certs/ca-certificates.crt", traits: [.ours],
-      "File with the CA certificates that verify an HTTPS collector."),
+      "telemetry.otlp.ca_file", .string, default: .string(SystemTrust.debianBundle), traits: [.ours],
+      "File with the CA certificates that verify an HTTPS collector. The default stands for the system's CAs."),
     Setting(
       "telemetry.certificate.enabled", .bool, default: true,
       "Logs certificates that expire soon, and reports the expiry of each leaf certificate to Prometheus and OTLP."),

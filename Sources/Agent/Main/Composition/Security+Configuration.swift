@@ -54,11 +54,11 @@ extension RuntimeConfiguration {
   /// The TLS configuration for checks; nil unless `enable_agent_tls_for_checks` is set.
   func checkTLS(_ security: TransportSecurity) -> AgentTLS? {
     guard checkSettings.enableAgentTLS else { return nil }
-    return AgentTLS(security.checkConfiguration, serverName: tls.serverName.isEmpty ? nodeName : tls.serverName)
+    return AgentTLS(security.checkOptions, serverName: tls.serverName.isEmpty ? nodeName : tls.serverName)
   }
 
   /// The names of TLS ports that are enabled without a certificate.
   func portsWithoutCertificate(_ security: TransportSecurity) -> [String] {
-    addresses.https.isEmpty || security.serverContext(.https) != nil ? [] : ["https"]
+    addresses.https.isEmpty || security.acceptingContext(.https) != nil ? [] : ["https"]
   }
 }

@@ -1,6 +1,5 @@
 import Model
 import NIOCore
-import NIOSSL
 import ProconsulAgentConfiguration
 import ProconsulAuthorization
 import ProconsulChecks
@@ -64,7 +63,7 @@ extension RuntimeConfiguration {
 
   /// The listeners of the HTTP API, with and without TLS.
   func httpListeners(_ security: TransportSecurity, _ permissions: SocketPermissions) -> [HTTPListener] {
-    func place(_ address: ListenAddress, tls: (@Sendable () -> NIOSSLContext?)? = nil) -> HTTPListener {
+    func place(_ address: ListenAddress, tls: (@Sendable () -> TLSContext?)? = nil) -> HTTPListener {
       switch address {
       case .ip(let ip, let port): return HTTPListener(.tcp(host: ip.description, port: port), tls: tls)
       case .unix(let path):
@@ -76,7 +75,7 @@ extension RuntimeConfiguration {
     }
     return addresses.http.map { place($0) }
       + addresses.https.map { address in
-        var listener = place(address) { security.serverContext(.https) }
+        var listener = place(address) { security.acceptingContext(.https) }
         listener.handshakeTimeout = .nanoseconds(limits.httpsHandshakeTimeout.nanoseconds)
         return listener
       }

@@ -3,12 +3,13 @@ import Model
 import NIOCore
 import NIOHPACK
 import NIOPosix
-import NIOSSL
+import ProconsulDialing
 import ProconsulGRPC
 import ProconsulOutbound
 import ProconsulSystem
 import ProconsulTelemetry
 import Synchronization
+import TransportSecurity
 
 /// A receiver of spans or metrics. It gets one batch at a time.
 final class Collector: Sendable {
@@ -21,27 +22,26 @@ final class Collector: Sendable {
   private static let timeout = TimeAmount.seconds(10)
   private static let retries = MetricsRegistry.shared.counter("telemetry.export.retries")
 
-  private let url: String
   private let address: WebAddress
   private let interface: Interface
   private let headers: [(String, String)]
-  private let tls: TLSConfiguration
-  private let authorities: String
+  private let route: OutboundRoute
   private let isFailing = Atomic(false)
 
   /// Nil for an empty URL.
   ///
-  /// - Parameter authorities: a PEM file.
-  init?(_ url: String, _ interface: Interface, headers: [String: String], authorities: String) {
+  /// - Parameter authorities: a PEM file or a directory of such files. Debian's bundle, the default, stands for the
+  ///   system's CAs on any distribution.
+  init?(_ url: String, _ interface: Interface, headers: [String: String], authorities path: String) {
     guard let address = WebAddress(url) else { return nil }
-    self.url = url
     self.address = address
     self.interface = interface
     self.headers = headers.map { ($0.lowercased(), $1) }
-    var tls = TLSConfiguration.makeClientConfiguration()
-    tls.trustRoots = .file(authorities)
-    self.tls = tls
-    self.authorities = authorities
+    var route = OutboundRoute()
+    if path != SystemTrust.debianBundle {
+      route.trust = FileSystem.kind(of: path) == .directory ? .files(file: "", directory: path) : .files(file: path)
+    }
+    self.route = route
   }
 
   /// Sends a batch, and again after each failure that may pass, until `patience` is used up.
@@ -88,14 +88,14 @@ final class Collector: Sendable {
       case .grpc(let method): return try await call(method, message)
       }
     } catch {
-      return .retryable(reason: ProviderFailure(url).describe(error))
+      return .retryable(reason: ProviderFailure(address.host, address.port).describe(error))
     }
   }
 
   private func post(_ message: [UInt8], _ path: String, _ contentType: String) async -> ExportOutcome {
     let origin = "\(address.isSecure ? "https" : "http")://\(address.authority)"
     let target = address.target.count > 1 ? address.target : path
-    var request = OutboundRequest(.post, origin + target, trust: .files(file: authorities))
+    var request = OutboundRequest(.post, origin + target, trust: route.trust)
     request.headers = headers + [("content-type", contentType)]
     request.body = message
     request.timeout = GoDuration(nanoseconds: Self.timeout.nanoseconds)
@@ -108,13 +108,9 @@ final class Collector: Sendable {
   }
 
   private func call(_ method: String, _ message: [UInt8]) async throws -> ExportOutcome {
-    var tls = tls
-    tls.applicationProtocols = ["h2"]
-    let context = address.isSecure ? try NIOSSLContext(configuration: tls) : nil
-    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).keepingAlive().connectTimeout(
-      Self.timeout
-    )
-    .channelOption(.autoRead, value: false).connect(host: address.host, port: address.port).get()
+    let context = address.isSecure ? try await route.tlsContext(offering: "h2") : nil
+    let channel = try await Connector(on: MultiThreadedEventLoopGroup.singleton.any(), timeout: Self.timeout)
+      .option(.autoRead, false).connect(host: address.host, port: address.port).get()
     defer { channel.close(promise: nil) }
     let outcome = Outcome(channel.eventLoop.makePromise())
     let deadline = channel.eventLoop.scheduleTask(in: Self.timeout) {
@@ -124,8 +120,8 @@ final class Collector: Sendable {
     channel.eventLoop.flatSubmit { [address, headers] in
       channel.eventLoop.makeCompletedFuture {
         if let context {
-          let name = IPAddress(address.host) == nil ? address.host : nil
-          try channel.pipeline.syncOperations.addHandler(NIOSSLClientHandler(context: context, serverHostname: name))
+          try ClientTLS.add(to: channel, context, ServerName(address.host).orCommonName, timeout: nil)
+          ClientTLS.handshake(of: channel).cascadeFailure(to: outcome.promise)
         }
         try GRPCConnection(on: channel, authority: address.authority).call(
           method, message, metadata: HPACKHeaders(headers), outcome)

@@ -1,5 +1,5 @@
-import AsyncHTTPClient
 import Basics
+import ConsulClient
 import Model
 import NIOCore
 import NIOHTTP1
@@ -47,71 +47,108 @@ package final class OutboundClient: ProviderTransport {
     }
   }
 
-  private func attempt(_ request: OutboundRequest) async -> Outcome {
+  /// One request with its redirects, within one deadline.
+  private func attempt(_ first: OutboundRequest) async -> Outcome {
+    let deadline = ContinuousClock.now + first.timeout.duration
+    var request = first
+    for _ in 0...OutboundRequest.redirectsMax {
+      let outcome = await exchange(request, until: deadline)
+      guard case .success(let response) = outcome, let next = request.redirected(by: response) else { return outcome }
+      request = next
+    }
+    return .failure(OutboundFailure("stopped after \(OutboundRequest.redirectsMax) redirects"))
+  }
+
+  private func exchange(_ request: OutboundRequest, until deadline: ContinuousClock.Instant) async -> Outcome {
     guard let address = WebAddress(request.url) else { return .failure(OutboundFailure("invalid URL")) }
     let key: OutboundPools.Key
     let pool: OutboundPools.Pool
+    let head: HTTPRequestHead
     do {
+      head = try Self.head(of: request, to: address)
       key = OutboundPools.Key(request.route, to: address, proxy: try request.route.proxy(for: request.url, variables))
       pool = try await pools.pool(for: key)
     } catch {
       return .failure(OutboundFailure("\(error)"))
     }
-    defer { withExtendedLifetime(pool) {} }
     do {
-      return .success(try await Self.exchange(request, Self.message(request, to: address, key), pool.client))
+      let (slot, received, body) = try await Self.finish(by: deadline) {
+        let slot = try await pool.slots.take()
+        let (received, body) = try await pool.connections.send(head, request.body, timeout: nil)
+        return (slot, received, body)
+      }
+      defer { withExtendedLifetime(slot) {} }
+      var response = OutboundResponse(received)
+      do {
+        response.body = try await Self.finish(by: deadline) { try await Self.collect(body, upTo: request.answerLimit) }
+      } catch  where request.isBodyOptional {}
+      return .success(response)
     } catch {
       pools.failed(pool, key)
       guard let proxy = key.proxy else {
-        return .failure(OutboundFailure(ProviderFailure(request.url).describe(error)))
+        return .failure(OutboundFailure(ProviderFailure(address.host, address.port).describe(error)))
       }
-      let place = HostAndPort.join(proxy.host, proxy.port)
-      // The connection goes to the proxy, but the certificates belong to the service.
-      let reason = ProviderFailure(request.url, dialled: (proxy.host, proxy.port)).describe(error)
-      return .failure(OutboundFailure("through the proxy \(place): \(reason)"))
+      let reason = ProviderFailure(proxy.host, proxy.port).describe(error)
+      return .failure(OutboundFailure("through the proxy \(HostAndPort.join(proxy.host, proxy.port)): \(reason)"))
     }
   }
 
-  private static func message(
-    _ request: OutboundRequest, to address: WebAddress, _ key: OutboundPools.Key
-  ) -> HTTPClientRequest {
-    var message = HTTPClientRequest(url: request.url)
-    // The HTTP client verifies the URL's host. So put the expected server name in the URL; the pool maps it back to the
-    // real host.
-    if let name = key.route.serverName {
-      message.url = "https://\(HostAndPort.join(name, address.port))\(address.target)"
-      message.headers.add(name: "Host", value: address.authority)
+  private static func head(of request: OutboundRequest, to address: WebAddress) throws(OutboundFailure)
+    -> HTTPRequestHead
+  {
+    let scheme = request.url.prefix { $0 != ":" }.lowercased()
+    guard ["http", "https", "http+unix"].contains(scheme) else {
+      throw OutboundFailure("unsupported protocol scheme \(scheme.goQuoted)")
     }
-    message.method = .init(rawValue: request.method.rawValue)
-    for (name, value) in request.headers { message.headers.replaceOrAdd(name: name, value: value) }
-    if request.method != .get || !request.body.isEmpty { message.body = .bytes(ByteBuffer(bytes: request.body)) }
-    return message
+    // What a URL may not contain (RFC 3986, section 2) is escaped, and what is escaped already stays so.
+    let target = PercentEncoding.encode(address.target.utf8) {
+      PercentEncoding.isUnreserved($0) || "%/?:@!$&'()*+,;=".utf8.contains($0)
+    }
+    var head = HTTPRequestHead(
+      version: .http1_1, method: .init(rawValue: request.method.rawValue),
+      uri: target.hasPrefix("/") ? target : "/" + target)
+    head.headers.add(name: "Host", value: scheme == "http+unix" ? "localhost" : address.authority)
+    for (name, value) in request.headers { head.headers.replaceOrAdd(name: name, value: value) }
+    head.headers.remove(name: "Transfer-Encoding")
+    if request.method != .get || !request.body.isEmpty {
+      head.headers.replaceOrAdd(name: "Content-Length", value: String(request.body.count))
+    }
+    return head
   }
 
-  private static func exchange(
-    _ request: OutboundRequest, _ message: HTTPClientRequest, _ client: HTTPClient
-  ) async throws -> OutboundResponse {
-    let deadline = ContinuousClock.now + request.timeout.duration
-    let response = try await client.execute(message, timeout: .nanoseconds(request.timeout.nanoseconds))
-    var answer = OutboundResponse(status: Int(response.status.code), reason: response.status.reasonPhrase, body: [])
-    answer.entityTag = response.headers.first(name: "etag")
-    answer.retryAfter = response.headers.first(name: "retry-after")
-    answer.location = response.headers.first(name: "location")
-    answer.range = response.headers.first(name: "range")
-    do {
-      // The library's deadline covers only the response head, so the body needs its own.
-      answer.body = try await withThrowingTaskGroup(of: [UInt8].self) { tasks in
-        defer { tasks.cancelAll() }
-        tasks.addTask { Array(try await response.body.collect(upTo: request.answerLimit).readableBytesView) }
-        tasks.addTask {
-          try await Task.sleep(until: deadline)
-          throw HTTPClientError.deadlineExceeded
-        }
-        return try await tasks.next() ?? []
-      }
-    } catch {
-      guard request.isBodyOptional else { throw error }
+  private static func collect(_ body: BodyStream, upTo limit: Int) async throws -> [UInt8] {
+    var bytes: [UInt8] = []
+    for try await piece in body {
+      guard bytes.count + piece.count <= limit else { throw ConnectionFailure.tooLarge }
+      bytes += piece
     }
-    return answer
+    // Cancellation ends the body early, without an error.
+    try Task.checkCancellation()
+    return bytes
+  }
+
+  private static func finish<Value: Sendable>(
+    by deadline: ContinuousClock.Instant, _ work: @escaping @Sendable () async throws -> Value
+  ) async throws -> Value {
+    try await withThrowingTaskGroup(of: Value.self) { tasks in
+      defer { tasks.cancelAll() }
+      tasks.addTask(operation: work)
+      tasks.addTask {
+        try await Task.sleep(until: deadline)
+        throw ConnectionFailure.timedOut
+      }
+      guard let value = try await tasks.next() else { throw CancellationError() }
+      return value
+    }
+  }
+}
+
+extension OutboundResponse {
+  fileprivate init(_ head: HTTPResponseHead) {
+    self.init(status: Int(head.status.code), reason: head.status.reasonPhrase, body: [])
+    entityTag = head.headers.first(name: "etag")
+    retryAfter = head.headers.first(name: "retry-after")
+    location = head.headers.first(name: "location")
+    range = head.headers.first(name: "range")
   }
 }

@@ -1,46 +1,28 @@
-import AsyncHTTPClient
 import Basics
-import Model
+import ConsulClient
 import NIOCore
+import NIOHTTP1
 import NIOPosix
-import NIOSSL
+import ProconsulDialing
 import ProconsulSystem
-import TransportSecurity
 
 /// Describes a failed provider request in Consul's words.
 struct ProviderFailure {
-  private let service: String
-  private let host: String
-  private let port: Int
+  /// What was dialled: the service, or the proxy if there is one.
+  private let place: String
 
-  /// - Parameter dialled: the proxy, if there is one.
-  init(_ url: String, dialled: (host: String, port: Int)? = nil) {
-    let address = WebAddress(url)
-    service = address?.host ?? url
-    host = dialled?.host ?? service
-    port = dialled?.port ?? address?.port ?? 80
-  }
+  init(_ host: String, _ port: Int) { place = HostAndPort.join(host, port) }
 
   func describe(_ error: any Error) -> String {
     switch error {
-    case let error as IOError: return "dial tcp \(host):\(port): connect: \(errnoText(error.errnoCode))"
+    case let error as IOError: "dial tcp \(place): connect: \(errnoText(error.errnoCode))"
     case let error as NIOConnectionError:
-      if let failure = error.connectionErrors.first { return describe(failure.error) }
-      if error.dnsAError != nil || error.dnsAAAAError != nil { return "dial tcp: lookup \(host): no such host" }
-      return "dial tcp \(host):\(port): unreachable"
-    case ChannelError.connectTimeout: return "dial tcp \(host):\(port): i/o timeout"
-    case is NIOTooManyBytesError: return "the response is too large"
-    case let error as HTTPClientError:
-      switch error {
-      case .connectTimeout: return "dial tcp \(host):\(port): i/o timeout"
-      case .deadlineExceeded, .readTimeout, .getConnectionFromPoolTimeout: return "request timed out"
-      case .remoteConnectionClosed: return "EOF"
-      default: return error.shortDescription
-      }
-    case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
-      return HandshakeFailure(expected: service, now: Int(clamping: WallClock.seconds)).describe(
-        error, certificate: nil)
-    default: return "\(error)"
+      error.connectionErrors.first.map { describe($0.error) } ?? "dial tcp \(place): unreachable"
+    case let error as LookupFailure: "dial tcp: \(error)"
+    case ChannelError.connectTimeout: "dial tcp \(place): i/o timeout"
+    case let error as ConnectionFailure: error.rawValue
+    case HTTPParserError.invalidHeaderToken: "a header of the request or of the response has an invalid name or value"
+    default: plainReason(of: error)
     }
   }
 }

@@ -1,7 +1,6 @@
 import Basics
 import NIOCore
 import NIOPosix
-import NIOSSL
 import NIOTLS
 import ProconsulAgentConfiguration
 import ProconsulFileDescriptors
@@ -34,7 +33,7 @@ struct GRPCListeners: Sendable {
     let surplus = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC")
     let handshakes = HandshakeLog.grpc()
     let peeringPrefix = "server.\(configuration.datacenter).peering."
-    let serve: @Sendable (any Channel, NIOSSLContext?, GRPCServer) throws -> Void = { channel, context, server in
+    let serve: @Sendable (any Channel, TLSContext?, GRPCServer) throws -> Void = { channel, context, server in
       try Self.secure(channel, context, rejections, handshakes)
       try channel.pipeline.syncOperations.addHandlers(server.handlers(on: channel.eventLoop))
     }
@@ -51,11 +50,12 @@ struct GRPCListeners: Sendable {
               return try channel.pipeline.syncOperations.addHandlers(
                 [UnexpectedTLSGuard(report: handshakes.report)] + server.handlers(on: channel.eventLoop))
             }
-            guard let forPeers else { return try serve(channel, security.serverContext(.grpc), server) }
+            guard let forPeers else { return try serve(channel, security.acceptingContext(.grpc), server) }
             try Self.readServerName(channel) { name in
               let isPeer = name.lowercased().hasPrefix(peeringPrefix)
               try serve(
-                channel, isPeer ? security.peeringContext : security.serverContext(.grpc), isPeer ? forPeers : server)
+                channel, isPeer ? security.peeringContext : security.acceptingContext(.grpc), isPeer ? forPeers : server
+              )
             }
           }
         }
@@ -104,7 +104,7 @@ struct GRPCListeners: Sendable {
 
   /// - Throws: if there is no certificate, which closes the connection. Envoy retries.
   private static func secure(
-    _ channel: any Channel, _ context: NIOSSLContext?, _ rejections: RejectionLog, _ handshakes: HandshakeLog
+    _ channel: any Channel, _ context: TLSContext?, _ rejections: RejectionLog, _ handshakes: HandshakeLog
   ) throws {
     guard let context else {
       rejections.log(

@@ -7,8 +7,6 @@ public struct AgentAddress: Sendable, Equatable {
     case host(String, port: Int)
     /// The path of a Unix domain socket.
     case unixSocket(String)
-
-    var isTCP: Bool { if case .host = self { true } else { false } }
   }
 
   public var endpoint: Endpoint

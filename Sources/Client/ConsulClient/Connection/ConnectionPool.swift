@@ -1,36 +1,49 @@
-import NIOCore
-import NIOHTTP1
+package import NIOCore
+package import NIOHTTP1
 import NIOPosix
-import ProconsulSystem
 import Synchronization
 
-/// The connections of one client. A request that finds none idle opens another, so that blocking queries delay no other requests.
-final class ConnectionPool: Sendable {
+/// The HTTP/1.1 connections to one server. A request that finds none idle opens another, so that blocking queries delay no other requests.
+package final class ConnectionPool: Sendable {
+  /// Opens a connection on the loop, and completes when it is ready for HTTP.
+  package typealias Opener = @Sendable (any EventLoop) -> EventLoopFuture<any Channel>
+
   private struct State {
-    var open: [ObjectIdentifier: AgentConnection] = [:]
-    var idle: [AgentConnection] = []
+    var open: [ObjectIdentifier: HTTPConnection] = [:]
+    var idle: [HTTPConnection] = []
     var isShutDown = false
   }
 
   private static let idleMax = 32
 
-  let security: ConnectionSecurity?
-  private let endpoint: AgentAddress.Endpoint
-  private let connectTimeout: TimeAmount
+  private let open: Opener
   private let state = Mutex(State())
 
-  init(_ configuration: ClientConfiguration) throws(ClientError) {
-    security = try ConnectionSecurity(configuration)
-    endpoint = configuration.address.endpoint
-    connectTimeout = .milliseconds(configuration.connectTimeout.wholeMilliseconds)
-  }
+  package init(open: @escaping Opener) { self.open = open }
 
   /// Busy connections close when their responses have arrived.
   deinit {
     for connection in state.withLock({ $0.idle }) { connection.channel.close(promise: nil) }
   }
 
-  func takeIdle() -> AgentConnection? {
+  /// Cancelling the task, or dropping the body before its end, closes the connection.
+  ///
+  /// - Parameter timeout: from sending the request until the head of the response.
+  package func send(_ head: HTTPRequestHead, _ body: [UInt8], timeout: TimeAmount?) async throws -> (
+    HTTPResponseHead, BodyStream
+  ) {
+    try Task.checkCancellation()
+    if let idle = takeIdle() {
+      do {
+        return try await idle.send(head, body, timeout: timeout)
+      } catch  where head.method == .GET && !Task.isCancelled && error as? ConnectionFailure != .timedOut {
+        // The server may have closed it just then. Only reads are safe to repeat.
+      }
+    }
+    return try await connect().send(head, body, timeout: timeout)
+  }
+
+  private func takeIdle() -> HTTPConnection? {
     state.withLock { state in
       state.idle.removeAll { !$0.channel.isActive }
       return state.idle.popLast()
@@ -39,10 +52,10 @@ final class ConnectionPool: Sendable {
 
   /// Returns immediately if the task is cancelled. A connection that is established anyway closes after the idle
   /// timeout.
-  func connect() async throws -> AgentConnection {
-    let (outcome, continuation) = AsyncThrowingStream.makeStream(of: AgentConnection.self)
-    Task {
-      do { continuation.yield(try await dial()) } catch { continuation.finish(throwing: error) }
+  private func connect() async throws -> HTTPConnection {
+    let (outcome, continuation) = AsyncThrowingStream.makeStream(of: HTTPConnection.self)
+    open(MultiThreadedEventLoopGroup.singleton.next()).flatMapThrowing(prepare).whenComplete {
+      continuation.yield(with: $0)
     }
     for try await connection in outcome { return connection }
     throw CancellationError()
@@ -58,37 +71,24 @@ final class ConnectionPool: Sendable {
     for connection in open.values { connection.channel.close(promise: nil) }
   }
 
-  private func dial() async throws -> AgentConnection {
-    let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).keepingAlive(if: endpoint.isTCP)
-      .connectTimeout(connectTimeout)
-    let connection =
-      switch endpoint {
-      case .host(let host, let port): try await bootstrap.connect(host: host, port: port, channelInitializer: prepare)
-      case .unixSocket(let path): try await bootstrap.connect(unixDomainSocketPath: path, channelInitializer: prepare)
-      }
-    try await security?.verify(connection)
-    return connection
-  }
-
-  private func prepare(_ channel: any Channel) -> EventLoopFuture<AgentConnection> {
-    channel.eventLoop.makeCompletedFuture {
-      try security?.install(in: channel)
-      try channel.pipeline.syncOperations.addHTTPClientHandlers()
-      let connection = AgentConnection(channel) { [weak self] in
-        if self?.keep($0) != true { channel.close(promise: nil) }
-      }
-      try channel.pipeline.syncOperations.addHandler(connection)
-      let id = ObjectIdentifier(connection)
-      try state.withLock { state in
-        guard !state.isShutDown else { throw ConnectionFailure.shutDown }
-        state.open[id] = connection
-      }
-      channel.closeFuture.whenComplete { [weak self] _ in self?.state.withLock { $0.open[id] = nil } }
-      return connection
+  private func prepare(_ channel: any Channel) throws -> HTTPConnection {
+    try channel.pipeline.syncOperations.addHTTPClientHandlers()
+    let connection = HTTPConnection(channel) { [weak self] in
+      if self?.keep($0) != true { channel.close(promise: nil) }
     }
+    try channel.pipeline.syncOperations.addHandler(connection)
+    let id = ObjectIdentifier(connection)
+    let isShutDown = state.withLock { state in
+      state.open[id] = connection
+      return state.isShutDown
+    }
+    channel.closeFuture.whenComplete { [weak self] _ in self?.state.withLock { $0.open[id] = nil } }
+    guard isShutDown else { return connection }
+    channel.close(promise: nil)
+    throw ConnectionFailure.shutDown
   }
 
-  private func keep(_ connection: AgentConnection) -> Bool {
+  private func keep(_ connection: HTTPConnection) -> Bool {
     state.withLock { state in
       guard state.idle.count < Self.idleMax, !state.isShutDown else { return false }
       state.idle.append(connection)

@@ -1,57 +1,59 @@
 import NIOCore
 
 #if TLS
-  import Basics
-  import NIOSSL
   import TransportSecurity
 
   /// TLS for the connections to an agent.
   struct ConnectionSecurity: Sendable {
-    private let context: NIOSSLContext
-    private let nameCheck: ServerNameCheck
-    private let configuration: ClientConfiguration
+    private static let handshakeTimeout = TimeAmount.seconds(30)
 
-    /// Nil for an address without TLS.
+    private let context: TLSContext
+    private let server: ServerName
+
+    /// Nil for an address without TLS. All files are read now, so that a wrong path is reported before anything is sent.
     init?(_ configuration: ClientConfiguration) throws(ClientError) {
-      let settings = try configuration.tls.load()
+      let (authorities, certificate) = (
+        try configuration.tls.loadAuthorities(), try configuration.tls.loadCertificate()
+      )
       guard configuration.address.isSecure else { return nil }
-      do { context = try NIOSSLContext(configuration: settings) } catch NIOSSLError.failedToLoadPrivateKey {
-        throw .configuration(TLSError.Problem.keyMismatch.description)
-      } catch { throw .configuration("tls: \(error)") }
-      nameCheck = ServerNameCheck(expected: configuration.expectedServerName)
-      self.configuration = configuration
-    }
-
-    func install(in channel: any Channel) throws {
-      let name = IPAddress(nameCheck.expected) == nil ? nameCheck.expected : nil
-      let pipeline = channel.pipeline.syncOperations
-      let tls = try NIOSSLClientHandler(context: context, serverHostname: name)
-      try pipeline.addHandler(tls)
-      if configuration.tls.verifies { try pipeline.addHandler(ServerNameHandler(tls, nameCheck)) }
-    }
-
-    /// Returns once the agent's certificate is verified. Nothing may be sent before.
-    func verify(_ connection: AgentConnection) async throws {
-      do {
-        try await connection.secured.get()
-      } catch {
-        guard "\(error)".contains("CERTIFICATE_VERIFY_FAILED"),
-          case .host(let host, let port) = configuration.address.endpoint,
-          let reason = await nameCheck.reason(at: host, port: port)
-        else { throw error }
-        throw CertificateRefused(reason: reason)
+      let trust = configuration.tls.verifies ? authorities ?? .system() : nil
+      do { context = try TLSContext(.client, .init(trust: trust, certificate: certificate)) } catch {
+        throw .configuration(error.description)
       }
+      server = ServerName(configuration.expectedServerName)
+    }
+
+    /// Completes when the agent's certificate is verified.
+    func secure(_ channel: any Channel) -> EventLoopFuture<Void> {
+      ClientTLS.secure(channel, context, server, timeout: Self.handshakeTimeout)
     }
 
     /// Nil for errors that are not about TLS.
-    func cause(of error: any Error) -> String? {
-      if let error = error as? CertificateRefused { return error.reason }
-      guard error is NIOSSLError || error is NIOSSLExtraError || error is BoringSSLError else { return nil }
-      let text = "\(error)"
-      if text.contains("WRONG_VERSION_NUMBER") || text.contains("HTTP_REQUEST") {
-        return "http: server gave HTTP response to HTTPS client"
+    static func cause(of error: any Error) -> String? {
+      guard HandshakeFailure.explains(error) else { return nil }
+      let reason = HandshakeFailure(expected: "", now: 0).describe(error, certificate: nil)
+      return reason == HandshakeFailure.plaintext ? "http: server gave HTTP response to HTTPS client" : reason
+    }
+  }
+
+  extension ClientConfiguration.TLS {
+    fileprivate func loadCertificate() throws(ClientError) -> CertificatePair? {
+      if certificateFile == nil, keyFile == nil { return nil }
+      guard let certificateFile, let keyFile else {
+        throw .configuration("both client cert and client key must be provided")
       }
-      return HandshakeFailure(expected: nameCheck.expected, now: 0).describe(error, certificate: nil)
+      do { return try CertificatePair(file: certificateFile, keyFile: keyFile) } catch {
+        throw .configuration(error.description)
+      }
+    }
+
+    fileprivate func loadAuthorities() throws(ClientError) -> TrustStore? {
+      do {
+        return try PEMFiles.authorities(file: authorityFile ?? "", directory: authorityDirectory ?? "").map(
+          TrustStore.init)
+      } catch {
+        throw .configuration("Error loading CA \(authorityFile == nil ? "Path" : "File"): \(error)")
+      }
     }
   }
 #else
@@ -62,8 +64,7 @@ import NIOCore
       throw .configuration("HTTPS needs the TLS trait of the proconsul package")
     }
 
-    func install(in channel: any Channel) throws {}
-    func verify(_ connection: AgentConnection) async throws {}
-    func cause(of error: any Error) -> String? { nil }
+    func secure(_ channel: any Channel) -> EventLoopFuture<Void> { channel.eventLoop.makeSucceededVoidFuture() }
+    static func cause(of error: any Error) -> String? { nil }
   }
 #endif

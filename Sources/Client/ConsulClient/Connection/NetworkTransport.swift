@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import ProconsulDialing
 import ProconsulSystem
 
 /// HTTP/1.1 over TCP, TLS or a Unix domain socket.
@@ -16,7 +17,17 @@ struct NetworkTransport: Transport {
   private let slots = RequestSlots(32)
 
   init(_ configuration: ClientConfiguration) throws(ClientError) {
-    pool = try ConnectionPool(configuration)
+    let security = try ConnectionSecurity(configuration)
+    pool = ConnectionPool { [endpoint = configuration.address.endpoint, timeout = configuration.connectTimeout] loop in
+      let connector = Connector(on: loop, timeout: .milliseconds(timeout.wholeMilliseconds))
+      let connected =
+        switch endpoint {
+        case .host(let host, let port): connector.connect(host: host, port: port)
+        case .unixSocket(let path): connector.connect(path: path)
+        }
+      guard let security else { return connected }
+      return connected.flatMap { channel in security.secure(channel).map { channel } }
+    }
     self.configuration = configuration
   }
 
@@ -34,21 +45,6 @@ struct NetworkTransport: Transport {
   }
 
   func stream(_ request: WireRequest) async throws -> (head: APIResponse, body: BodyStream) {
-    try Task.checkCancellation()
-    if let idle = pool.takeIdle() {
-      do {
-        return try await send(request, over: idle)
-      } catch  where request.method == "GET" && !Task.isCancelled && error as? ConnectionFailure != .timedOut {
-        // The agent may have closed it just then. Only reads are safe to repeat.
-      }
-    }
-    return try await send(request, over: try await pool.connect())
-  }
-
-  func shutdown() async { pool.shutDown() }
-
-  private func send(_ request: WireRequest, over connection: AgentConnection) async throws -> (APIResponse, BodyStream)
-  {
     var head = HTTPRequestHead(
       version: .http1_1, method: HTTPMethod(rawValue: request.method), uri: request.path,
       headers: HTTPHeaders(request.headers))
@@ -61,9 +57,11 @@ struct NetworkTransport: Transport {
     }
     let patience = request.timeout ?? (request.isBlocking ? nil : configuration.responseTimeout)
     let timeout = patience.map { TimeAmount.milliseconds($0.wholeMilliseconds) }
-    let (response, body) = try await connection.send(head, request.body ?? [], timeout: timeout)
+    let (response, body) = try await pool.send(head, request.body ?? [], timeout: timeout)
     return (APIResponse(status: Int(response.status.code), headers: Array(response.headers)), body)
   }
+
+  func shutdown() async { pool.shutDown() }
 
   // MARK: - Error messages
 
@@ -72,11 +70,10 @@ struct NetworkTransport: Transport {
     case let error as ConnectionFailure: return error.rawValue
     case let error as IOError: return dial + "connect: " + errnoText(error.errnoCode)
     case let error as NIOConnectionError:
-      if let failure = error.connectionErrors.first { return cause(of: failure.error) }
-      if error.dnsAError != nil || error.dnsAAAAError != nil { return "dial tcp: lookup \(error.host): no such host" }
-      return dial + "connect: unreachable"
+      return error.connectionErrors.first.map { cause(of: $0.error) } ?? dial + "connect: unreachable"
+    case let error as LookupFailure: return "dial tcp: \(error)"
     case ChannelError.connectTimeout: return dial + "i/o timeout"
-    default: return pool.security?.cause(of: error) ?? plainReason(of: error)
+    default: return plainReason(of: error)
     }
   }
 

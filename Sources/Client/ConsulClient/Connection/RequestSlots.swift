@@ -2,14 +2,14 @@ import NIOCore
 import Synchronization
 
 /// Limits the number of concurrent requests, first come, first served.
-final class RequestSlots: Sendable {
+package final class RequestSlots: Sendable {
   private struct State {
     var free: Int
     var waiting = CircularBuffer<AsyncStream<Slot>.Continuation>()
   }
 
   /// The slot is freed when this object is released.
-  final class Slot: Sendable {
+  package final class Slot: Sendable {
     private let owner: RequestSlots
     /// False if its task was cancelled before it got the slot.
     fileprivate let isTaken = Atomic(true)
@@ -21,9 +21,9 @@ final class RequestSlots: Sendable {
 
   private let state: Mutex<State>
 
-  init(_ count: Int) { state = Mutex(State(free: count)) }
+  package init(_ count: Int) { state = Mutex(State(free: count)) }
 
-  func take() async throws -> Slot {
+  package func take() async throws -> Slot {
     let (turn, waiter) = AsyncStream.makeStream(of: Slot.self)
     let isFree = state.withLock { state in
       defer { if state.free > 0 { state.free -= 1 } else { state.waiting.append(waiter) } }

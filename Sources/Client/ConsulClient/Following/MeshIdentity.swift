@@ -17,7 +17,7 @@
     private struct Credentials {
       let leaf: Consul.LeafCertificate
       let roots: Consul.Roots
-      let settings: TLSConfiguration
+      let options: TLSContext.Options
       let trust: MeshTrust
     }
 
@@ -48,8 +48,7 @@
         guard decision.isAllowed else { throw Refusal(description: decision.reason) }
       }
       // A resumed session would skip the verification. Tickets belong to a context, so each connection gets its own.
-      let context = try NIOSSLContext(configuration: credentials.settings)
-      return NIOSSLServerHandler(context: context, customVerificationCallback: verification)
+      return try TLSContext(.server, credentials.options).serverHandler(verification: verification)
     }
 
     /// The first handler of a connection to another service, or to its sidecar. Nothing is sent unless the peer is that
@@ -68,13 +67,13 @@
           throw Refusal(description: "the peer is \(identity), not the service \(destination)")
         }
       }
-      let context = try NIOSSLContext(configuration: credentials.settings)
-      return try NIOSSLClientHandler(context: context, serverHostname: nil, customVerificationCallback: verification)
+      return try TLSContext(.client, credentials.options).clientHandlerWithoutNameCheck(
+        .any, verification: verification)
     }
 
     /// Replaces the TLS library's verification, which cannot call the agent to check intentions.
     private func verification(
-      by trust: MeshTrust, as role: MeshTrust.Role, admit: @escaping @Sendable (String) async throws -> Void
+      by trust: MeshTrust, as role: TLSRole, admit: @escaping @Sendable (String) async throws -> Void
     ) -> NIOSSLCustomVerificationCallback {
       { [onFailure] chain, verdict in
         verdict.completeWithTask {
@@ -93,16 +92,12 @@
       let leaf = leaf.value
       let roots = roots.value
       if let known = cached.withLock({ $0 }), known.leaf == leaf, known.roots == roots { return known }
-      var settings = TLSConfiguration.makeServerConfiguration(
-        certificateChain: try NIOSSLCertificate.fromPEMBytes(Array(leaf.certPEM.utf8)).map { .certificate($0) },
-        privateKey: .privateKey(try NIOSSLPrivateKey(bytes: Array(leaf.privateKeyPEM.revealed.utf8), format: .pem)))
-      // Requires a certificate in both directions. `MeshTrust` has the roots.
-      settings.certificateVerification = .noHostnameVerification
-      settings.trustRoots = .certificates([])
-      settings.minimumTLSVersion = .tlsv12
+      let certificate = try CertificatePair(pem: leaf.certPEM, key: leaf.privateKeyPEM.revealed)
+      // A trust store requires a certificate in both directions. `MeshTrust` has the roots.
+      let options = TLSContext.Options(trust: TrustStore([]), certificate: certificate)
       let authorities = try roots.roots.flatMap { try NIOSSLCertificate.fromPEMBytes(Array($0.rootCert.utf8)) }
       let trust = try MeshTrust(roots: authorities.map { try $0.toDERBytes() }, trustDomain: roots.trustDomain)
-      let credentials = Credentials(leaf: leaf, roots: roots, settings: settings, trust: trust)
+      let credentials = Credentials(leaf: leaf, roots: roots, options: options, trust: trust)
       cached.withLock { $0 = credentials }
       return credentials
     }

@@ -3,8 +3,9 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import NIOTLS
+import ProconsulDialing
 package import ProconsulProxySpec
-import ProconsulSystem
+import TransportSecurity
 
 extension Tap {
   /// Reads the events of one sidecar until it closes the connection or the task is cancelled.
@@ -18,14 +19,12 @@ extension Tap {
     parameters.protocols = [applicationProtocol]
     let context = try parameters.makeContext()
     let ownURIs = try NIOSSLCertificate.fromPEMBytes(Array(identity.certificate.utf8)).first?.uris
-    let bootstrap = ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).keepingAlive()
-    let stream = try await bootstrap.connect(host: host, port: port) { channel in
-      channel.eventLoop.makeCompletedFuture {
-        try channel.pipeline.syncOperations.addHandlers(
-          NIOSSLClientHandler(context: context, serverHostname: nil), verifier(of: channel, expecting: ownURIs))
-        return try NIOAsyncChannel<ByteBuffer, Never>(wrappingChannelSynchronously: channel)
-      }
-    }
+    let connector = Connector(on: MultiThreadedEventLoopGroup.singleton.any(), timeout: .seconds(10))
+    let stream = try await connector.connect(host: host, port: port).flatMapThrowing { channel in
+      try ClientTLS.add(to: channel, context, .any, timeout: .seconds(10))
+      try channel.pipeline.syncOperations.addHandler(verifier(of: channel, expecting: ownURIs))
+      return try NIOAsyncChannel<ByteBuffer, Never>(wrappingChannelSynchronously: channel)
+    }.get()
     try await stream.executeThenClose { input, _ in
       var partialLine: [UInt8] = []
       for try await bytes in input {

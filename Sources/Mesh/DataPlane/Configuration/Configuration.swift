@@ -1,9 +1,9 @@
 import Basics
 import Logging
 import Model
-import NIOSSL
 import ProconsulMeshRules
 import ProconsulProxySpec
+import TransportSecurity
 
 /// A snapshot, with the resources that all workers share for it. It is built off the event loops, and reuses the unchanged
 /// resources of the previous configuration.
@@ -15,11 +15,11 @@ struct Configuration: Sendable {
   private(set) var clusters: [ProxyCluster] = []
   private(set) var routeTables: [String: RouteTable] = [:]
   private(set) var adminAddresses: Set<ListenAddress> = []
-  private(set) var clusterTLS: [String: NIOSSLContext] = [:]
+  private(set) var clusterTLS: [String: TLSContext] = [:]
   /// The TLS contexts that also offer a `PersistentConnection`, for the clusters that can use one.
-  private(set) var persistentTLS: [String: NIOSSLContext] = [:]
+  private(set) var persistentTLS: [String: TLSContext] = [:]
   /// In the order of each listener's filter chains.
-  private(set) var listenerTLS: [ListenAddress: [NIOSSLContext?]] = [:]
+  private(set) var listenerTLS: [ListenAddress: [TLSContext?]] = [:]
   private(set) var breakers: [String: CircuitBreakers] = [:]
   /// Connections to the public listener.
   private(set) var inboundConnections = ResourceCounter()
@@ -36,7 +36,7 @@ struct Configuration: Sendable {
   private(set) var isUnchanged = false
   /// Whether any expected certificate files are still missing.
   private(set) var awaitsFiles = false
-  private var tlsContexts: [TLSParameters: NIOSSLContext] = [:]
+  private var tlsContexts: [TLSParameters: TLSContext] = [:]
 
   init() {}
 
@@ -112,9 +112,9 @@ struct Configuration: Sendable {
     rateLimiters = RateLimiters(snapshot, after: previous.rateLimiters)
   }
 
-  private mutating func makeTLSContexts(reusing previous: [TLSParameters: NIOSSLContext]) {
+  private mutating func makeTLSContexts(reusing previous: [TLSParameters: TLSContext]) {
     let snapshot = snapshot
-    func context(for subject: String, _ makeParameters: () throws -> TLSParameters?) -> NIOSSLContext? {
+    func context(for subject: String, _ makeParameters: () throws -> TLSParameters?) -> TLSContext? {
       do {
         guard let parameters = try makeParameters() else { return nil }
         let context = try tlsContexts[parameters] ?? previous[parameters] ?? parameters.makeContext()

@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import NIOSSL
 import ProconsulProxySpec
+import TransportSecurity
 
 /// The inputs of a TLS context. Equal parameters share one context, and with it the keys of its session tickets.
 struct TLSParameters: Hashable, Sendable {
@@ -87,29 +88,24 @@ struct TLSParameters: Hashable, Sendable {
   }
 
   /// The context verifies the peer's certificate chain. The peer's identity is checked after the handshake.
-  func makeContext() throws -> NIOSSLContext {
-    var settings = TLSConfiguration.makeClientConfiguration()
+  func makeContext() throws -> TLSContext {
+    let trust = try roots.map { TrustStore(try NIOSSLCertificate.fromPEMBytes(Array($0.utf8))) }
+    var options = TLSContext.Options(trust: trust, protocols: protocols)
     if isServer || !certificate.isEmpty {
-      settings.certificateChain = try NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)).map { .certificate($0) }
-      settings.privateKey = .privateKey(try NIOSSLPrivateKey(bytes: Array(privateKey.revealed.utf8), format: .pem))
+      options.certificate = try CertificatePair(pem: certificate, key: privateKey.revealed)
     }
-    settings.certificateVerification = roots == nil ? .none : .noHostnameVerification
-    settings.trustRoots = .certificates(try roots.map { try NIOSSLCertificate.fromPEMBytes(Array($0.utf8)) } ?? [])
-    settings.minimumTLSVersion = Self.versions[minimumVersion] ?? .tlsv12
-    settings.maximumTLSVersion = Self.versions[maximumVersion]
-    settings.cipherSuites = (cipherSuites.isEmpty ? Self.defaultCipherSuites : cipherSuites).joined(separator: ":")
-    if !curves.isEmpty {
-      settings.curves = try curves.map { name in
-        guard let curve = Self.knownCurves[name] else { throw ProxyError("there is no curve \(name.goQuoted)") }
-        return curve
-      }
+    options.minimumVersion = Self.versions[minimumVersion] ?? .tlsv12
+    options.maximumVersion = Self.versions[maximumVersion]
+    options.cipherSuites = cipherSuites.isEmpty ? Self.defaultCipherSuites : cipherSuites
+    options.curves = try curves.map { name in
+      guard let curve = Self.knownCurves[name] else { throw ProxyError("there is no curve \(name.goQuoted)") }
+      return curve
     }
-    settings.applicationProtocols = protocols
+    options.shutdownTimeout = .seconds(5)
     if !alternatives.isEmpty {
       let first = CertificateSelector.Source(certificate: certificate, privateKey: privateKey)
-      let selector = try CertificateSelector([first] + alternatives)
-      settings.sslContextCallback = { hello, choice in choice.succeed(selector.certificate(for: hello.serverHostname)) }
+      options.certificateByName = try CertificateSelector([first] + alternatives).certificate
     }
-    return try NIOSSLContext(configuration: settings)
+    return try TLSContext(isServer ? .server : .client, options)
   }
 }

@@ -5,6 +5,7 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 import ProconsulProxySpec
+import TransportSecurity
 
 /// A client's connection to a listener: selects its filter chain, authenticates the client, and enforces intentions for as
 /// long as it stays open.
@@ -50,7 +51,7 @@ final class DownstreamConnection {
   /// Set if the caller can reuse this connection for successive tunnels.
   private var persistent: PersistentConnection?
   /// The TLS context of the handshake. It represents this proxy's certificate and the roots that verified the caller.
-  private var handshakeContext: NIOSSLContext?
+  private var handshakeContext: TLSContext?
   /// Nil if the listener does not enforce intentions.
   private(set) var policy: RBACPolicy?
   /// The requests in flight that `policy` has allowed, by their `StreamInfo`.

@@ -2,6 +2,7 @@ import Model
 import NIOSSL
 import ProconsulMeshRules
 import ProconsulProxySpec
+import TransportSecurity
 
 /// What a listener does with the connections that match: TLS, intentions, and then either TCP proxying or HTTP filters.
 final class FilterChain {
@@ -12,7 +13,7 @@ final class FilterChain {
   let direction: TrafficDirection
   let matcher: FilterChainMatcher
   /// Nil for plaintext, and also if TLS is required but its certificate is unusable.
-  let tls: NIOSSLContext?
+  let tls: TLSContext?
   /// Nil for TCP.
   let http: HTTPFilterChain?
   let authorizers: [ExternalAuthorizer]
@@ -23,7 +24,7 @@ final class FilterChain {
   private var policies: [String: RBACPolicy] = [:]
 
   init(
-    _ settings: ListenerChain, direction: TrafficDirection, tls: NIOSSLContext?, authorizers: [ExternalAuthorizer],
+    _ settings: ListenerChain, direction: TrafficDirection, tls: TLSContext?, authorizers: [ExternalAuthorizer],
     worker: Worker
   ) {
     self.authorizers = authorizers
@@ -51,9 +52,7 @@ final class FilterChain {
 
   /// Nil if the certificate is unusable.
   func makeTLSHandler() -> NIOSSLServerHandler? {
-    guard let tls else { return nil }
-    guard let verifier else { return NIOSSLServerHandler(context: tls) }
-    return NIOSSLServerHandler(context: tls, customVerificationCallback: verifier.verification)
+    tls?.serverHandler(verification: verifier?.verification)
   }
 
   /// The limit on a request's headers, in bytes.

@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import NIOSSL
 import ProconsulProxySpec
+import TransportSecurity
 
 /// Establishes one upstream connection within the cluster's connect timeout: dials, completes the TLS handshake, and checks
 /// the server's identity.
@@ -11,7 +12,7 @@ final class ConnectAttempt {
   /// A TLS context that offers an additional protocol, and the action to take instead of completing if the server
   /// rejects the offer.
   struct Offer {
-    let context: NIOSSLContext
+    let context: TLSContext
     let refused: () -> Void
   }
 
@@ -92,8 +93,7 @@ final class ConnectAttempt {
       }
     }
     do {
-      let serverName = tls.serverName.isEmpty ? nil : tls.serverName
-      try connection.startTLS(NIOSSLClientHandler(context: context, serverHostname: serverName))
+      try connection.startTLS(context.clientHandlerWithoutNameCheck(ServerName(asked: tls.serverName, accepted: [])))
     } catch {
       fail("\(error)")
     }

@@ -2,8 +2,8 @@ import Basics
 import Logging
 import Model
 import NIOCore
-import NIOSSL
 import ProconsulProxySpec
+import TransportSecurity
 
 /// A cluster as one worker uses it. It survives changes of the configuration, and so do its connections.
 final class Cluster {
@@ -12,9 +12,9 @@ final class Cluster {
   let stats = TrafficStats()
   private(set) var settings = ProxyCluster()
   /// Nil for plaintext, and also if TLS is required but its settings are unusable.
-  private(set) var tlsContext: NIOSSLContext?
+  private(set) var tlsContext: TLSContext?
   /// The TLS context that also offers a `PersistentConnection`; nil if the cluster cannot use one.
-  private(set) var persistentTLS: NIOSSLContext?
+  private(set) var persistentTLS: TLSContext?
   /// In order of priority.
   var failoverTargets: [Cluster] = []
   var retryBudget = RetryBudget()

@@ -34,7 +34,8 @@ package struct EnrollmentDialer: Sendable {
   ) async throws -> ByteBuffer {
     let context = try TransportSecurity.enrollmentContext(trusting: trust?.authorities)
     return try await single.send(method, argument, to: address, opening: .enrollment) {
-      OutgoingSecurity.handshake(on: $0, context, expecting: trust?.name, timeout: Self.handshakeTimeout)
+      OutgoingSecurity.handshake(
+        on: $0, context, trust.map { ServerName($0.name) } ?? .any, timeout: Self.handshakeTimeout)
     }
   }
 }

@@ -20,11 +20,11 @@ package struct PortSecurity: Sendable {
   var requiresTLS: Bool { security.verifiesIncoming(.internalRPC) }
 
   /// Whether this server has a certificate for such connections.
-  func accepts(_ opening: TransportSecurity.RPCOpening) -> Bool { security.serverContext(opening) != nil }
+  func accepts(_ opening: TransportSecurity.RPCOpening) -> Bool { security.acceptingContext(opening) != nil }
 
   /// TLS for a connection; nil without a certificate.
   func tls(_ opening: TransportSecurity.RPCOpening) -> ServerTLS? {
-    security.serverContext(opening).map { ServerTLS($0) }
+    security.acceptingContext(opening).map { ServerTLS($0) }
   }
 
   func isRevoked(_ tls: NIOSSLServerHandler?) -> Bool { security.isRevoked(tls?.peerCertificate) }

@@ -67,7 +67,7 @@ package final class GatewayDialer: Sendable {
   }
 
   private func attempt(
-    _ gateways: [String], _ context: NIOSSLContext, _ name: String, failures: [(gateway: String, reason: String)],
+    _ gateways: [String], _ context: TLSContext, _ name: String, failures: [(gateway: String, reason: String)],
     on loop: any EventLoop
   ) -> EventLoopFuture<any Channel> {
     guard let gateway = gateways.dropFirst(failures.count).first else {
@@ -97,18 +97,20 @@ package final class GatewayDialer: Sendable {
     }
   }
 
-  /// The name is checked here: the TLS library would also accept a certificate for the gateway's IP address.
+  /// The name is compared here, because a service's certificate must not pass for it, and the error names the remedy.
   private static func secure(
-    _ channel: any Channel, _ context: NIOSSLContext, _ name: String
+    _ channel: any Channel, _ context: TLSContext, _ name: String
   ) -> EventLoopFuture<any Channel> {
-    OutgoingSecurity.handshake(on: channel, context, expecting: name, timeout: timeout).flatMapThrowing {
-      let names = try channel.pipeline.syncOperations.nioSSL_peerCertificate().map { CertificateNames($0) }
-      if let names, names.cover(name), !names.hasWorkloadIdentity { return channel }
-      channel.close(promise: nil)
-      throw DialFailure(
-        description: "the server's certificate is not valid for this name (`consul tls cert create -server -node NAME`)"
-      )
-    }
+    OutgoingSecurity.handshake(on: channel, context, ServerName(asked: name, accepted: []), timeout: timeout)
+      .flatMapThrowing {
+        let names = try channel.pipeline.syncOperations.nioSSL_peerCertificate().map { CertificateNames($0) }
+        if let names, names.cover(name), !names.hasWorkloadIdentity { return channel }
+        channel.close(promise: nil)
+        throw DialFailure(
+          description:
+            "the server's certificate is not valid for this name (`consul tls cert create -server -node NAME`)"
+        )
+      }
   }
 }
 

@@ -2,12 +2,12 @@ import Basics
 import Model
 package import NIOCore
 import NIOHPACK
-import NIOPosix
 import NIOSSL
+import ProconsulDialing
 package import ProconsulGRPC
 import ProconsulKernel
 package import ProconsulPeering
-import ProconsulSystem
+import TransportSecurity
 
 /// Connects to the servers of an acceptor. Each call has a connection of its own.
 package struct PeerDialer: PeerTransport {
@@ -53,10 +53,10 @@ package struct PeerDialer: PeerTransport {
   /// `completion` runs on the loop.
   private func connect(to target: PeerTarget, _ completion: @escaping StreamConnections.Completion) {
     let (host, port) = HostAndPort.split(target.address) ?? ("", 0)
-    ClientBootstrap(group: loop).keepingAlive().connectTimeout(Self.timeout)
-      .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+    Connector(on: loop, timeout: Self.timeout)
+      .option(.tcpOption(.tcp_nodelay), 1)
       // The server speaks first, and there is no handler for that yet.
-      .channelOption(.autoRead, value: false)
+      .option(.autoRead, false)
       .connect(host: host, port: Int(port))
       .flatMapThrowing { channel in
         do {
@@ -79,15 +79,9 @@ package struct PeerDialer: PeerTransport {
   ) throws -> EventLoopFuture<GRPCConnection> {
     var handshake = channel.eventLoop.makeSucceededVoidFuture()
     if !target.roots.isEmpty {
-      var configuration = TLSConfiguration.makeClientConfiguration()
-      configuration.trustRoots = .certificates(
-        try target.roots.flatMap { try NIOSSLCertificate.fromPEMBytes(Array($0.utf8)) })
-      configuration.minimumTLSVersion = .tlsv12
-      configuration.applicationProtocols = ["h2"]
-      configuration.shutdownTimeout = .seconds(1)
-      let context = try NIOSSLContext(configuration: configuration)
-      handshake = OutgoingSecurity.handshake(on: channel, context, expecting: target.serverName, timeout: timeout)
-      handshake.whenFailure { _ in channel.close(promise: nil) }
+      let roots = try target.roots.flatMap { try NIOSSLCertificate.fromPEMBytes(Array($0.utf8)) }
+      let context = try TLSContext(.client, .init(trust: TrustStore(roots), protocols: ["h2"]))
+      handshake = OutgoingSecurity.handshake(on: channel, context, ServerName(target.serverName), timeout: timeout)
     }
     let connection = try GRPCConnection(
       on: channel, authority: target.serverName.isEmpty ? target.address : target.serverName,

@@ -1,5 +1,5 @@
 package import NIOCore
-package import NIOSSL
+package import TransportSecurity
 
 /// Where a server listens.
 package enum HTTPListenAddress: Sendable, Equatable {
@@ -13,7 +13,7 @@ package enum HTTPListenAddress: Sendable, Equatable {
 package struct HTTPListener: Sendable {
   package var address: HTTPListenAddress
   /// Nil serves plain HTTP. Called per connection, so that renewed certificates take effect.
-  package var tls: (@Sendable () -> NIOSSLContext?)?
+  package var tls: (@Sendable () -> TLSContext?)?
   /// Timeout of the TLS handshake.
   package var handshakeTimeout = TimeAmount.seconds(5)
 
@@ -21,7 +21,7 @@ package struct HTTPListener: Sendable {
   package var user: UInt32?
   package var group: UInt32?
 
-  package init(_ address: HTTPListenAddress, tls: (@Sendable () -> NIOSSLContext?)? = nil) {
+  package init(_ address: HTTPListenAddress, tls: (@Sendable () -> TLSContext?)? = nil) {
     self.address = address
     self.tls = tls
   }

@@ -39,12 +39,12 @@ struct MeshTrustTests {
     return try authority.sign(template, for: PrivateKey.generate(.p256).publicKey).der
   }
 
-  private func expectRefusal(of chain: [[UInt8]], as role: MeshTrust.Role = .client) async {
-    await #expect(throws: MeshTrust.Refusal.self) { try await trust.identity(of: chain, as: role) }
+  private func expectRefusal(of chain: [[UInt8]], as role: TLSRole = .client) async {
+    await #expect(throws: TLSFailure.self) { try await trust.identity(of: chain, as: role) }
   }
 
-  @Test(arguments: [MeshTrust.Role.client, .server])
-  func aLeafOfTheRootHasItsIdentity(_ role: MeshTrust.Role) async throws {
+  @Test(arguments: [TLSRole.client, .server])
+  func aLeafOfTheRootHasItsIdentity(_ role: TLSRole) async throws {
     #expect(try await trust.identity(of: [leaf(from: root)], as: role) == Self.web)
   }
 

@@ -1,8 +1,9 @@
+import Crypto
 import Model
 import NIOHTTP1
 import NIOSSL
 import Testing
-
+import TransportSecurity
 @testable import ProconsulChecks
 
 @Suite(.timeLimit(.minutes(1))) struct TLSTests {
@@ -119,22 +120,34 @@ import Testing
     try await server.close()
   }
 
-  @Test func theAgentsServerNameIsExpectedUnlessACheckNamesAnother() async throws {
+  @Test func theTargetMayHaveItsOwnNameOrTheAgentsUnlessACheckNamesAnother() async throws {
     let authority = try TestCertificate(name: "CA")
     let certificate = try TestCertificate(
-      name: "web", dnsNames: ["n1", "a.test"], addresses: [[127, 83, 1, 8]], issuer: authority)
+      name: "web", dnsNames: ["n1", "a.test"], addresses: [[127, 83, 1, 10]], issuer: authority)
     let server = try await TestServer.http("127.83.1.8", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
+    }
+    let named = try await TestServer.http("127.83.1.10", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
     }
     let url = "https://\(server.place)/"
     var trust = try authority.trust()
     trust.serverName = "n1"
     #expect(try await get(url, trust: trust)?.status == .passing)
+    #expect(try await get(url, trust: trust) { $0.tlsServerName = "b.test" }?.status == .critical)
     trust.serverName = "n2"
     #expect(
       try await get(url, trust: trust)
-        == failure(url, "failed to verify certificate: x509: certificate is valid for n1, a.test, not n2"))
+        == failure(url, "failed to verify certificate: x509: certificate is valid for 127.83.1.10, not 127.83.1.8"))
+    #expect(try await get("https://\(named.place)/", trust: trust)?.status == .passing)
     #expect(try await get(url, trust: trust) { $0.tlsServerName = "a.test" }?.status == .passing)
     try await server.close()
+    try await named.close()
+  }
+
+  @Test func aHostIsAskedForByItsNameFirstAndThenByTheAgents() {
+    let both = ["web.test", "n1"]
+    let names = Dialer.names(of: "web.test", check: "", agent: "n1")
+    #expect(names.first == ServerName(asked: "web.test", accepted: both))
+    #expect(names.fallback == ServerName(asked: "n1", accepted: both))
   }
 
   @Test func theAgentsCertificateIsPresentedToServersThatAskForOne() async throws {
@@ -147,9 +160,9 @@ import Testing
     let url = "https://\(server.place)/"
     var trust = try authority.trust()
     #expect(try await get(url, trust: trust)?.status == .critical)
-    let own = try TestCertificate(name: "agent", issuer: authority).serverConfiguration()
-    trust.configuration.certificateChain = own.certificateChain
-    trust.configuration.privateKey = own.privateKey
+    let own = try TestCertificate(name: "agent", issuer: authority)
+    let key = try NIOSSLPrivateKey(bytes: Array(own.key.pemRepresentation.utf8), format: .pem)
+    trust.options.certificate = CertificatePair(chain: [try own.certificate()], key: key)
     #expect(try await get(url, trust: trust)?.status == .passing)
     try await server.close()
   }

@@ -1,6 +1,6 @@
 import Crypto
 import NIOSSL
-
+import TransportSecurity
 @testable import ProconsulChecks
 
 /// A certificate made for a test: signed with its own key, or with that of another.
@@ -56,9 +56,7 @@ struct TestCertificate {
 
   /// What a client needs to trust this certificate and those signed by it.
   func trust() throws -> AgentTLS {
-    var configuration = TLSConfiguration.makeClientConfiguration()
-    configuration.trustRoots = .certificates([try certificate()])
-    return AgentTLS(configuration, serverName: "")
+    AgentTLS(.init(trust: TrustStore([try certificate()])), serverName: "")
   }
 }
 

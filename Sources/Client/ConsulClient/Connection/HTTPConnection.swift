@@ -1,9 +1,8 @@
-import NIOCore
-import NIOHTTP1
-import NIOTLS
+package import NIOCore
+package import NIOHTTP1
 
 /// Connection failures that have no system error.
-enum ConnectionFailure: String, Error {
+package enum ConnectionFailure: String, Error {
   case closed = "EOF"
   case timedOut = "request timed out"
   case tooLarge = "the response is too large"
@@ -11,8 +10,8 @@ enum ConnectionFailure: String, Error {
 }
 
 /// One HTTP/1.1 connection, which carries one request at a time.
-final class AgentConnection: ChannelInboundHandler, Sendable {
-  typealias InboundIn = HTTPClientResponsePart
+package final class HTTPConnection: ChannelInboundHandler, Sendable {
+  package typealias InboundIn = HTTPClientResponsePart
 
   private struct PendingRequest {
     let head: EventLoopPromise<HTTPResponseHead>
@@ -28,31 +27,26 @@ final class AgentConnection: ChannelInboundHandler, Sendable {
   private final class Confined {
     var request: PendingRequest?
     var requestCount = 0
-    /// Times out a slow handshake, a slow request or an idle connection.
+    /// Times out a slow request or an idle connection.
     var timer: Scheduled<Void>?
     var failure: (any Error)?
   }
 
   let channel: any Channel
-  private let handshake: EventLoopPromise<Void>
-  private let becameIdle: @Sendable (AgentConnection) -> Void
+  private let becameIdle: @Sendable (HTTPConnection) -> Void
   private let box: NIOLoopBoundBox<Confined>
   private var confined: Confined { box.value }
 
-  init(_ channel: any Channel, becameIdle: @escaping @Sendable (AgentConnection) -> Void) {
+  init(_ channel: any Channel, becameIdle: @escaping @Sendable (HTTPConnection) -> Void) {
     self.channel = channel
     self.becameIdle = becameIdle
-    handshake = channel.eventLoop.makePromise()
     box = .makeBoxSendingValue(Confined(), eventLoop: channel.eventLoop)
   }
-
-  /// Completes with the TLS handshake.
-  var secured: EventLoopFuture<Void> { handshake.futureResult }
 
   /// Cancelling the task, or dropping the body before its end, closes the connection.
   ///
   /// - Parameter timeout: until the head of the response.
-  func send(_ request: HTTPRequestHead, _ bytes: [UInt8], timeout: TimeAmount?) async throws -> (
+  package func send(_ request: HTTPRequestHead, _ bytes: [UInt8], timeout: TimeAmount?) async throws -> (
     HTTPResponseHead, BodyStream
   ) {
     let loop = channel.eventLoop
@@ -88,7 +82,7 @@ final class AgentConnection: ChannelInboundHandler, Sendable {
     return confined.requestCount
   }
 
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+  package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard let current = confined.request else { return fail(ConnectionFailure.closed) }
     switch unwrapInboundIn(data) {
     case .head(let head):
@@ -108,15 +102,11 @@ final class AgentConnection: ChannelInboundHandler, Sendable {
     }
   }
 
-  func channelActive(context: ChannelHandlerContext) { close(after: Self.idleTime) }
+  package func handlerAdded(context: ChannelHandlerContext) { close(after: Self.idleTime) }
 
-  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-    if case .handshakeCompleted? = event as? TLSUserEvent { handshake.succeed() }
-  }
+  package func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(error) }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(error) }
-
-  func handlerRemoved(context: ChannelHandlerContext) { fail(ConnectionFailure.closed) }
+  package func handlerRemoved(context: ChannelHandlerContext) { fail(ConnectionFailure.closed) }
 
   private func close(after time: TimeAmount?) {
     confined.timer?.cancel()
@@ -129,7 +119,6 @@ final class AgentConnection: ChannelInboundHandler, Sendable {
     confined.failure = first
     confined.request = nil
     close(after: nil)
-    handshake.fail(first)
     current?.head.fail(first)
     current?.body.finish(throwing: first)
     channel.close(promise: nil)

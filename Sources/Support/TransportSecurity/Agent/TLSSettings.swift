@@ -61,9 +61,8 @@ public struct TLSSettings: Sendable, Equatable {
       || cipherSuites.contains { $0.hasPrefix("TLS_ECDHE_") && !$0.split(separator: "_").contains("CBC") }
   }
 
-  func outgoingVerification(_ automatic: AutomaticCertificate?) -> CertificateVerification {
-    if verifiesServerHostname || automatic?.verifiesServerHostname == true { return .fullVerification }
-    return verifiesOutgoing || automatic != nil ? .noHostnameVerification : .none
+  func verifiesServers(_ automatic: AutomaticCertificate?) -> Bool {
+    verifiesServerHostname || verifiesOutgoing || automatic != nil
   }
 
   func loadAuthorities() throws(TLSError) -> [NIOSSLCertificate]? {
@@ -77,23 +76,24 @@ public struct TLSSettings: Sendable, Equatable {
   func loadCertificate() throws(TLSError) -> CertificatePair? {
     guard !certificateFile.isEmpty, !keyFile.isEmpty else { return nil }
     do {
-      return CertificatePair(
-        chain: try PEMFiles.certificates(certificateFile), key: try PEMFiles.privateKey(keyFile))
+      return try CertificatePair(file: certificateFile, keyFile: keyFile)
     } catch {
       throw .certificate(.file(error))
     }
   }
 
-  func apply(to configuration: inout TLSConfiguration) {
-    configuration.minimumTLSVersion =
+  func options(trust: TrustStore?, certificate: CertificatePair?, protocols: [String] = []) -> TLSContext.Options {
+    var options = TLSContext.Options(trust: trust, certificate: certificate, protocols: protocols)
+    options.minimumVersion =
       switch minimumVersion {
       case .tls10: .tlsv1
       case .tls11: .tlsv11
       case .tls12: .tlsv12
       case .tls13: .tlsv13
       }
-    if !cipherSuites.isEmpty { configuration.cipherSuites = cipherSuites.joined(separator: ":") }
-    if !curves.isEmpty { configuration.curves = curves.map(\.group) }
+    options.cipherSuites = cipherSuites
+    options.curves = curves.map(\.group)
+    return options
   }
 }
 
@@ -142,15 +142,5 @@ public struct AutomaticCertificate: Sendable, Equatable {
     return all
   }
 
-  func loadCertificate() throws(TLSError) -> CertificatePair {
-    guard let chain = PEMFiles.certificates(in: Array(chain.utf8)),
-      let key = try? NIOSSLPrivateKey(bytes: Array(key.utf8), format: .pem)
-    else { throw .certificate(.malformed) }
-    return CertificatePair(chain: chain, key: key)
-  }
-}
-
-struct CertificatePair: Sendable {
-  var chain: [NIOSSLCertificate]
-  var key: NIOSSLPrivateKey
+  func loadCertificate() throws(TLSError) -> CertificatePair { try CertificatePair(pem: chain, key: key) }
 }

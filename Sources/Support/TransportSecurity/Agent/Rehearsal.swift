@@ -8,14 +8,14 @@ extension TransportSecurity {
   ///
   /// - Parameter now: seconds since 1970.
   package func refusal(by peer: TransportSecurity, datacenter: String, now: Int) -> String? {
-    guard let accepting = serverContext(.announced), let dialling = peer.rpcClientContext else { return nil }
-    let name = peer.verifiesServerHostname(.internalRPC) ? peer.serverHostname(datacenter: datacenter) : ""
-    let failure = HandshakeFailure(expected: name, now: now)
-    if !name.isEmpty, let reason = failure.refusal(rpcCertificate) { return reason }
+    guard let accepting = acceptingContext(.announced), let dialling = peer.diallingContext else { return nil }
+    let server = peer.serverName(datacenter: datacenter)
+    let failure = HandshakeFailure(server, trust: dialling.options.trust, now: now)
+    if server != .any, let reason = failure.refusal(rpcCertificate) { return reason }
+    // Their verification may need another thread, which channels in memory do not allow.
+    if accepting.hasPinnedCertificates || dialling.hasPinnedCertificates { return nil }
     do {
-      try Self.shakeHands(
-        NIOSSLClientHandler(context: dialling, serverHostname: name.isEmpty ? nil : name),
-        NIOSSLServerHandler(context: accepting))
+      try Self.shakeHands(dialling.clientHandlerWithoutNameCheck(server), accepting.serverHandler())
       return nil
     } catch {
       return failure.describe(error, certificate: rpcCertificate)

@@ -7,20 +7,36 @@ import ProconsulSystem
 /// Explains why a TLS handshake failed. The library reports that a certificate was rejected, but not why; that is derived from
 /// the certificate, in the order of verification: time, names, CA.
 public struct HandshakeFailure: Sendable {
+  /// The description for a peer that does not speak TLS.
+  package static let plaintext = "tls: first record does not look like a TLS handshake"
+
   /// The name the certificate must contain: a DNS name or an IP address; "" for any.
-  public let expected: String
+  public var expected: String { server.accepted.first ?? "" }
   /// Seconds since 1970.
   public let now: Int
+  private let server: ServerName
+  private let trust: TrustStore?
 
   public init(expected: String, now: Int) {
-    self.expected = expected
+    self.init(expected.isEmpty ? .any : ServerName(expected), trust: nil, now: now)
+  }
+
+  init(_ server: ServerName, trust: TrustStore?, now: Int) {
+    self.server = server
+    self.trust = trust
     self.now = now
+  }
+
+  /// Whether an error comes from TLS, so that `describe` should explain it.
+  package static func explains(_ error: any Error) -> Bool {
+    error is TLSFailure || error is NIOSSLError || error is NIOSSLExtraError || error is BoringSSLError
   }
 
   /// - Parameter certificate: what the peer presented, if the handshake got that far.
   /// - Returns: `tls: …`, or `EOF` if the peer disconnected.
   public func describe(_ error: any Error, certificate: NIOSSLCertificate?) -> String {
     switch error {
+    case let error as TLSFailure: return error.description
     case let error as IOError: return "tls: read: \(errnoText(error.errnoCode))"
     case NIOSSLError.uncleanShutdown, is ChannelError: return "EOF"
     case let error as NIOSSLExtraError where error == .failedToValidateHostname:
@@ -36,10 +52,11 @@ public struct HandshakeFailure: Sendable {
     let text = stack.map(\.description).joined(separator: "; ")
     if stack.contains(.eofDuringHandshake) { return "EOF" }
     if text.contains("CERTIFICATE_VERIFY_FAILED") {
-      return refused(certificate, fallback: "certificate signed by unknown authority")
+      return refused(
+        certificate, fallback: certificate.flatMap(chainProblem) ?? "certificate signed by unknown authority")
     }
     if ["WRONG_VERSION_NUMBER", "HTTP_REQUEST", "UNEXPECTED_RECORD"].contains(where: text.contains) {
-      return "tls: first record does not look like a TLS handshake"
+      return Self.plaintext
     }
     guard let reason = Self.reason(in: text) else { return "tls: \(text)" }
     for prefix in ["tlsv1 alert ", "sslv3 alert "] where reason.hasPrefix(prefix) {
@@ -73,21 +90,46 @@ public struct HandshakeFailure: Sendable {
 
   /// What is wrong with a certificate's validity period or names; nil if both are fine.
   private func problem(_ certificate: NIOSSLCertificate) -> String? {
-    let expired = "certificate has expired or is not yet valid: current time \(moment(now))"
-    if now < certificate.notValidBefore { return "\(expired) is before \(moment(certificate.notValidBefore))" }
-    if now > certificate.notValidAfter { return "\(expired) is after \(moment(certificate.notValidAfter))" }
-    if expected.isEmpty { return nil }
+    if let problem = timeProblem(certificate) { return problem }
     let names = CertificateNames(certificate)
-    if let address = IPAddress(expected) {
+    if server.accepted.isEmpty || server.accepted.contains(where: names.match) { return nil }
+    if IPAddress(host: expected) != nil {
       if names.addresses.isEmpty {
         return "cannot validate certificate for \(expected) because it doesn't contain any IP SANs"
       }
-      if names.addresses.contains(address) { return nil }
       return "certificate is valid for \(names.addresses.map(\.description).joined(separator: ", ")), not \(expected)"
     }
+    if let common = fields(certificate)?.legacyName, CertificateNames.name(common, covers: expected) {
+      return server.acceptsCommonName ? nil : "certificate relies on legacy Common Name field, use SANs instead"
+    }
     if names.dnsNames.isEmpty { return "certificate is not valid for any names, but wanted to match \(expected)" }
-    if names.cover(expected) { return nil }
     return "certificate is valid for \(names.dnsNames.joined(separator: ", ")), not \(expected)"
+  }
+
+  private func timeProblem(_ certificate: NIOSSLCertificate) -> String? {
+    var expired: String { "certificate has expired or is not yet valid: current time \(moment(now))" }
+    if now < certificate.notValidBefore { return "\(expired) is before \(moment(certificate.notValidBefore))" }
+    if now > certificate.notValidAfter { return "\(expired) is after \(moment(certificate.notValidAfter))" }
+    return nil
+  }
+
+  /// Why a server's certificate was refused although its issuer is known. The rest of the chain is not available.
+  private func chainProblem(_ certificate: NIOSSLCertificate) -> String? {
+    guard let trust else { return nil }
+    let wrongUsage = "certificate specifies an incompatible key usage"
+    if fields(certificate)?.allows(.server) == false { return wrongUsage }
+    let problems = trust.issuers(of: certificate).map { issuer -> String? in
+      if fields(issuer)?.isAuthority == false {
+        return "certificate signed by unknown authority: its issuer is not a CA"
+      }
+      let problem = timeProblem(issuer) ?? (fields(issuer)?.allows(.server) == false ? wrongUsage : nil)
+      return problem.map { "\($0) (in the certificate of its CA)" }
+    }
+    return problems.contains(nil) ? nil : problems.first ?? nil
+  }
+
+  private func fields(_ certificate: NIOSSLCertificate) -> CertificateFields? {
+    (try? certificate.toDERBytes()).flatMap(CertificateFields.init)
   }
 
   private func moment(_ seconds: Int) -> Timestamp { Timestamp(unixSeconds: Int64(seconds)) }

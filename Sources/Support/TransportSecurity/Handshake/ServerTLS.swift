@@ -12,7 +12,13 @@ public struct ServerTLS {
 
   /// - Parameter now: the wall clock, in seconds since 1970.
   public init(_ context: NIOSSLContext, now: @escaping () -> Int = { Int(WallClock.seconds) }) {
-    session = NIOSSLServerHandler(context: context)
+    self.init(NIOSSLServerHandler(context: context), now: now)
+  }
+
+  package init(_ context: TLSContext) { self.init(context.serverHandler()) { Int(WallClock.seconds) } }
+
+  private init(_ session: NIOSSLServerHandler, now: @escaping () -> Int) {
+    self.session = session
     handlers = [session, ClientExpiryCheck(session, now: now)]
   }
 }
