@@ -283,7 +283,7 @@ let subjects: [Target] = [
     "ProconsulAuthentication", at: "Sources/Subjects/Authentication",
     [
       "Crypto", "Model", "ProconsulAWS", "ProconsulAuthorization", "ProconsulJWT", "ProconsulOutbound",
-      "ProconsulTelemetry", "SwiftASN1", "X509",
+      "ProconsulTelemetry", "SwiftASN1",
     ]),
   module(
     "ProconsulACL", at: "Sources/Subjects/ACL",

@@ -11,7 +11,10 @@ extension SettingTable {
       "Enables script checks defined in configuration files."),
     Setting(
       "enable_agent_tls_for_checks", .bool, default: false, debug: "EnableAgentTLSForChecks",
-      "HTTP and gRPC checks present the agent's certificate."),
+      """
+      Checks present the agent's certificate and trust its CAs. A target's certificate may name its host or the agent \
+      (`server_name`, or the node name).
+      """),
     Setting(
       "check_update_interval", .duration, default: "5m", debug: "CheckUpdateInterval",
       """

@@ -84,7 +84,7 @@ package final class OutboundClient: ProviderTransport {
       } catch  where request.isBodyOptional {}
       return .success(response)
     } catch {
-      pools.failed(pool, key)
+      pools.failed(key)
       guard let proxy = key.proxy else {
         return .failure(OutboundFailure(ProviderFailure(address.host, address.port).describe(error)))
       }

@@ -28,7 +28,6 @@ final class OutboundPools: Sendable {
     let connections: ConnectionPool
     /// A burst of logins must not open a connection each.
     let slots = RequestSlots(32)
-    fileprivate let expiry = ContinuousClock.now + .seconds(300)
 
     fileprivate init(_ key: Key, _ tls: TLSContext?) {
       connections = ConnectionPool { OutboundPools.open(key, tls, on: $0) }
@@ -38,21 +37,30 @@ final class OutboundPools: Sendable {
   /// For each of the connection, the proxy's response and the TLS handshake.
   private static let stepTimeout = TimeAmount.seconds(10)
 
-  private let pools = Mutex<[Key: Pool]>([:])
+  private struct Entry {
+    /// Requests that arrive together wait for the same task, and so read the files once.
+    let pool: Task<Pool, any Error>
+    let expiry: ContinuousClock.Instant
+  }
+
+  private let entries = Mutex<[Key: Entry]>([:])
 
   func pool(for key: Key) async throws -> Pool {
-    if let known = pools.withLock({ $0[key] }), known.expiry > .now { return known }
-    let new = Pool(key, key.isSecure ? try await key.route.tlsContext(offering: "http/1.1") : nil)
-    return pools.withLock { pools in
-      pools = pools.filter { $0.value.expiry > .now }
-      if let known = pools[key] { return known }
-      pools[key] = new
+    let task = entries.withLock { entries in
+      if let known = entries[key], known.expiry > .now { return known.pool }
+      let new = Task { Pool(key, key.isSecure ? try await key.route.tlsContext(offering: "http/1.1") : nil) }
+      entries = entries.filter { $0.value.expiry > .now }
+      entries[key] = Entry(pool: new, expiry: .now + .seconds(300))
       return new
+    }
+    do { return try await task.value } catch {
+      entries.withLock { if $0[key]?.pool == task { $0[key] = nil } }
+      throw error
     }
   }
 
-  func failed(_ pool: Pool, _ key: Key) {
-    pools.withLock { if key.route.readsFiles, $0[key] === pool { $0[key] = nil } }
+  func failed(_ key: Key) {
+    if key.route.readsFiles { entries.withLock { $0[key] = nil } }
   }
 
   private static func open(_ key: Key, _ tls: TLSContext?, on loop: any EventLoop) -> EventLoopFuture<any Channel> {
@@ -70,7 +78,7 @@ final class OutboundPools: Sendable {
       connected = connector.connect(host: key.host, port: key.port)
     }
     guard let tls else { return connected }
-    let server = ServerName(key.route.serverName ?? key.host).orCommonName
+    let server = ServerName(key.route.serverName ?? key.host).orLegacyName
     return connected.flatMap { channel in ClientTLS.secure(channel, tls, server, timeout: stepTimeout).map { channel } }
   }
 }

@@ -55,10 +55,3 @@ package enum AuthMethod: Sendable {
     }
   }
 }
-
-/// CA certificates in PEM format.
-enum AuthorityText {
-  static func isValid(_ pem: String) -> Bool {
-    (try? PEMCertificates.parse(pem)).map { !$0.isEmpty } ?? false
-  }
-}

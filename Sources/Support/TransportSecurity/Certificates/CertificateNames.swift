@@ -39,10 +39,11 @@ public struct CertificateNames: Sendable, Equatable {
     // Only ASCII is folded and bytes are compared, because Unicode equates the Kelvin sign with a K.
     func labels(_ text: String) -> [ArraySlice<UInt8>] {
       let bytes = text.utf8.map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
-      let dot = UInt8(ascii: ".")
-      return bytes.dropLast(bytes.last == dot ? 1 : 0).split(separator: dot, omittingEmptySubsequences: false)
+      return bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     }
-    let (pattern, wanted) = (labels(name), labels(host))
+    let (pattern, wanted) = (
+      labels(name), labels(host.hasSuffix(".") && !name.hasSuffix(".") ? String(host.dropLast()) : host)
+    )
     guard pattern.count == wanted.count, !wanted[0].isEmpty, pattern[1...] == wanted[1...] else { return false }
     return pattern[0] == wanted[0] || pattern.count > 1 && pattern[0] == [UInt8(ascii: "*")]
   }

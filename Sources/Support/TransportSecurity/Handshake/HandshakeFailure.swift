@@ -99,8 +99,9 @@ public struct HandshakeFailure: Sendable {
       }
       return "certificate is valid for \(names.addresses.map(\.description).joined(separator: ", ")), not \(expected)"
     }
+    if server.acceptsLegacyNames, names.cover(expected + ".") { return nil }
     if let common = fields(certificate)?.legacyName, CertificateNames.name(common, covers: expected) {
-      return server.acceptsCommonName ? nil : "certificate relies on legacy Common Name field, use SANs instead"
+      return server.acceptsLegacyNames ? nil : "certificate relies on legacy Common Name field, use SANs instead"
     }
     if names.dnsNames.isEmpty { return "certificate is not valid for any names, but wanted to match \(expected)" }
     return "certificate is valid for \(names.dnsNames.joined(separator: ", ")), not \(expected)"

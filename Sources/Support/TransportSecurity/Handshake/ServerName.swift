@@ -9,9 +9,9 @@ package struct ServerName: Sendable, Equatable {
   private let asked: String
   /// DNS names and IP addresses, of which the certificate must have one. Errors speak of the first.
   let accepted: [String]
-  /// Whether the common name counts in a certificate without alternative names. Go has ignored it since 1.15, but
-  /// clusters and identity providers with such certificates must go on working.
-  private(set) var acceptsCommonName = false
+  /// Whether a name with a final dot counts, and the common name of a certificate without alternative names. Go accepts
+  /// neither, but clusters and identity providers with such certificates must go on working.
+  private(set) var acceptsLegacyNames = false
 
   /// - Parameter name: a DNS name or an IP address.
   package init(_ name: String) { self.init(asked: name, accepted: [name]) }
@@ -22,9 +22,9 @@ package struct ServerName: Sendable, Equatable {
     self.accepted = accepted
   }
 
-  package var orCommonName: ServerName {
+  package var orLegacyName: ServerName {
     var name = self
-    name.acceptsCommonName = true
+    name.acceptsLegacyNames = true
     return name
   }
 

@@ -73,7 +73,7 @@ import X509
   @Test func aCertificateForTheDialledAddressDoesNotPassForAName() async throws {
     let client = try TestIssuer("client", names: ["client.dc1.consul", "127.0.0.1"], by: root).pair()
     #expect(
-      try await send(to: client, trusting: TrustStore(of: root), ServerName("server.dc1.consul").orCommonName)
+      try await send(to: client, trusting: TrustStore(of: root), ServerName("server.dc1.consul").orLegacyName)
         == Self.refused + "certificate is valid for client.dc1.consul, not server.dc1.consul")
     #expect(try await send(to: client, trusting: TrustStore(of: root), ServerName("127.0.0.1")) == "secret")
   }
@@ -81,7 +81,8 @@ import X509
   @Test(arguments: [
     ("server.eu_west.consul", "server.eu_west.consul", true), ("A.Test", "a.tEST.", true), ("*.test", "a_b.test", true),
     ("*.test", "test", false), ("*.test", "a.b.test", false), ("*.test", ".test", false), ("a*.test", "ab.test", false),
-    ("*", "test", false), ("k.test", "\u{212A}.test", false), ("", "", false),
+    ("*", "test", false), ("a.test.", "a.test", false), ("a.test.", "a.test.", true),
+    ("k.test", "\u{212A}.test", false), ("", "", false),
   ])
   func namesAreComparedByLabel(name: String, host: String, matches: Bool) {
     #expect(CertificateNames.name(name, covers: host) == matches)
@@ -95,10 +96,10 @@ import X509
   @Test func theCommonNameCountsOnlyOnRequestAndWithoutAlternativeNames() async throws {
     let (trust, name) = (TrustStore(of: root), ServerName("a.test"))
     let legacy = try TestIssuer("a.test", by: root).pair()
-    #expect(try await send(to: legacy, trusting: trust, name.orCommonName) == "secret")
+    #expect(try await send(to: legacy, trusting: trust, name.orLegacyName) == "secret")
     #expect(try await send(to: legacy, trusting: trust, name).contains("legacy Common Name"))
     let other = try TestIssuer("a.test", names: ["127.0.0.1"], by: root).pair()
-    #expect(try await send(to: other, trusting: trust, name.orCommonName).hasPrefix(Self.refused))
+    #expect(try await send(to: other, trusting: trust, name.orLegacyName).hasPrefix(Self.refused))
   }
 
   @Test(arguments: TestIssuer.Key.allCases)
