@@ -679,7 +679,7 @@ let unitTests: [Target] = [
     "ProconsulDataPlaneTests", at: "Tests/Unit/Mesh/DataPlane",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOSSL", "ProconsulCertificates", "ProconsulDataPlane",
-      "ProconsulJWTTestSupport", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSystem",
+      "ProconsulJWTTestSupport", "ProconsulMeshRules", "ProconsulProxySpec", "ProconsulSystem", "TransportSecurity",
     ]),
   tests(
     "ProconsulAgentConfigurationTests", at: "Tests/Unit/Agent/Configuration",

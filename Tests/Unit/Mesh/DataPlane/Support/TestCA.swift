@@ -3,8 +3,8 @@ import Model
 import NIOSSL
 import ProconsulCertificates
 import ProconsulProxySpec
-
 @testable import ProconsulDataPlane
+@testable import TransportSecurity
 
 /// Issues mesh certificates that are valid for a day.
 struct TestCA {
@@ -38,6 +38,6 @@ struct TestCA {
   func context(of service: String, isServer: Bool, protocols: [String] = []) throws -> NIOSSLContext {
     var parameters = TLSParameters(try identity(of: service), isServer: isServer)
     parameters.protocols = protocols
-    return try parameters.makeContext()
+    return try parameters.makeContext().library
   }
 }
