@@ -15,7 +15,7 @@ enum Fuzz {
       StreamTarget(), EnvoyTarget(), ProxyRequestTarget(isHTTP2: false), ProxyRequestTarget(isHTTP2: true),
       ProxyIdentityTarget(), JoinQueryTarget(), HTTP2Target(), PeeringTokenTarget(), PeerStreamTarget(),
       ForwardedCallerTarget(), ComparedHTTP1Target(parser: .api), ComparedHTTP1Target(parser: .proxy), HistoryTarget(),
-      LastGoodTarget(), TunnelFrameTarget(), AccessLogTarget(),
+      LastGoodTarget(), TunnelFrameTarget(), AccessLogTarget(), CheckResponseTarget(),
     ]
   }
 

@@ -21,17 +21,10 @@ struct GRPCProbe: Probe {
     attempt.limit { .critical("rpc error: code = DeadlineExceeded desc = context deadline exceeded") }
     let parts = target.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     let address = parts.first.map(String.init) ?? ""
-    let hostPort: HostPort
-    do {
-      hostPort = try HostPort(address)
-    } catch {
-      attempt.finish(.critical(Self.unavailable(NetworkFailure("dial tcp: \(error.text)"))))
-      return attempt
-    }
     let call = GRPCHealthCall(
       authority: tls?.serverName.isEmpty == false ? tls?.serverName ?? address : address, isTLS: tls != nil,
       service: parts.count > 1 ? String(parts[1]) : "", timeoutNanoseconds: attempt.timeout.nanoseconds)
-    dialer.open(.tcp(hostPort), tls: tls, on: loop, timeout: attempt.timeout) { channel in
+    dialer.reach(address, tls: tls, on: loop, timeout: attempt.timeout) { channel in
       attempt.opened(channel)
       try channel.pipeline.syncOperations.addHandlers([
         NIOHTTP2Handler(mode: .client), GRPCHealthHandler(call, channel.eventLoop),

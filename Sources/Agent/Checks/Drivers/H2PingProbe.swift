@@ -14,14 +14,7 @@ struct H2PingProbe: Probe {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let address = address
     attempt.limit { .critical("HTTP2 ping failed: context deadline exceeded") }
-    let hostPort: HostPort
-    do {
-      hostPort = try HostPort(address)
-    } catch {
-      attempt.finish(.critical("Failed to dial to \(address): dial tcp: \(error.text)"))
-      return attempt
-    }
-    dialer.open(.tcp(hostPort), tls: tls, on: loop, timeout: attempt.timeout) { channel in
+    dialer.reach(address, tls: tls, on: loop, timeout: attempt.timeout) { channel in
       attempt.opened(channel)
       try channel.pipeline.syncOperations.addHandlers([NIOHTTP2Handler(mode: .client), Pinger(channel.eventLoop)])
     }.flatMap { channel in

@@ -42,7 +42,11 @@ struct HTTPProbe: Probe {
     var body: String
     /// Whether the configured `Host` is sent; otherwise the host of the URL.
     var keepsHost = true
+    /// Whether the configured `Authorization` and `Cookie` are sent.
     var keepsCredentials = true
+    /// The host that they were configured for; nil until a redirect.
+    var firstHost: String?
+    var referrer: String?
   }
 
   private func send(_ request: Request, text: String, hop: Int, _ exchange: HTTPExchange) throws(NetworkFailure) {
@@ -86,7 +90,7 @@ struct HTTPProbe: Probe {
   private func redirect(_ request: Request, _ reply: HTTPReply) -> (
     location: String, request: Result<Request, NetworkFailure>
   )? {
-    guard [301, 302, 303, 307, 308].contains(reply.status), let location = reply.headers.first(name: "Location"),
+    guard [301, 302, 303, 307, 308].contains(reply.status), let location = reply.location,
       !location.isEmpty
     else { return nil }
     do throws(NetworkFailure) {
@@ -96,9 +100,15 @@ struct HTTPProbe: Probe {
         if request.method != "HEAD" { next.method = "GET" }
         next.body = ""
       }
-      let isSameHost = next.url.hostPort.host == request.url.hostPort.host
-      next.keepsHost = request.keepsHost && isSameHost
-      next.keepsCredentials = request.keepsCredentials && isSameHost
+      let (first, host) = (
+        request.firstHost ?? request.url.hostPort.host.lowercased(), next.url.hostPort.host.lowercased()
+      )
+      next.firstHost = first
+      next.keepsHost = request.keepsHost && !CheckURL.namesServer(location)
+      // The rule that Go documents for its client: the same domain, or one below it.
+      let isBelow = host.hasSuffix(".\(first)") && !host.contains(":")
+      next.keepsCredentials = request.keepsCredentials && (host == first || isBelow)
+      next.referrer = request.url.isTLS && !next.url.isTLS ? nil : request.url.withoutCredentials
       return (location, .success(next))
     } catch {
       return (location, .failure(error))
@@ -120,7 +130,8 @@ struct HTTPProbe: Probe {
       }
       switch name.lowercased() {
       case "host": if request.keepsHost, let first = values.first, !first.isEmpty { host = first }
-      case "content-length", "transfer-encoding", "connection": continue
+      case "content-length", "transfer-encoding": continue
+      case "user-agent" where values.first == "", "accept" where values.first == "": continue
       case "authorization" where !request.keepsCredentials, "cookie" where !request.keepsCredentials: continue
       default: for value in values { fields.add(name: name, value: value) }
       }
@@ -130,12 +141,14 @@ struct HTTPProbe: Probe {
     }
     setDefault("User-Agent", Self.userAgent)
     setDefault("Accept", "text/plain, text/*, */*")
-    setDefault("Accept-Encoding", "gzip")
-    if let credentials = request.url.credentials, request.keepsCredentials {
-      setDefault("Authorization", "Basic \(Base64.encode(Array(credentials.utf8)))")
-    }
+    // A part of a compressed body cannot be decompressed.
+    if headers.isEmpty || !fields.contains(name: "Range") { setDefault("Accept-Encoding", "gzip") }
+    if let credentials = request.url.credentials { setDefault("Authorization", "Basic \(Base64.encode(credentials))") }
+    if let referrer = request.referrer { setDefault("Referer", referrer) }
     fields.add(name: "Host", value: host)
-    fields.add(name: "Connection", value: "close")
+    if headers.isEmpty || !fields[canonicalForm: "Connection"].contains("close") {
+      fields.add(name: "Connection", value: "close")
+    }
     if !request.body.isEmpty || ["POST", "PUT", "PATCH"].contains(request.method) {
       fields.add(name: "Content-Length", value: String(request.body.utf8.count))
     }

@@ -13,15 +13,8 @@ struct TCPProbe: Probe {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let address = address
     attempt.limit { .critical("dial tcp \(address): i/o timeout") }
-    let hostPort: HostPort
-    do {
-      hostPort = try HostPort(address)
-    } catch {
-      attempt.finish(.critical("dial tcp: \(error.text)"))
-      return attempt
-    }
     let label = tls == nil ? "TCP" : "TCP+TLS"
-    let opened = dialer.open(.tcp(hostPort), tls: tls, on: loop, timeout: attempt.timeout) { attempt.opened($0) }
+    let opened = dialer.reach(address, tls: tls, on: loop, timeout: attempt.timeout) { attempt.opened($0) }
     opened.whenComplete { result in
       switch result {
       case .success: attempt.finish(.passing("\(label) connect \(address): Success"))

@@ -1,19 +1,20 @@
 import Basics
+import Model
 
 /// The URL of an HTTP check.
 struct CheckURL: Sendable, Equatable {
   var isTLS: Bool
   /// `user:password`, decoded; nil when the URL has none.
-  var credentials: String?
+  var credentials: [UInt8]?
   var hostPort: HostPort
-  /// Host and port as written, for the `Host` field.
+  /// Host and port for the `Host` field: as written, but without a zone or an empty port.
   var authority: String
   /// Path and query as sent.
   var target: String
 
   init(_ text: String) throws(NetworkFailure) {
     guard text.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7f }) else {
-      throw NetworkFailure("parse \"\(text)\": net/url: invalid control character in URL")
+      throw NetworkFailure("parse \(text.goQuoted): net/url: invalid control character in URL")
     }
     guard let colon = text.firstIndex(of: ":"), text[colon...].hasPrefix("://") else {
       throw NetworkFailure("unsupported protocol scheme \"\"; begin the URL with http:// or https://")
@@ -29,28 +30,51 @@ struct CheckURL: Sendable, Equatable {
     if !target.hasPrefix("/") { target = "/" + target }
     credentials = nil
     if let at = host.lastIndex(of: "@") {
-      credentials = Self.unescaped(host[..<at])
+      credentials =
+        PercentEncoding.lenientBytes(of: host[..<at].utf8) + (host[..<at].contains(":") ? [] : ":".utf8.map { $0 })
       host = host[host.index(after: at)...]
     }
-    authority = String(host)
     guard !host.isEmpty else { throw NetworkFailure("http: no Host in request URL") }
     guard host.utf8.allSatisfy({ $0 > 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) else {
       throw NetworkFailure("parse \"\(text)\": invalid character in host name")
     }
     if host.hasSuffix(":") { host = host.dropLast() }
-    let hasPort = !host.hasSuffix("]") && host.contains(":")
-    hostPort = try HostPort(hasPort ? String(host) : "\(host):\(isTLS ? 443 : 80)")
+    authority = String(host)
+    let defaultPort = isTLS ? 443 : 80
+    if host.utf8.first == UInt8(ascii: "[") {
+      // RFC 6874 writes the `%` before a zone as `%25`.
+      let address = host.replacing("%25", with: "%", maxReplacements: 1)
+      hostPort = try HostPort(host.hasSuffix("]") ? "\(address):\(defaultPort)" : String(address))
+      if let mark = host.firstIndex(of: "%"), let bracket = host[mark...].firstIndex(of: "]") {
+        authority = String(host[..<mark] + host[bracket...])
+      }
+    } else if let colon = host.utf8.lastIndex(of: UInt8(ascii: ":")) {
+      // An IPv6 address needs no brackets if a port follows.
+      let needsBrackets = host.utf8[..<colon].contains(UInt8(ascii: ":"))
+      hostPort = try HostPort(needsBrackets ? "[\(host[..<colon])]\(host[colon...])" : authority)
+    } else {
+      hostPort = try HostPort("\(host):\(defaultPort)")
+    }
+  }
+
+  /// The URL without its credentials.
+  var withoutCredentials: String { "\(isTLS ? "https" : "http")://\(authority)\(target)" }
+
+  /// Whether the `Location` field of a response names a server, even if it is the same one.
+  static func namesServer(_ location: String) -> Bool {
+    if location.hasPrefix("//") { return true }
+    guard let colon = location.firstIndex(of: ":"), location[colon...].hasPrefix("://") else { return false }
+    return colon > location.startIndex && location[..<colon].allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
   }
 
   /// Resolves the `Location` field of a response to this URL (RFC 3986, section 5.2).
   func following(_ location: String) throws(NetworkFailure) -> CheckURL {
     let scheme = isTLS ? "https" : "http"
-    if let colon = location.firstIndex(of: ":"), location[colon...].hasPrefix("://"), colon > location.startIndex,
-      location[..<colon].allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber) })
-    {
-      return try CheckURL(location)
+    if Self.namesServer(location) {
+      var next = try CheckURL(location.hasPrefix("//") ? "\(scheme):\(location)" : location)
+      next.target = Self.withoutDots(next.target)
+      return next
     }
-    if location.hasPrefix("//") { return try CheckURL("\(scheme):\(location)") }
     let path = target.prefix { $0 != "?" }
     let base = "\(scheme)://\(authority)"
     var next: CheckURL
@@ -63,6 +87,7 @@ struct CheckURL: Sendable, Equatable {
       next = try CheckURL(base + folder + location)
     }
     next.credentials = credentials
+    next.hostPort = hostPort
     next.target = Self.withoutDots(next.target)
     return next
   }
@@ -81,9 +106,20 @@ struct CheckURL: Sendable, Equatable {
     return "/" + parts.joined(separator: "/") + target[path.endIndex...]
   }
 
-  /// Percent-encodes bytes that are not allowed in a request line.
+  /// Percent-encodes a path as Consul does, and a query as browsers do. Consul sends a query as it is, even with a space that
+  /// breaks the request line.
   private static func escaped(_ text: Substring) -> String {
-    PercentEncoding.encode(text.utf8) { $0 > 0x20 && $0 < 0x7f && !"\"<>".utf8.contains($0) }
+    var isQuery = false
+    return PercentEncoding.encode(text.utf8) { byte in
+      switch Unicode.Scalar(byte) {
+      case "?":
+        isQuery = true
+        return true
+      case "\"", "<", ">": return false
+      case "\\", "^", "`", "{", "|", "}": return isQuery
+      default: return byte > 0x20 && byte < 0x7f
+      }
+    }
   }
 
   static func unescaped(_ text: Substring) -> String {

@@ -3,7 +3,7 @@ import NIOHTTP1
 import NIOHTTPCompression
 import Synchronization
 
-/// The request of a check.
+/// The request of a check. It is sent as it is, so whoever makes it keeps line ends out of its head.
 struct HTTPRequest: Sendable {
   var method: String
   /// Path and query.
@@ -17,7 +17,7 @@ struct HTTPReply: Sendable {
   var status: Int
   /// `200 OK`
   var statusText: String
-  var headers: HTTPHeaders
+  var location: String?
   var body: TailBuffer
   /// Set if the body is a multiplexed stream whose contents are wanted.
   var frames: DockerStream?
@@ -44,10 +44,11 @@ struct HTTPExchange: Sendable {
     _ request: HTTPRequest, _ endpoint: Endpoint, tls: TLSOptions?,
     _ done: @escaping @Sendable (Result<HTTPReply, NetworkFailure>) -> Void
   ) {
-    dialer.open(endpoint, tls: tls, on: attempt.loop, timeout: attempt.timeout) { channel in
+    dialer.reach(endpoint, tls: tls, on: attempt.loop, timeout: attempt.timeout) { channel in
       attempt.opened(channel)
       let pipeline = channel.pipeline.syncOperations
-      try pipeline.addHTTPClientHandlers(leftOverBytesStrategy: .dropBytes)
+      try pipeline.addHandler(HTTPRequestEncoder())
+      try pipeline.addHandler(ResponseDecoder(answersHEAD: request.method == "HEAD"))
       if request.headers.first(name: "Accept-Encoding") == "gzip" {
         try pipeline.addHandler(NIOHTTPResponseDecompressor(limit: .size(Self.bodyMax)))
       }
@@ -111,7 +112,9 @@ private final class HTTPReplyReader: ChannelInboundHandler, ExchangeHandler {
       let isSuccess = (200...299).contains(status.code)
       exchange.progress.begin(
         HTTPReply(
-          status: Int(status.code), statusText: "\(status.code) \(status.reasonPhrase)", headers: head.headers,
+          status: Int(status.code),
+          statusText: "\(status.code)\(status.reasonPhrase.isEmpty ? "" : " ")\(status.reasonPhrase)",
+          location: head.headers.first(name: "Location"),
           body: TailBuffer(limit: exchange.outputLimit),
           frames: exchange.isDockerStream && isSuccess ? DockerStream() : nil, search: TextSearch(exchange.expectedText)
         ))
@@ -122,11 +125,7 @@ private final class HTTPReplyReader: ChannelInboundHandler, ExchangeHandler {
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    if error is HTTPParserError {
-      end(NetworkFailure("net/http: HTTP/1.x transport connection broken: malformed HTTP response", .exchange))
-    } else {
-      end(.reading("tcp", context.channel, error))
-    }
+    end(.reading("tcp", context.channel, error))
   }
 
   func channelInactive(context: ChannelHandlerContext) {

@@ -1,6 +1,7 @@
 import Basics
 import NIOCore
 import NIOPosix
+import NIOSSL
 import ProconsulDialing
 import ProconsulSystem
 
@@ -43,7 +44,7 @@ struct NetworkFailure: Error, Sendable, Equatable {
     case let error as IOError:
       let ends = "\(channel.localAddress?.hostPortText ?? "")->\(channel.remoteAddress?.hostPortText ?? "")"
       return NetworkFailure("read \(network) \(ends): read: \(errnoText(error.errnoCode))", .exchange)
-    case is ChannelError: return .endOfStream
+    case is ChannelError, NIOSSLError.uncleanShutdown: return .endOfStream
     default: return NetworkFailure("\(error)", .exchange)
     }
   }

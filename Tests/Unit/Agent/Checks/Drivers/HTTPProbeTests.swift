@@ -192,7 +192,7 @@ import Testing
     #expect(
       try await probe(check { $0.http = "http://\(closing.place)/" }).once()
         == .critical("Get \"http://\(closing.place)/\": EOF"))
-    let reason = "net/http: HTTP/1.x transport connection broken: malformed HTTP response"
+    let reason = "net/http: HTTP/1.x transport connection broken: malformed HTTP status code \"mail\""
     #expect(
       try await probe(check { $0.http = "http://\(babbling.place)/" }).once()
         == .critical("Get \"http://\(babbling.place)/\": \(reason)"))
