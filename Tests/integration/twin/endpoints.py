@@ -72,6 +72,6 @@ class Web(Listener):
                 return b"HTTP/1.1 %s Moved\r\nLocation: %s\r\n\r\nmoved" % (status, urllib.parse.unquote_to_bytes(query))
             case [b"hops", count] if int(count):
                 return b"HTTP/1.1 302 Found\r\nLocation: /hops/%d\r\n\r\n" % (int(count) - 1)
-        # The order of different fields, and the case of their names, mean nothing.
+        # The order of different fields, the case of their names and the spaces around their values mean nothing.
         named = sorted(((name.lower(), value) for name, _, value in (field.partition(b":") for field in fields)), key=lambda it: it[0])
-        return b"HTTP/1.1 200 OK\r\n\r\n" + b"\n".join([line, *(name + b":" + value for name, value in named), body])
+        return b"HTTP/1.1 200 OK\r\n\r\n" + b"\n".join([line, *(name + b": " + value.strip() for name, value in named), body])

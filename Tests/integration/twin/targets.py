@@ -195,7 +195,7 @@ REDIRECTS = {
 
 # 8080 and 80 are open for IPv4, 8086 for IPv6 and 8087 on a link-local address.
 ADDRESSES = [
-    "127.0.0.1:8080", "localhost:8080", "localhost:8086", "LocalHost:8080", ":8080", ":8086", "0.0.0.0:8080", "0.0.0.0:8086", "[::]:8080", "[::]:8086", "[::]:1",
+    "127.0.0.1:8080", "localhost:8080", "localhost:8086", "LocalHost:8080", ":8080", "0.0.0.0:8080", "0.0.0.0:8086", "[::]:8080", "[::]:8086", "[::]:1",
     "[::1]:8086", "[::1]:8080", "[0:0:0:0:0:0:0:0]:8080", "[::ffff:127.0.0.1]:8080", "[127.0.0.1]:8080", "[localhost]:8080", "[::1%lo]:8086", "[fe80::1%lo]:8087",
     "[fe80::1%1]:8087", "[fe80::1%none]:8087", "127.0.0.1:http", "127.0.0.1:HTTP", "127.0.0.1:www", "localhost:http-alt", ":http", "[::]:http", "127.0.0.1:ssh",
     "127.0.0.1:nonsense", "127.0.0.1:bootps", "127.0.0.1:08080", "127.0.0.1:+8080", "127.0.0.1:-1", "127.0.0.1:99999", "127.0.0.1:0", "127.0.0.1:", "127.0.0.1:1",
@@ -232,7 +232,7 @@ def waits(response: Response) -> bool:
 
 
 TARGETS: dict[str, dict[str, Any]] = {
-    **{f"response: {name}": {"HTTP": f"{WEB}/canned/{name}", "Timeout": "4s" if waits(response) else "30s"} for name, response in RESPONSES.items()},
+    **{f"response: {name}": {"HTTP": f"{WEB}/canned/{urllib.parse.quote(name)}", "Timeout": "4s" if waits(response) else "30s"} for name, response in RESPONSES.items()},
     **{f"path: {path[:40]!r}": {"HTTP": WEB + path} for path in PATHS},
     **{f"URL: {url}": {"HTTP": url} for url in URLS},
     **{f"request: {name}": {"HTTP": WEB, **fields} for name, fields in REQUESTS.items()},

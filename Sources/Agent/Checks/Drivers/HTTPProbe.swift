@@ -104,7 +104,7 @@ struct HTTPProbe: Probe {
         request.firstHost ?? request.url.hostPort.host.lowercased(), next.url.hostPort.host.lowercased()
       )
       next.firstHost = first
-      next.keepsHost = request.keepsHost && !CheckURL.namesServer(location)
+      next.keepsHost = request.keepsHost && !CheckURL.isAbsolute(location)
       // The rule that Go documents for its client: the same domain, or one below it.
       let isBelow = host.hasSuffix(".\(first)") && !host.contains(":")
       next.keepsCredentials = request.keepsCredentials && (host == first || isBelow)

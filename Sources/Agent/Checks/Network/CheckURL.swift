@@ -60,17 +60,17 @@ struct CheckURL: Sendable, Equatable {
   /// The URL without its credentials.
   var withoutCredentials: String { "\(isTLS ? "https" : "http")://\(authority)\(target)" }
 
-  /// Whether the `Location` field of a response names a server, even if it is the same one.
-  static func namesServer(_ location: String) -> Bool {
+  /// Whether the `Location` field of a response has a scheme or a server, even if they are the same as before.
+  static func isAbsolute(_ location: String) -> Bool {
     if location.hasPrefix("//") { return true }
-    guard let colon = location.firstIndex(of: ":"), location[colon...].hasPrefix("://") else { return false }
+    guard let colon = location.firstIndex(of: ":") else { return false }
     return colon > location.startIndex && location[..<colon].allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
   }
 
   /// Resolves the `Location` field of a response to this URL (RFC 3986, section 5.2).
   func following(_ location: String) throws(NetworkFailure) -> CheckURL {
     let scheme = isTLS ? "https" : "http"
-    if Self.namesServer(location) {
+    if Self.isAbsolute(location) {
       var next = try CheckURL(location.hasPrefix("//") ? "\(scheme):\(location)" : location)
       next.target = Self.withoutDots(next.target)
       return next
