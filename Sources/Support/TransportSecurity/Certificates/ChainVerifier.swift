@@ -4,7 +4,7 @@ import X509
 /// Verifies a chain where the TLS library cannot: a handshake is verified either by the library or by a callback, never by both.
 struct ChainVerifier: Sendable {
   /// A leaf, intermediates and cross-signed roots. Longer chains would only make the search for a path expensive.
-  private static let chainMax = 10
+  static let chainMax = 10
 
   private let authorities: CertificateStore
 
@@ -20,7 +20,11 @@ struct ChainVerifier: Sendable {
       RFC5280Policy()
       PurposePolicy(purpose: .init(oid: role.purpose))
     }
-    let result = await verifier.validate(leaf: leaf, intermediates: CertificateStore(certificates.dropFirst()))
+    // The policy does not look at the key usage of an issuer.
+    let intermediates = zip(chain, certificates).dropFirst().filter {
+      CertificateFields(der: $0.0)?.isAuthority == true
+    }
+    let result = await verifier.validate(leaf: leaf, intermediates: CertificateStore(intermediates.map(\.1)))
     guard case .couldNotValidate(let failures) = result else { return }
     let reason = failures.first.map { "\($0.policyFailureReason)" } ?? "it is from an unknown authority"
     throw TLSFailure("the peer's certificate is not valid: \(reason)")

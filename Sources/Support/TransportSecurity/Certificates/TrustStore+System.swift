@@ -39,10 +39,11 @@ extension TrustStore {
 
   /// Leaves out blocks with trust settings, since Red Hat's list of those includes the distrusted CAs.
   private static func certificateBlocks(in text: [UInt8]) -> [ArraySlice<UInt8>] {
+    let end = "-----END CERTIFICATE-----".utf8
     var blocks: [ArraySlice<UInt8>] = []
     var start: Int?
     for line in text.split(separator: UInt8(ascii: "\n")) where line.first == UInt8(ascii: "-") {
-      if let start, line.starts(with: "-----END CERTIFICATE-----".utf8) { blocks.append(text[start..<line.endIndex]) }
+      if let start, line.starts(with: end) { blocks.append(text[start..<line.startIndex + end.count]) }
       start = line.starts(with: "-----BEGIN CERTIFICATE-----".utf8) ? line.startIndex : nil
     }
     return blocks

@@ -89,15 +89,16 @@ package final class TLSContext: Sendable {
   /// The TLS library can trust a certificate only as a CA, which would let its key sign for any name. So a peer that
   /// might present a pinned certificate is verified here.
   private func pinning(_ trusted: TrustStore.Selection?, peer: ServerName) -> NIOSSLCustomVerificationCallback? {
-    guard let trusted else { return nil }
+    guard let trusted, let store = options.trust else { return nil }
     let pinned = trusted.pinned.filter { HandshakeFailure(peer, trust: nil, now: now()).refusal($0) == nil }
     // The library of a server has the pinned certificates, too, and so must not verify even if they have expired.
     if role == .server ? trusted.pinned.isEmpty : pinned.isEmpty { return nil }
     return { [role] chain, verdict in
       if let leaf = chain.first, pinned.contains(leaf) { return verdict.succeed(.certificateVerified) }
-      if trusted.authorities.isEmpty { return verdict.succeed(.failed) }
+      let issuers = chain.prefix(ChainVerifier.chainMax).flatMap(store.issuers).filter(trusted.authorities.contains)
+      if issuers.isEmpty { return verdict.succeed(.failed) }
       verdict.completeWithTask {
-        let authorities = trusted.authorities.compactMap { try? Certificate(derEncoded: $0.toDERBytes()) }
+        let authorities = issuers.compactMap { try? Certificate(derEncoded: $0.toDERBytes()) }
         try await ChainVerifier(authorities: authorities).verify(chain.map { try $0.toDERBytes() }, as: role.peer)
         return .certificateVerified
       }

@@ -22,14 +22,16 @@ import Testing
     #expect(proxy.dialedPorts.isEmpty == !isAllowed)
   }
 
-  /// The client has the default curves, which lack P-521.
+  /// The client has the TLS library's default curves, which lack P-521.
   @Test(arguments: [(["P-521"], false), (["P-521", "X25519"], true), (["X25519MLKEM768"], true), (["P-1"], false)])
   func `Only the listed curves are accepted`(curves: [String], connects: Bool) throws {
     let proxy = try TestProxy(.tcp) { snapshot in
       try snapshot.requireMutualTLS(ca)
       snapshot.chain.tls?.versions.ecdhCurves = curves
     }
-    _ = try proxy.connect(tls: web)
+    var client = web.configuration
+    client.curves = nil
+    _ = try proxy.connect(tls: NIOSSLContext(configuration: client))
     #expect(proxy.dialedPorts.isEmpty == !connects)
   }
 
