@@ -91,6 +91,7 @@ func settings(of name: String) -> [SwiftSetting] {
   if !withPlainImports.contains(name) { settings.append(.enableUpcomingFeature("InternalImportsByDefault")) }
   // The compiler attributes the fields of some C structures to a private module of NIO, which must not be imported.
   if !["ProconsulSystem", "fleet"].contains(name) { settings.append(.enableUpcomingFeature("MemberImportVisibility")) }
+  if name == "proconsul" { settings.append(.define("OWN_RESOLVER", .when(platforms: [.linux]))) }
   let flags = compilerFlags(of: name)
   if !flags.isEmpty { settings.append(.unsafeFlags(flags, .when(configuration: .release))) }
   // The next release of the compiler or of a library may warn. That is for CI to notice, and must not break anybody's clone.
@@ -229,6 +230,24 @@ let support: [Target] = [
   .systemLibrary(name: "ProconsulLibYAML", path: yamlFolder, providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
   .systemLibrary(name: "ProconsulZlib", path: "Sources/Support/Zlib", providers: [.apt(["zlib1g-dev"])]),
 ]
+
+/// The executable's own resolver. On macOS, only the system's resolver knows the name servers.
+#if os(Linux)
+  let nameLookup: [Target] = [
+    module(
+      "ProconsulNameLookup", at: "Sources/Support/NameLookup",
+      ["Basics", "NIOCore", "ProconsulCAres", "ProconsulDialing", "ProconsulFiles", "ProconsulSystem", "SystemPackage"]),
+    .systemLibrary(name: "ProconsulCAres", path: "Sources/Support/CAres", providers: [.apt(["libc-ares-dev"])]),
+  ]
+  let nameLookupTests = [
+    tests(
+      "ProconsulNameLookupTests", at: "Tests/Unit/Support/NameLookup",
+      ["Basics", "NIOCore", "NIOPosix", "ProconsulDialing", "ProconsulNameLookup"])
+  ]
+#else
+  let nameLookup: [Target] = []
+  let nameLookupTests: [Target] = []
+#endif
 
 /// The records of the API, shared by the agent and the client library.
 let records: [Target] = [
@@ -522,7 +541,9 @@ let commandLine: [Target] = [
       "ProconsulSubjects", "ProconsulSystem", "ProconsulTelemetry", "ProconsulTextDiff", "ProconsulXML", "Subprocess",
       "SystemPackage",
     ]),
-  program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"], linking: staticRuntime),
+  program(
+    "proconsul", at: "Sources/proconsul", ["ProconsulCLI", "ProconsulDialing"] + nameLookup.prefix(1).map(\.name),
+    linking: staticRuntime),
 ]
 
 // MARK: Tests
@@ -568,6 +589,9 @@ let unitTests: [Target] = [
   tests("BasicsTests", at: "Tests/Unit/Support/Basics", ["Basics"]),
   tests("ProconsulCodecTests", at: "Tests/Unit/Support/Codec", ["Basics", "Model", "ProconsulCodec"]),
   tests("ProconsulFilesTests", at: "Tests/Unit/Support/Files", ["ProconsulFiles", "ProconsulSystem"]),
+  tests(
+    "ProconsulDialingTests", at: "Tests/Unit/Support/Dialing",
+    ["NIOCore", "NIOPosix", "ProconsulDialing", "ProconsulSystem"]),
   tests("ProconsulOutboundTests", at: "Tests/Unit/Support/Outbound", ["ProconsulOutbound"]),
   tests("ProconsulAgeTests", at: "Tests/Unit/Support/Age", ["ProconsulAge", "ProconsulCodec"]),
   tests("ProconsulHCLTests", at: "Tests/Unit/Support/HCL", ["Model", "ProconsulHCL"]),
@@ -711,7 +735,7 @@ let unitTests: [Target] = [
     "ProconsulDNSTests", at: "Tests/Unit/Agent/DNS",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOPosix", "ProconsulBackendTestSupport", "ProconsulBaseSubjects",
-      "ProconsulDNS", "ProconsulKernel",
+      "ProconsulDNS", "ProconsulDialing", "ProconsulKernel",
     ]),
   tests(
     "ProconsulHTTPAPITests", at: "Tests/Unit/Agent/HTTPAPI",
@@ -792,8 +816,8 @@ let fuzzer: [Target] = [
 
 let checks: [Target] =
   switch variant {
-  case nil, .release: unitTests + [datacenterTests, simulator, fleet]
-  case .quick: unitTests + [simulator, fleet]
+  case nil, .release: unitTests + nameLookupTests + [datacenterTests, simulator, fleet]
+  case .quick: unitTests + nameLookupTests + [simulator, fleet]
   case .sanitized: unitTests.filter { sanitizedTests.contains($0.name) } + fuzzer
   case .fuzzing: fuzzer
   }
@@ -815,7 +839,8 @@ let libraryModules = Set(
 if !hasAgent { system[0].exclude = ["Agent"] }
 
 let allTargets = [
-  system, support, records, core, subjects, server, mesh, agent, client, kubernetes, commandLine, testSupport, checks,
+  system, support, nameLookup, records, core, subjects, server, mesh, agent, client, kubernetes, commandLine,
+  testSupport, checks,
 ].joined()
 
 // A target's folder may hold the folders of other targets, also of tests that this kind of build leaves out.

@@ -48,8 +48,6 @@ package final class DNSServer: Sendable {
     settings: DNSSettings, addresses: [String], port: Int = 8600, catalog: any DNSCatalog, group: any EventLoopGroup,
     observer: (any DNSObserver)? = nil, logger: Logger
   ) throws(DNSServerError) {
-    environment = EngineEnvironment(
-      try ResolverConfiguration(settings), catalog: catalog, observer: observer, logger: logger)
     self.group = group
     var parsed: [SocketAddress] = []
     for text in addresses {
@@ -57,6 +55,8 @@ package final class DNSServer: Sendable {
       parsed.append(address)
     }
     self.addresses = parsed
+    environment = EngineEnvironment(
+      try ResolverConfiguration(settings), listeners: parsed, catalog: catalog, observer: observer, logger: logger)
   }
 
   /// Applies new settings from the next query on; the addresses stay the same.
@@ -66,7 +66,10 @@ package final class DNSServer: Sendable {
   /// Like `update`, in two steps: validates the settings and returns a function that applies them.
   package func updating(to settings: DNSSettings) throws(DNSServerError) -> @Sendable () -> Void {
     let configuration = try ResolverConfiguration(settings)
-    return { [environment] in environment.configuration = configuration }
+    return { [environment, group] in
+      environment.configuration = configuration
+      environment.recursors.reset(to: configuration.recursors, on: group.any())
+    }
   }
 
   /// The current settings.
@@ -79,6 +82,7 @@ package final class DNSServer: Sendable {
       let engines = try await makeEngines()
       state.withLock { $0.engines = engines }
       for address in addresses { try await listen(on: address, engines) }
+      environment.recursors.reset(to: environment.configuration.recursors, on: group.any())
     } catch {
       await stop()
       throw error

@@ -1,3 +1,4 @@
+import ProconsulDialing
 import Basics
 import Model
 
@@ -144,25 +145,26 @@ extension Duration {
   var wholeSeconds: UInt32 { UInt32(clamping: max(0, min(components.seconds, Int64(Int32.max)))) }
 }
 
-/// Address and port of an upstream server.
+/// Host and port of an upstream server.
 struct RecursorAddress: Hashable, Sendable, CustomStringConvertible {
-  let address: DNSAddress
+  /// An IP address or a name.
+  let host: String
   let port: UInt16
 
   init?(_ text: String) {
-    guard let parts = HostAndPort(text), let address = DNSAddress(parts.host),
-      let port = UInt16(parts.port ?? "53"), port > 0
-    else { return nil }
+    guard let parts = HostAndPort(text), let port = UInt16(parts.port ?? "53"), port > 0 else { return nil }
     self.port = port
-    self.address = address
+    if let address = DNSAddress(parts.host) {
+      host = address.description
+      return
+    }
+    // What ends in a number is a mistyped address.
+    let endsInNumber = parts.host.split(separator: ".").last?.allSatisfy(\.isNumber) == true
+    guard HostResolver.isWellFormed(parts.host), !endsInNumber else { return nil }
+    host = parts.host
   }
 
-  var description: String {
-    switch address {
-    case .v4: "\(address):\(port)"
-    case .v6: "[\(address)]:\(port)"
-    }
-  }
+  var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }
 
 extension DNSSettings {

@@ -5,7 +5,7 @@ package import NIOCore
 package enum DNSClient {
   /// The response of the first server that has a usable one, over TCP if it does not fit a datagram; nil if none has.
   ///
-  /// - Parameter servers: `address` or `address:port`.
+  /// - Parameter servers: `host` or `host:port`.
   package static func ask(
     _ question: DNSQuestion, at servers: [String], on loop: any EventLoop, logger: Logger
   ) async throws -> DNSMessage? {
@@ -14,10 +14,13 @@ package enum DNSClient {
     settings.recursorTimeout = .seconds(5)
     let configuration = try ResolverConfiguration(settings)
     let query = DNSQuery(id: 0, flags: .recursionDesired, question: question).encoded()
+    let directory = RecursorDirectory(logger: logger)
     func ask(over transport: DNSTransport) async -> DNSMessage? {
       await withCheckedContinuation { continuation in
         loop.execute {
-          UpstreamClient(loop: loop, logger: logger).forward(query, question, over: transport, configuration) {
+          UpstreamClient(loop: loop, directory: directory, logger: logger).forward(
+            query, question, over: transport, configuration
+          ) {
             response in
             continuation.resume(returning: response.flatMap { try? DNSMessage($0) })
           }

@@ -9,15 +9,18 @@ final class EngineEnvironment: Sendable {
   let catalog: any DNSCatalog
   let observer: (any DNSObserver)?
   let logger: Logger
+  let recursors: RecursorDirectory
   private let current: Mutex<ResolverConfiguration>
 
   init(
-    _ configuration: ResolverConfiguration, catalog: any DNSCatalog, observer: (any DNSObserver)?, logger: Logger
+    _ configuration: ResolverConfiguration, listeners: [SocketAddress] = [], catalog: any DNSCatalog,
+    observer: (any DNSObserver)?, logger: Logger
   ) {
     current = Mutex(configuration)
     self.catalog = catalog
     self.observer = observer
     self.logger = logger
+    recursors = RecursorDirectory(listeners: listeners, logger: logger)
   }
 
   var configuration: ResolverConfiguration {
@@ -59,7 +62,7 @@ final class QueryEngine {
   init(loop: any EventLoop, environment: EngineEnvironment) {
     self.loop = loop
     self.environment = environment
-    upstream = UpstreamClient(loop: loop, logger: environment.logger)
+    upstream = UpstreamClient(loop: loop, directory: environment.recursors, logger: environment.logger)
   }
 
   /// The latest response; valid until the next call.

@@ -7,10 +7,12 @@ import NIOPosix
 /// forged responses (RFC 5452). Only used on its loop.
 final class UpstreamClient {
   private let loop: any EventLoop
+  private let directory: RecursorDirectory
   private let logger: Logger
 
-  init(loop: any EventLoop, logger: Logger) {
+  init(loop: any EventLoop, directory: RecursorDirectory, logger: Logger) {
     self.loop = loop
+    self.directory = directory
     self.logger = logger
   }
 
@@ -66,7 +68,10 @@ final class UpstreamClient {
     message[0] = UInt8(truncatingIfNeeded: id >> 8)
     message[1] = UInt8(truncatingIfNeeded: id)
     let exchange = UpstreamExchange(message: message, question: question, timeout: TimeAmount(timeout))
-    exchange.start(with: server, over: transport, on: loop).assumeIsolated().whenComplete { result in
+    directory.address(of: server, on: loop).flatMap { [loop] address in
+      address.map { exchange.start(with: $0, over: transport, on: loop) }
+        ?? loop.makeFailedFuture(UpstreamExchange.NoAddress())
+    }.assumeIsolated().whenComplete { result in
       switch result {
       case .success(let response):
         let code = response.withUnsafeBytes { DNSFlags(rawValue: UInt16($0[2]) << 8 | UInt16($0[3])).responseCode }
@@ -89,22 +94,16 @@ private struct UpstreamExchange: Sendable {
   let question: DNSQuestion
   let timeout: TimeAmount
 
+  struct NoAddress: Error {}
   struct TimedOut: Error {}
   struct Closed: Error {}
 
   /// - Returns: the response, with at least a header.
-  func start(with server: RecursorAddress, over transport: DNSTransport, on loop: any EventLoop) -> EventLoopFuture<
+  func start(with address: SocketAddress, over transport: DNSTransport, on loop: any EventLoop) -> EventLoopFuture<
     [UInt8]
   > {
     let promise = loop.makePromise(of: [UInt8].self)
     let exchange = self
-    let address: SocketAddress
-    do {
-      address = try SocketAddress(ipAddress: server.address.description, port: Int(server.port))
-    } catch {
-      promise.fail(error)
-      return promise.futureResult
-    }
     let timer = loop.scheduleTask(in: timeout) { promise.fail(TimedOut()) }
     let connected: EventLoopFuture<any Channel>
     switch transport {

@@ -248,10 +248,12 @@ struct NodeAnswersTests {
   @Test(arguments: [
     ("192.0.2.1", "192.0.2.1:53"), ("192.0.2.1:5301", "192.0.2.1:5301"), ("::1", "[::1]:53"),
     ("[::1]:5301", "[::1]:5301"),
-    ("[2001:db8::1]", "[2001:db8::1]:53"), ("1.2.3.4:0", nil), ("1.2.3.4:70000", nil), ("example.test", nil),
-    ("example.test:53", nil), ("[::1", nil), ("[::1]x", nil), ("", nil), (":53", nil),
+    ("[2001:db8::1]", "[2001:db8::1]:53"), ("1.2.3.4:0", nil), ("1.2.3.4:70000", nil),
+    ("example.test", "example.test:53"),
+    ("example.test:5301", "example.test:5301"), ("1.2.3.400", nil), ("no name", nil), ("[::1", nil), ("[::1]x", nil),
+    ("", nil), (":53", nil),
   ])
-  func recursorsAreAddressesWithPorts(text: String, expected: String?) {
+  func recursorsAreHostsWithPorts(text: String, expected: String?) {
     #expect(RecursorAddress(text)?.description == expected)
   }
 }

@@ -63,7 +63,7 @@ import Testing
       1...8,
       [
         "service { name = \"x\" check { ttl = \"10s\" http = \"http://x\" interval = \"1s\" } }",
-        "check { name = \"x\" ttl = \"10s\" service_id = \"nobody\" }", "recursors = [\"nonsense\"]",
+        "check { name = \"x\" ttl = \"10s\" service_id = \"nobody\" }", "recursors = [\"no host\"]",
         "tls { https { ca_file = \"/absent\" } }", "watches = [{ type = \"key\", args = [\"true\"] }]",
         "dns_config { node_ttl = \"soon\" }", "log_level = \"loud\"", "nonsense = 1",
       ]))
