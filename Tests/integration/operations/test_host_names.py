@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
-
 from harness import Agent, wait_until, wait_until_passes
 
 SILENT, WORKING = "127.0.0.2", "127.0.0.3"
+FAR_COUNT = 100
 
 
 class NameServer(socketserver.BaseRequestHandler):
@@ -62,8 +62,8 @@ def machine(own_network: None, binary: str, tmp_path: Path) -> Iterator[Machine]
 
 
 def test_a_silent_name_server_fails_only_the_checks_that_need_it_and_changed_files_apply(machine):
-    for number in range(60):
-        machine.check(f"far-{number}", TCP=f"web-{number}.test:8500")
+    checks = [{"CheckID": f"far-{n}", "TCP": f"web-{n}.test:8500", "Interval": "1s", "Timeout": "2s"} for n in range(FAR_COUNT)]
+    machine.agent.put("/v1/agent/service/register", {"Name": "far", "Checks": checks})
     machine.check("far-http", HTTP="http://web.test:8500/v1/status/leader")
     machine.check("far-udp", UDP="web.test:8600")
     wait_until("all lookups have timed out", lambda: all(machine.outputs().values()))
@@ -72,7 +72,8 @@ def test_a_silent_name_server_fails_only_the_checks_that_need_it_and_changed_fil
         wait_until(f"{name} has run", lambda name=name: machine.outputs()[name])
         assert "200 OK" in machine.outputs()[name]
     outputs = machine.outputs()
-    assert [outputs[f"far-{number}"] for number in range(60)] == [f"dial tcp: lookup web-{n}.test: i/o timeout" for n in range(60)]
+    for number in range(FAR_COUNT):
+        assert outputs[f"far-{number}"] == f"dial tcp: lookup web-{number}.test: i/o timeout"
     assert outputs["far-udp"] == "dial udp: lookup web.test: i/o timeout"
     assert "lookup web.test: i/o timeout" in outputs["far-http"]
 
