@@ -65,6 +65,8 @@ def test_a_silent_name_server_fails_only_the_checks_that_need_it_and_changed_fil
     checks = [{"CheckID": f"far-{n}", "TCP": f"web-{n}.test:8500", "Interval": "1s", "Timeout": "2s"} for n in range(FAR_COUNT)]
     machine.agent.put("/v1/agent/service/register", {"Name": "far", "Checks": checks})
     machine.check("far-http", HTTP="http://web.test:8500/v1/status/leader")
+    machine.check("far-grpc", GRPC="web.test:8502")
+    machine.check("far-h2", H2PING="web.test:8500")
     machine.check("far-udp", UDP="web.test:8600")
     wait_until("all lookups have timed out", lambda: all(machine.outputs().values()))
     for name, host in [("near", "localhost"), ("below", "web.localhost"), ("own", "box")]:
@@ -75,7 +77,8 @@ def test_a_silent_name_server_fails_only_the_checks_that_need_it_and_changed_fil
     for number in range(FAR_COUNT):
         assert outputs[f"far-{number}"] == f"dial tcp: lookup web-{number}.test: i/o timeout"
     assert outputs["far-udp"] == "dial udp: lookup web.test: i/o timeout"
-    assert "lookup web.test: i/o timeout" in outputs["far-http"]
+    for name in ("far-http", "far-grpc", "far-h2"):
+        assert "dial tcp: lookup web.test: i/o timeout" in outputs[name]
 
     machine.hosts.write_text("127.0.0.1 web-0.test\n")
     machine.await_output("far-0", "Success")

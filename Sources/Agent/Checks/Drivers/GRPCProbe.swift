@@ -18,9 +18,12 @@ struct GRPCProbe: Probe {
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let target = target
-    attempt.limit { .critical("rpc error: code = DeadlineExceeded desc = context deadline exceeded") }
     let parts = target.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     let address = parts.first.map(String.init) ?? ""
+    attempt.limit {
+      if let failure = attempt.lookupTimeout(of: address) { return .critical(Self.unavailable(failure)) }
+      return .critical("rpc error: code = DeadlineExceeded desc = context deadline exceeded")
+    }
     let call = GRPCHealthCall(
       authority: tls?.serverName.isEmpty == false ? tls?.serverName ?? address : address, isTLS: tls != nil,
       service: parts.count > 1 ? String(parts[1]) : "", timeoutNanoseconds: attempt.timeout.nanoseconds)

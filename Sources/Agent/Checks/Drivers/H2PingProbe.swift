@@ -13,7 +13,12 @@ struct H2PingProbe: Probe {
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let address = address
-    attempt.limit { .critical("HTTP2 ping failed: context deadline exceeded") }
+    attempt.limit {
+      if let failure = attempt.lookupTimeout(of: address) {
+        return .critical("Failed to dial to \(address): \(failure.text)")
+      }
+      return .critical("HTTP2 ping failed: context deadline exceeded")
+    }
     dialer.reach(address, tls: tls, on: loop, timeout: attempt.timeout) { channel in
       attempt.opened(channel)
       try channel.pipeline.syncOperations.addHandlers([NIOHTTP2Handler(mode: .client), Pinger(channel.eventLoop)])

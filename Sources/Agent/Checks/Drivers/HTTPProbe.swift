@@ -25,6 +25,9 @@ struct HTTPProbe: Probe {
     let exchange = HTTPExchange(dialer: dialer, attempt: attempt, outputLimit: outputLimit, expectedText: expected.text)
     attempt.limit {
       if let reply = exchange.progress.current { return evaluate(reply) }
+      if let host = try? CheckURL(url).hostPort.host, let lookup = attempt.lookupTimeout(of: host) {
+        return failure(lookup.text, url)
+      }
       return failure("context deadline exceeded (Client.Timeout exceeded while awaiting headers)", url)
     }
     do {

@@ -12,7 +12,7 @@ struct TCPProbe: Probe {
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let address = address
-    attempt.limit { .critical("dial tcp \(address): i/o timeout") }
+    attempt.limit { .critical(attempt.lookupTimeout(of: address)?.text ?? "dial tcp \(address): i/o timeout") }
     let label = tls == nil ? "TCP" : "TCP+TLS"
     let opened = dialer.reach(address, tls: tls, on: loop, timeout: attempt.timeout) { attempt.opened($0) }
     opened.whenComplete { result in
