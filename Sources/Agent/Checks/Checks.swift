@@ -83,7 +83,8 @@ func makeProbe(
   switch kind {
   case .http:
     return HTTPProbe(
-      url: target.http, method: definition.method.isEmpty ? "GET" : definition.method,
+      url: target.http, parsedURL: Result { () throws(NetworkFailure) in try CheckURL(target.http) },
+      method: definition.method.isEmpty ? "GET" : definition.method,
       headers: definition.header, body: definition.body, followsRedirects: !definition.disableRedirects, tls: tls,
       timeout: timeout, outputLimit: outputLimit, dialer: dialer,
       expected: ExpectedResponse(codes: definition.expectedStatus, text: definition.expectedText))
@@ -93,9 +94,11 @@ func makeProbe(
     )
   case .h2ping:
     return H2PingProbe(
-      address: definition.h2ping, tls: definition.h2pingUseTLS ?? true ? http2 : nil, timeout: timeout, dialer: dialer)
+      address: CheckAddress(definition.h2ping), tls: definition.h2pingUseTLS ?? true ? http2 : nil, timeout: timeout,
+      dialer: dialer)
   case .tcp:
-    return TCPProbe(address: definition.tcp, tls: definition.tcpUseTLS ? tls : nil, timeout: timeout, dialer: dialer)
+    return TCPProbe(
+      address: CheckAddress(definition.tcp), tls: definition.tcpUseTLS ? tls : nil, timeout: timeout, dialer: dialer)
   case .udp: return UDPProbe(address: definition.udp, timeout: timeout)
   case .docker:
     return DockerProbe(

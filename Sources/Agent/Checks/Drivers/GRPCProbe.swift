@@ -14,19 +14,26 @@ struct GRPCProbe: Probe {
   let tls: TLSOptions?
   let timeout: GoDuration
   let dialer: Dialer
+  private let address: CheckAddress
+  private let service: String
+
+  init(target: String, tls: TLSOptions?, timeout: GoDuration, dialer: Dialer) {
+    (self.target, self.tls, self.timeout, self.dialer) = (target, tls, timeout, dialer)
+    let parts = target.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+    address = CheckAddress(parts.first.map(String.init) ?? "")
+    service = parts.count > 1 ? String(parts[1]) : ""
+  }
 
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let target = target
-    let parts = target.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-    let address = parts.first.map(String.init) ?? ""
     attempt.limit {
-      if let failure = attempt.lookupTimeout(of: address) { return .critical(Self.unavailable(failure)) }
+      if let failure = attempt.lookupTimeout(of: address.text) { return .critical(Self.unavailable(failure)) }
       return .critical("rpc error: code = DeadlineExceeded desc = context deadline exceeded")
     }
     let call = GRPCHealthCall(
-      authority: tls?.serverName.isEmpty == false ? tls?.serverName ?? address : address, isTLS: tls != nil,
-      service: parts.count > 1 ? String(parts[1]) : "", timeoutNanoseconds: attempt.timeout.nanoseconds)
+      authority: tls?.serverName.isEmpty == false ? tls?.serverName ?? address.text : address.text, isTLS: tls != nil,
+      service: service, timeoutNanoseconds: attempt.timeout.nanoseconds)
     dialer.reach(address, tls: tls, on: loop, timeout: attempt.timeout) { channel in
       attempt.opened(channel)
       try channel.pipeline.syncOperations.addHandlers([

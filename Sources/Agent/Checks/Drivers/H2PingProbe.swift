@@ -4,22 +4,21 @@ import NIOHTTP2
 
 /// Pings a server on an HTTP/2 connection.
 struct H2PingProbe: Probe {
-  /// As configured.
-  let address: String
+  let address: CheckAddress
   let tls: TLSOptions?
   let timeout: GoDuration
   let dialer: Dialer
 
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
-    let address = address
+    let address = address.text
     attempt.limit {
       if let failure = attempt.lookupTimeout(of: address) {
         return .critical("Failed to dial to \(address): \(failure.text)")
       }
       return .critical("HTTP2 ping failed: context deadline exceeded")
     }
-    dialer.reach(address, tls: tls, on: loop, timeout: attempt.timeout) { channel in
+    dialer.reach(self.address, tls: tls, on: loop, timeout: attempt.timeout) { channel in
       attempt.opened(channel)
       try channel.pipeline.syncOperations.addHandlers([NIOHTTP2Handler(mode: .client), Pinger(channel.eventLoop)])
     }.flatMap { channel in

@@ -9,6 +9,7 @@ struct HTTPProbe: Probe {
 
   /// As configured.
   let url: String
+  let parsedURL: Result<CheckURL, NetworkFailure>
   /// Upper case or as configured.
   let method: String
   let headers: [String: [String]]
@@ -31,7 +32,7 @@ struct HTTPProbe: Probe {
       return failure("context deadline exceeded (Client.Timeout exceeded while awaiting headers)", url)
     }
     do {
-      try send(Request(method: method, url: try CheckURL(url), body: body), text: url, hop: 0, exchange)
+      try send(Request(method: method, url: try parsedURL.get(), body: body), text: url, hop: 0, exchange)
     } catch {
       attempt.finish(failure(error.text, url))
     }

@@ -1,16 +1,28 @@
 import Basics
 import NIOCore
 
+/// An address as the definition of a check has it. It is parsed once, not for every run.
+struct CheckAddress: Sendable {
+  let text: String
+  /// Nil if the port is a name, or the text is malformed.
+  fileprivate let hostPort: HostPort?
+
+  init(_ text: String) {
+    self.text = text
+    hostPort = try? HostPort(text)
+  }
+}
+
 extension Dialer {
-  /// Like `open`, for an address as the definition of a check has it.
+  /// Like `open`, but the port may be a name.
   func reach(
-    _ address: String, tls: TLSOptions?, on loop: any EventLoop, timeout: TimeAmount,
+    _ address: CheckAddress, tls: TLSOptions?, on loop: any EventLoop, timeout: TimeAmount,
     handlers: @escaping @Sendable (any Channel) throws -> Void
   ) -> EventLoopFuture<any Channel> {
-    if let hostPort = try? HostPort(address) {
+    if let hostPort = address.hostPort {
       return reach(.tcp(hostPort), tls: tls, on: loop, timeout: timeout, handlers: handlers)
     }
-    return HostPort.resolvingPort(of: address, "tcp", on: loop).flatMap {
+    return HostPort.resolvingPort(of: address.text, "tcp", on: loop).flatMap {
       reach(.tcp($0), tls: tls, on: loop, timeout: timeout, handlers: handlers)
     }
   }
