@@ -96,7 +96,10 @@ package enum HostResolver {
     }
     // C functions would see only what precedes a null byte.
     if host.isEmpty || host.utf8.contains(0) { return .failure(LookupFailure(host: host)) }
-    return (try? SocketAddress(ipAddress: host, port: port)).map { .success([$0]) }
+    if let address = try? SocketAddress(ipAddress: host, port: port) { return .success([address]) }
+    guard host.first?.isNumber == true, var address = SystemResolver.address(writtenAs: host) else { return nil }
+    address.port = port
+    return .success([address])
   }
 
   private static func lookUp(

@@ -77,8 +77,7 @@ final class LookupDriver {
   }
 
   private func withoutServers(_ host: String) -> [SocketAddress]? {
-    if let address = SystemResolver.address(writtenAs: host) { return [address] }
-    return hosts[host] ?? (LocalNames.isLoopback(host) ? LocalNames.loopback : nil)
+    hosts[host] ?? (LocalNames.isLoopback(host) ? LocalNames.loopback : nil)
   }
 
   private func search(for request: LookupRequest) {

@@ -18,7 +18,7 @@ import Testing
     #expect(HostResolver.isWellFormed(name) == isWellFormed)
   }
 
-  @Test(arguments: ["localhost", "127.0.0.1"])
+  @Test(arguments: ["localhost", "127.0.0.1", "127.1"])
   func addressesHaveTheWantedPort(host: String) async throws {
     let expected = try SocketAddress(ipAddress: "127.0.0.1", port: 81)
     #expect(try await HostResolver.addresses(of: host, port: 81).contains(expected))

@@ -74,7 +74,7 @@ private final class NameServer: ChannelInboundHandler, Sendable {
   @Test(arguments: [
     ("four.", "192.0.2.1"), ("six.", "fd00::1"), ("half.", "192.0.2.1"), ("empty.", "no such host"),
     ("unknown.", "no such host"), ("failing.", "server misbehaving"), ("referral.", "server misbehaving"),
-    ("damaged.", "server misbehaving"), ("web.localhost", "127.0.0.1 ::1"), ("127.1", "127.0.0.1"),
+    ("damaged.", "server misbehaving"), ("web.localhost", "127.0.0.1 ::1"),
   ])
   func withoutFilesTheLocalServerIsAsked(host: String, expected: String) async { #expect(await find(host) == expected) }
 
