@@ -1,7 +1,8 @@
-import ProconsulDialing
+import Basics
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulDialing
 
 /// Sends an empty datagram: critical if the network reports the port as unreachable, otherwise passing, even without a
 /// response, since services such as log collectors never respond ("UDP checks" of the documentation).
@@ -13,16 +14,9 @@ struct UDPProbe: Probe {
   func run(on loop: any EventLoop, _ finish: @escaping Attempt.Finish) -> any CancellableRun {
     let attempt = Attempt(on: loop, timeout: timeout, finish)
     let passing = ProbeResult.passing("UDP connect \(address): Success")
-    let hostPort: HostPort
-    do {
-      hostPort = try HostPort(address)
-    } catch {
-      attempt.finish(.critical("dial udp: \(error.text)"))
-      return attempt
-    }
-    let unresolved = LookupFailure(host: hostPort.host, reason: .timeout)
+    let unresolved = LookupFailure(host: HostAndPort(address)?.host ?? address, reason: .timeout)
     attempt.limit { attempt.hasOpened ? passing : .critical("dial udp: \(unresolved)") }
-    resolve(hostPort, on: loop).flatMap { address in
+    HostPort.resolvingPort(of: address, "udp", on: loop).flatMap { resolve($0, on: loop) }.flatMap { address in
       DatagramBootstrap(group: loop).channelInitializer { channel in
         attempt.opened(channel)
         return channel.eventLoop.makeCompletedFuture {
@@ -30,7 +24,7 @@ struct UDPProbe: Probe {
         }
       }.connect(to: address)
     }.flatMapErrorThrowing { error in
-      throw NetworkFailure.dialing("udp", hostPort.description, error)
+      throw NetworkFailure.dialing("udp", address, error)
     }.flatMap { channel in
       let outcome = channel.outcome(of: AnswerReader.self)
       channel.writeAndFlush(ByteBuffer(), promise: nil)

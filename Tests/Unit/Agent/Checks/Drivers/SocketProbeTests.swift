@@ -47,6 +47,11 @@ private let absent = "127.81.9.9:9"
     try await server.close()
   }
 
+  @Test func theNameOfAUDPPortIsLookedUp() async throws {
+    let result = try await probe(check { $0.udp = "127.0.0.1:no-such-service" }).once()
+    #expect(result == .critical("dial udp: lookup udp/no-such-service: unknown port"))
+  }
+
   @Test func aClosedUDPPortIsCritical() async throws {
     let result = try await probe(check { $0.udp = absent }).once()
     #expect(result?.status == .critical)
