@@ -37,12 +37,12 @@ def test_the_certificate_of_a_client_does_not_pass_for_a_server_at_its_address(b
         # Nothing but the name is wrong with the certificate.
         wait_until("a write of the agent that ignores names", lambda: lenient.request("PUT", "/v1/kv/lenient", "a").status == 200)
 
-        def outcome():
+        def refusal():
             response = strict.request("PUT", "/v1/kv/strict", "a")
-            return "No known Consul servers" not in response.text and response
+            assert response.status == 500, response.text
+            return response.text
 
-        response = wait_until("the strict agent dials", outcome)
-        assert response.status == 500 and "server.dc1.consul" in response.text, response.text
+        wait_until("the strict agent objects to the name", lambda: "server.dc1.consul" in refusal())
         assert impostor.get("/v1/kv/?keys") == ["lenient"]
 
 
