@@ -21,7 +21,7 @@ private let absent = "127.81.9.9:9"
     arguments: [
       (absent, "dial tcp \(absent): connect: connection refused"),
       ("127.81.9.9", "dial tcp: address 127.81.9.9: missing port in address"),
-      ("no-such-host.invalid:80", "dial tcp: lookup no-such-host.invalid: no such host"),
+      ("no..host:80", "dial tcp: lookup no..host: no such host"),
     ])
   func aTCPServerThatIsNotThereIsCritical(address: String, output: String) async throws {
     #expect(try await probe(check { $0.tcp = address }).once() == .critical(output))
@@ -61,8 +61,8 @@ private let absent = "127.81.9.9:9"
       try await probe(check { $0.udp = "nothing" }).once()
         == .critical("dial udp: address nothing: missing port in address"))
     #expect(
-      try await probe(check { $0.udp = "no-such-host.invalid:1" }).once()
-        == .critical("dial udp: lookup no-such-host.invalid: no such host"))
+      try await probe(check { $0.udp = "no..host:1" }).once()
+        == .critical("dial udp: lookup no..host: no such host"))
   }
 
   @Test func aServerThatIsAboutToEndStillAnswersPings() async throws {
