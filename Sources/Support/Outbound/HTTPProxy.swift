@@ -18,11 +18,7 @@ package struct HTTPProxy: Sendable, Hashable {
     }
     host = address.host
     port = address.port
-    let authority = url.dropFirst("http://".count)
-    credentials = authority.lastIndex(of: "@").map { end in
-      let user = authority[..<end]
-      return Secret(Base64.encode(PercentEncoding.lenientBytes(of: (user.contains(":") ? user : user + ":").utf8)))
-    }
+    credentials = basicCredentials(in: url)
   }
 
   /// The proxy that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` choose for a URL. Loopback and link-local addresses have none,
@@ -52,5 +48,15 @@ package struct HTTPProxy: Sendable, Hashable {
     let domain = parts.host.hasPrefix("*.") ? String(parts.host.dropFirst()) : parts.host
     let host = target.host.lowercased()
     return domain.hasPrefix(".") ? host.hasSuffix(domain) : host == domain || host.hasSuffix(".\(domain)")
+  }
+}
+
+/// The `user:password` of a URL in base64 (RFC 7617); nil without a user.
+func basicCredentials(in url: String) -> Secret? {
+  guard let scheme = url.firstRange(of: "://") else { return nil }
+  let authority = url[scheme.upperBound...].prefix { !"/?#".contains($0) }
+  return authority.lastIndex(of: "@").map { end in
+    let user = authority[..<end]
+    return Secret(Base64.encode(PercentEncoding.lenientBytes(of: (user.contains(":") ? user : user + ":").utf8)))
   }
 }

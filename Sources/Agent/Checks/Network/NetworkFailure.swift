@@ -1,9 +1,11 @@
 import Basics
 import NIOCore
+import NIOHTTP2
 import NIOPosix
 import NIOSSL
 import ProconsulDialing
 import ProconsulSystem
+import TransportSecurity
 
 /// A network error, worded like the output of Consul's checks.
 struct NetworkFailure: Error, Sendable, Equatable {
@@ -45,6 +47,10 @@ struct NetworkFailure: Error, Sendable, Equatable {
       let ends = "\(channel.localAddress?.hostPortText ?? "")->\(channel.remoteAddress?.hostPortText ?? "")"
       return NetworkFailure("read \(network) \(ends): read: \(errnoText(error.errnoCode))", .exchange)
     case is ChannelError, NIOSSLError.uncleanShutdown: return .endOfStream
+    case _ where HandshakeFailure.explains(error):
+      return NetworkFailure(HandshakeFailure(expected: "", now: 0).describe(error, certificate: nil), .exchange)
+    case is NIOHTTP2Errors.UnableToParseFrame:
+      return NetworkFailure("the response is not HTTP/2; check the port, and whether it needs TLS", .exchange)
     default: return NetworkFailure("\(error)", .exchange)
     }
   }

@@ -108,6 +108,7 @@ package final class OutboundClient: ProviderTransport {
       version: .http1_1, method: .init(rawValue: request.method.rawValue),
       uri: target.hasPrefix("/") ? target : "/" + target)
     head.headers.add(name: "Host", value: scheme == "http+unix" ? "localhost" : address.authority)
+    if let user = request.credentials { head.headers.add(name: "Authorization", value: "Basic \(user.revealed)") }
     for (name, value) in request.headers { head.headers.replaceOrAdd(name: name, value: value) }
     head.headers.remove(name: "Transfer-Encoding")
     if request.method != .get || !request.body.isEmpty {

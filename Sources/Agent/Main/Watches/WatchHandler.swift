@@ -137,6 +137,8 @@ struct WatchRequest: Sendable, Equatable {
   func send(_ update: Watch.Update) async -> String? {
     var request = OutboundRequest(.init(method), url, trust: verifiesTLS ? .system : .unverified)
     request.headers = [("Content-Type", "application/json"), (update.position.header, update.position.value)] + headers
+    // A notification is never repeated, so it must not meet a connection that the handler is just closing.
+    request.headers.append(("Connection", "close"))
     request.body = update.json
     request.timeout = timeout
     request.isBodyOptional = true

@@ -17,7 +17,8 @@ package final class HTTPConnection: ChannelInboundHandler, Sendable {
     let head: EventLoopPromise<HTTPResponseHead>
     let body: BodyStream.Continuation
     var isSent = false
-    var keepsAlive = false
+    /// Whether both sides mean to use the connection again.
+    var keepsAlive: Bool
   }
 
   /// Shorter than the idle timeouts of common load balancers.
@@ -53,7 +54,8 @@ package final class HTTPConnection: ChannelInboundHandler, Sendable {
     let (body, continuation) = BodyStream.makeStream()
     let head = loop.makePromise(of: HTTPResponseHead.self)
     let number = try await loop.submit {
-      self.begin(PendingRequest(head: head, body: continuation), request, bytes, timeout)
+      self.begin(
+        PendingRequest(head: head, body: continuation, keepsAlive: request.isKeepAlive), request, bytes, timeout)
     }
     .get()
     let abandon: @Sendable () -> Void = { [self] in
@@ -87,7 +89,7 @@ package final class HTTPConnection: ChannelInboundHandler, Sendable {
     switch unwrapInboundIn(data) {
     case .head(let head):
       close(after: nil)
-      confined.request?.keepsAlive = head.isKeepAlive
+      confined.request?.keepsAlive = current.keepsAlive && head.isKeepAlive
       current.head.succeed(head)
     case .body(let bytes): current.body.yield(Array(bytes.readableBytesView))
     case .end:

@@ -43,6 +43,8 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   private var idle: [UInt32] = []
   /// Calls that wait for the connection or a stream.
   private var waiting: [RPCCall] = []
+  /// Kept for the calls that were on their way to this loop when connecting failed.
+  private var dialFailure: String?
   private var sequence: UInt64 = 0
   private var lastUse = NIODeadline.now()
   private var idleCheck: Scheduled<Void>?
@@ -73,7 +75,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   private func begin(_ call: RPCCall) {
     if call.isOver { return }
-    if isOver { return call.finish(.failure(.connecting("connection is closed"))) }
+    if isOver { return call.finish(.failure(.connecting(dialFailure ?? "connection is closed"))) }
     checkTimeouts(at: call.deadline)
     if case .connected(let handler, _) = state {
       send(call, handler)
@@ -152,7 +154,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
         case .success(let channel): self.connected(channel)
         case .failure(let error):
           let path = (self.client.settings.localAddress.map { "\($0):0->" } ?? "") + self.address
-          self.end(.connecting(Self.failure(error, dialling: path)))
+          let reason = Self.failure(error, dialling: path)
+          self.dialFailure = reason
+          self.end(.connecting(reason))
         }
       }
   }

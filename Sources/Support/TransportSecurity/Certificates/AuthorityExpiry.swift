@@ -8,13 +8,10 @@ extension [NIOSSLCertificate] {
   ///
   /// - Returns: nil if no CA in the list issued the certificate.
   func expiry(ofIssuersOf leaf: NIOSSLCertificate) -> Int? {
-    func parsed(_ certificate: NIOSSLCertificate) -> Certificate? {
-      try? Certificate(derEncoded: certificate.toDERBytes())
-    }
-    var candidates = compactMap { one in parsed(one).map { (certificate: $0, expiry: Int(one.notValidAfter)) } }
+    var candidates = compactMap { one in one.parsed.map { (certificate: $0, expiry: Int(one.notValidAfter)) } }
     candidates.sort { $0.expiry > $1.expiry }
     var expiries: [Int] = []
-    var next = parsed(leaf)
+    var next = leaf.parsed
     while let child = next, child.issuer != child.subject,
       let place = candidates.firstIndex(where: {
         $0.certificate.subject == child.issuer && $0.certificate.publicKey.isValidSignature(child.signature, for: child)
@@ -26,4 +23,14 @@ extension [NIOSSLCertificate] {
     }
     return expiries.min()
   }
+}
+
+extension NIOSSLCertificate {
+  /// False also for a kind of signature that swift-certificates cannot represent.
+  func isSigned(by issuer: NIOSSLCertificate) -> Bool {
+    guard let own = parsed, let issuer = issuer.parsed else { return false }
+    return issuer.publicKey.isValidSignature(own.signature, for: own)
+  }
+
+  var parsed: Certificate? { try? Certificate(derEncoded: toDERBytes()) }
 }

@@ -45,7 +45,10 @@ package enum ClientTLS {
   }
 }
 
-/// Holds back the application's data until the handshake has ended and the names are compared, and then removes itself.
+/// Holds back the application's data until the handshake has ended and the names are compared.
+///
+/// In TLS 1.3, a server refuses the client's certificate only after the client's handshake has ended. So the gate stays to
+/// describe that alert, and removes itself when the first data arrives.
 private final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundIn = NIOAny
@@ -99,11 +102,12 @@ private final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler
     if !exchange(&writes, with: []).isEmpty { context.flush() }
     context.fireUserInboundEventTriggered(event)
     report()
-    context.pipeline.syncOperations.removeHandler(self, promise: nil)
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    if isVerified { context.fireChannelRead(data) }
+    guard isVerified else { return }
+    context.fireChannelRead(data)
+    context.pipeline.syncOperations.removeHandler(self, promise: nil)
   }
 
   func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
@@ -115,8 +119,8 @@ private final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    if isVerified { return context.fireErrorCaught(error) }
-    refuse(failure.describe(error, certificate: tls.peerCertificate), context)
+    guard isVerified else { return refuse(failure.describe(error, certificate: tls.peerCertificate), context) }
+    context.fireErrorCaught(error is BoringSSLError ? TLSFailure(failure.describe(error, certificate: nil)) : error)
   }
 
   func channelInactive(context: ChannelHandlerContext) {

@@ -126,7 +126,9 @@ public struct HandshakeFailure: Sendable {
       let problem = timeProblem(issuer) ?? (fields(issuer)?.allows(.server) == false ? wrongUsage : nil)
       return problem.map { "\($0) (in the certificate of its CA)" }
     }
-    return problems.contains(nil) ? nil : problems.first ?? nil
+    guard problems.contains(nil) else { return problems.first ?? nil }
+    guard trust.issuers(of: certificate).contains(where: certificate.isSigned) else { return nil }
+    return "certificate breaks a constraint of its CA, or has a key usage or a critical extension that is not supported"
   }
 
   private func fields(_ certificate: NIOSSLCertificate) -> CertificateFields? {

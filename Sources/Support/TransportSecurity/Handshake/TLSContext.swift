@@ -1,7 +1,6 @@
 import Basics
 import NIOCore
 package import NIOSSL
-import SwiftASN1
 import Synchronization
 import X509
 
@@ -98,7 +97,7 @@ package final class TLSContext: Sendable {
       let issuers = chain.prefix(ChainVerifier.chainMax).flatMap(store.issuers).filter(trusted.authorities.contains)
       if issuers.isEmpty { return verdict.succeed(.failed) }
       verdict.completeWithTask {
-        let authorities = issuers.compactMap { try? Certificate(derEncoded: $0.toDERBytes()) }
+        let authorities = issuers.compactMap(\.parsed)
         try await ChainVerifier(authorities: authorities).verify(chain.map { try $0.toDERBytes() }, as: role.peer)
         return .certificateVerified
       }

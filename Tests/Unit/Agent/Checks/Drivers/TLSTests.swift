@@ -159,7 +159,9 @@ import TransportSecurity
     let server = try await TestServer.http("127.83.1.9", tls: asking) { _ in .text(.ok, "in") }
     let url = "https://\(server.place)/"
     var trust = try authority.trust()
-    #expect(try await get(url, trust: trust)?.status == .critical)
+    let refusal = try await get(url, trust: trust)
+    // The server may reset the connection before its alert is read.
+    #expect(refusal?.status == .critical && refusal?.output.contains("sslError") == false)
     let own = try TestCertificate(name: "agent", issuer: authority)
     let key = try NIOSSLPrivateKey(bytes: Array(own.key.pemRepresentation.utf8), format: .pem)
     trust.options.certificate = CertificatePair(chain: [try own.certificate()], key: key)
