@@ -16,14 +16,6 @@ struct Advice {
         + "a token in the file management-token in its data directory."
     ),
     (
-      "server gave HTTP response to HTTPS client",
-      "That port has no TLS: use http://, or the agent's HTTPS port, and check CONSUL_HTTP_SSL."
-    ),
-    (
-      "certificate signed by unknown authority",
-      "Name the CA that signed the agent's certificate with -ca-file or CONSUL_CACERT."
-    ),
-    (
       "No path to datacenter",
       "The servers know no datacenter of that name: \"consul catalog datacenters\" lists the known datacenters."
     ),
@@ -52,6 +44,18 @@ struct Advice {
     ("gzip: invalid header", "That file is not an archive from \"consul snapshot save\"."),
   ]
 
+  /// These apply to the command's own connection. In a response, the phrases speak of a connection of the agent.
+  private static let onConnecting: [(phrase: String, advice: String)] = [
+    (
+      "server gave HTTP response to HTTPS client",
+      "That port has no TLS: use http://, or the agent's HTTPS port, and check CONSUL_HTTP_SSL."
+    ),
+    (
+      "certificate signed by unknown authority",
+      "Name the CA that signed the agent's certificate with -ca-file or CONSUL_CACERT."
+    ),
+  ]
+
   func after(_ message: String) -> String? {
     let damaged = environment.filter { $0.key.hasPrefix("CONSUL_") && $0.value.utf8.last == 13 }.keys.min()
     if let damaged {
@@ -61,8 +65,9 @@ struct Advice {
     if message.hasPrefix("Failed to ask the Envoy") {
       return "Check that the proxy runs, and name its admin interface with -envoy-admin-endpoint."
     }
-    if message.contains("\": dial tcp"), !message.contains("Unexpected response code") { return noAgent }
-    return Self.fixed.first { message.contains($0.phrase) }?.advice
+    let isResponse = message.contains("Unexpected response code")
+    if message.contains("\": dial tcp"), !isResponse { return noAgent }
+    return ((isResponse ? [] : Self.onConnecting) + Self.fixed).first { message.contains($0.phrase) }?.advice
   }
 
   private var noAgent: String {

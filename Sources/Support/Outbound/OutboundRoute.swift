@@ -35,12 +35,6 @@ package struct OutboundRoute: Sendable, Hashable {
 
   package init() {}
 
-  package var readsFiles: Bool {
-    if case .files = trust { return true }
-    if case .files? = identity { return true }
-    return false
-  }
-
   /// The proxy to use for a URL; nil to connect directly.
   package func proxy(for url: String, _ variables: [String: String]) throws(OutboundFailure) -> HTTPProxy? {
     switch proxy {

@@ -26,7 +26,8 @@ def test_each_notification_has_its_own_connection_and_keeps_its_body_and_credent
         url = f"http://ada:p%40ss@127.0.0.1:{server.server_port}/hooks/old"
         agent = start_agent()
         agent.config["watches"] = [{"type": "key", "key": "k", "handler_type": "http", "http_handler_config": {"path": url}}]
-        agent.reload()
+        agent.write_config()
+        agent.cli("reload")
         first = received.get(timeout=30)
         agent.cli("kv", "put", "k", "v")
         second = received.get(timeout=30)

@@ -60,7 +60,7 @@ final class OutboundPools: Sendable {
   }
 
   func failed(_ key: Key) {
-    if key.route.readsFiles { entries.withLock { $0[key] = nil } }
+    if key.isSecure { entries.withLock { $0[key] = nil } }
   }
 
   private static func open(_ key: Key, _ tls: TLSContext?, on loop: any EventLoop) -> EventLoopFuture<any Channel> {

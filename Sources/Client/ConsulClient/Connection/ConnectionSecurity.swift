@@ -1,6 +1,7 @@
 import NIOCore
 
 #if TLS
+  import NIOSSL
   import TransportSecurity
 
   /// TLS for the connections to an agent.
@@ -27,6 +28,9 @@ import NIOCore
     func secure(_ channel: any Channel) -> EventLoopFuture<Void> {
       ClientTLS.secure(channel, context, server, timeout: Self.handshakeTimeout)
     }
+
+    /// Whether the server has closed the connection without a close_notify, as many do.
+    static func isAbruptClose(_ error: any Error) -> Bool { error as? NIOSSLError == .uncleanShutdown }
 
     /// Nil for errors that are not about TLS.
     static func cause(of error: any Error) -> String? {
@@ -65,6 +69,7 @@ import NIOCore
     }
 
     func secure(_ channel: any Channel) -> EventLoopFuture<Void> { channel.eventLoop.makeSucceededVoidFuture() }
+    static func isAbruptClose(_ error: any Error) -> Bool { false }
     static func cause(of error: any Error) -> String? { nil }
   }
 #endif

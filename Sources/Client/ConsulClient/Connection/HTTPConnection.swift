@@ -106,7 +106,10 @@ package final class HTTPConnection: ChannelInboundHandler, Sendable {
 
   package func handlerAdded(context: ChannelHandlerContext) { close(after: Self.idleTime) }
 
-  package func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(error) }
+  package func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    // The close may be the end of a body without a length. The parser reports any other response that it cuts short.
+    if !ConnectionSecurity.isAbruptClose(error) { fail(error) }
+  }
 
   package func handlerRemoved(context: ChannelHandlerContext) { fail(ConnectionFailure.closed) }
 

@@ -12,6 +12,9 @@ extension TransportSecurity {
     let server = peer.serverName(datacenter: datacenter)
     let failure = HandshakeFailure(server, trust: dialling.options.trust, now: now)
     if server != .any, let reason = failure.refusal(rpcCertificate) { return reason }
+    if accepting.options.trust != nil, peer.rpcCertificate?.fields?.allows(.client) == false {
+      return "its extended key usage lacks clientAuth, which a server needs for its connections to other servers"
+    }
     // Their verification may need another thread, which channels in memory do not allow.
     if accepting.hasPinnedCertificates || dialling.hasPinnedCertificates { return nil }
     do {

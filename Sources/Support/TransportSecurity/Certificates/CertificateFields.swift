@@ -1,3 +1,4 @@
+import NIOSSL
 import SwiftASN1
 
 /// The fields of a certificate that the TLS library does not expose (RFC 5280, section 4.1).
@@ -61,6 +62,10 @@ struct CertificateFields {
   private func values(of kind: ASN1ObjectIdentifier) -> [ASN1Node?] {
     extensions.filter { $0.first?.objectIdentifier == kind }.map { $0.last?.bytes.flatMap { try? DER.parse($0) } }
   }
+}
+
+extension NIOSSLCertificate {
+  var fields: CertificateFields? { (try? toDERBytes()).flatMap(CertificateFields.init) }
 }
 
 /// An end of a TLS connection.

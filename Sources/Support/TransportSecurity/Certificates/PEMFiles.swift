@@ -24,11 +24,33 @@ public enum PEMFiles {
 
   /// The certificates in a file, or else in all files of a directory; nil if neither is configured.
   public static func authorities(file: String, directory: String) throws(PEMFileError) -> [NIOSSLCertificate]? {
-    if !file.isEmpty { return try certificates(file) }
+    if !file.isEmpty { return try authorities(in: file) }
     guard !directory.isEmpty else { return nil }
     var found: [NIOSSLCertificate] = []
-    for path in try files(in: directory) { found += try certificates(path) }
+    for path in try files(in: directory) { found += try authorities(in: path) }
     return found
+  }
+
+  /// As in Go, a damaged certificate does not spoil the others of a bundle.
+  private static func authorities(in path: String) throws(PEMFileError) -> [NIOSSLCertificate] {
+    let text = try read(path)
+    let found =
+      certificates(in: text)
+      ?? certificateBlocks(in: text).compactMap { try? NIOSSLCertificate(bytes: Array($0), format: .pem) }
+    guard !found.isEmpty else { throw .noCertificate(path: path) }
+    return found
+  }
+
+  /// Leaves out blocks with trust settings, since Red Hat's list of those includes the distrusted CAs.
+  static func certificateBlocks(in text: [UInt8]) -> [ArraySlice<UInt8>] {
+    let end = "-----END CERTIFICATE-----".utf8
+    var blocks: [ArraySlice<UInt8>] = []
+    var start: Int?
+    for line in text.split(separator: UInt8(ascii: "\n")) where line.first == UInt8(ascii: "-") {
+      if let start, line.starts(with: end) { blocks.append(text[start..<line.startIndex + end.count]) }
+      start = line.starts(with: "-----BEGIN CERTIFICATE-----".utf8) ? line.startIndex : nil
+    }
+    return blocks
   }
 
   static func certificates(in pem: [UInt8]) -> [NIOSSLCertificate]? {

@@ -31,21 +31,9 @@ extension TrustStore {
       guard let status = try? FileSystem.status(of: path), status.kind == .regular,
         files.insert([status.device, status.inode]).inserted, let text = try? Files.read(path, limit: PEMFiles.sizeMax)
       else { return [] }
-      return certificateBlocks(in: text).filter { blocks.insert($0).inserted }.compactMap {
+      return PEMFiles.certificateBlocks(in: text).filter { blocks.insert($0).inserted }.compactMap {
         try? NIOSSLCertificate(bytes: Array($0), format: .pem)
       }
     }
-  }
-
-  /// Leaves out blocks with trust settings, since Red Hat's list of those includes the distrusted CAs.
-  private static func certificateBlocks(in text: [UInt8]) -> [ArraySlice<UInt8>] {
-    let end = "-----END CERTIFICATE-----".utf8
-    var blocks: [ArraySlice<UInt8>] = []
-    var start: Int?
-    for line in text.split(separator: UInt8(ascii: "\n")) where line.first == UInt8(ascii: "-") {
-      if let start, line.starts(with: end) { blocks.append(text[start..<line.startIndex + end.count]) }
-      start = line.starts(with: "-----BEGIN CERTIFICATE-----".utf8) ? line.startIndex : nil
-    }
-    return blocks
   }
 }

@@ -57,7 +57,7 @@ package final class TrustStore: Sendable {
 
   /// The trusted certificates that have the name of this certificate's issuer.
   func issuers(of certificate: NIOSSLCertificate) -> [NIOSSLCertificate] {
-    guard let der = try? certificate.toDERBytes(), let issuer = CertificateFields(der: der)?.issuer else { return [] }
+    guard let issuer = certificate.fields?.issuer else { return [] }
     return entries.filter { $0.subject[...] == issuer }.map(\.certificate)
   }
 

@@ -100,7 +100,7 @@ public struct HandshakeFailure: Sendable {
       return "certificate is valid for \(names.addresses.map(\.description).joined(separator: ", ")), not \(expected)"
     }
     if server.acceptsLegacyNames, names.cover(expected + ".") { return nil }
-    if let common = fields(certificate)?.legacyName, CertificateNames.name(common, covers: expected) {
+    if let common = certificate.fields?.legacyName, CertificateNames.name(common, covers: expected) {
       return server.acceptsLegacyNames ? nil : "certificate relies on legacy Common Name field, use SANs instead"
     }
     if names.dnsNames.isEmpty { return "certificate is not valid for any names, but wanted to match \(expected)" }
@@ -118,21 +118,17 @@ public struct HandshakeFailure: Sendable {
   private func chainProblem(_ certificate: NIOSSLCertificate) -> String? {
     guard let trust else { return nil }
     let wrongUsage = "certificate specifies an incompatible key usage"
-    if fields(certificate)?.allows(.server) == false { return wrongUsage }
+    if certificate.fields?.allows(.server) == false { return wrongUsage }
     let problems = trust.issuers(of: certificate).map { issuer -> String? in
-      if fields(issuer)?.isAuthority == false {
+      if issuer.fields?.isAuthority == false {
         return "certificate signed by unknown authority: its issuer is not a CA"
       }
-      let problem = timeProblem(issuer) ?? (fields(issuer)?.allows(.server) == false ? wrongUsage : nil)
+      let problem = timeProblem(issuer) ?? (issuer.fields?.allows(.server) == false ? wrongUsage : nil)
       return problem.map { "\($0) (in the certificate of its CA)" }
     }
     guard problems.contains(nil) else { return problems.first ?? nil }
     guard trust.issuers(of: certificate).contains(where: certificate.isSigned) else { return nil }
     return "certificate breaks a constraint of its CA, or has a key usage or a critical extension that is not supported"
-  }
-
-  private func fields(_ certificate: NIOSSLCertificate) -> CertificateFields? {
-    (try? certificate.toDERBytes()).flatMap(CertificateFields.init)
   }
 
   private func moment(_ seconds: Int) -> Timestamp { Timestamp(unixSeconds: Int64(seconds)) }

@@ -2,6 +2,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import ProconsulSystem
+import SwiftASN1
 import Synchronization
 import Testing
 import X509
@@ -177,6 +178,18 @@ import X509
       try await send(as: leaf.pair(with: intermediate), toServerTrusting: TrustStore(of: pinned, root)) == "secret")
   }
 
+  @Test func aRehearsalNamesTheMissingUsageOfAServersCertificate() throws {
+    let (folder, server) = (try Folder(), try TestIssuer("s", names: ["a.test"], by: root, only: .serverAuth))
+    folder.write("ca.pem", root.pem)
+    folder.write("agent.pem", server.pem)
+    folder.write("agent-key.pem", try server.key.serializeAsPEM().pemString)
+    var settings = folder.settings
+    settings.internalRPC.verifiesIncoming = true
+    let security = try TransportSecurity(settings)
+    #expect(
+      security.refusal(by: security, datacenter: "dc1", now: Int(Folder.now))?.contains("lacks clientAuth") == true)
+  }
+
   @Test func theSystemsPlacesMayHoldOtherThings() throws {
     let folder = try Folder()
     let damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"
@@ -184,6 +197,7 @@ import X509
     folder.write("other.pem", ["# Comment", damaged, withSettings, root.pem, root.pem].joined(separator: "\r\n"))
     let bundle = "\(folder.path)/other.pem"
     #expect(TrustStore.read(SystemTrust(file: bundle, directories: "/nowhere")) == [root.certificate])
+    #expect(try PEMFiles.authorities(file: bundle, directory: "")?.contains(root.certificate) == true)
     // The folder also has a CA, a certificate and a key.
     #expect(TrustStore.read(SystemTrust(file: "/nowhere", directories: "/nowhere:\(folder.path)")).count == 3)
   }
