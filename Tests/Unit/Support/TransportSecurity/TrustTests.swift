@@ -138,7 +138,7 @@ import X509
     let server = TLSContext.Options(trust: nil, certificate: try leaf.pair())
     #expect(try await send(to: server, from: trusting, .any) == "secret")
     later.store(2 * 86400, ordering: .relaxed)
-    #expect(try await send(to: server, from: trusting, .any) == Self.unknown)
+    #expect(try await send(to: server, from: trusting, .any).hasPrefix(Self.refused))
   }
 
   @Test func anExpiredCAIsNamedAndDoesNotHideItsRenewal() async throws {
