@@ -448,7 +448,8 @@ let agent: [Target] = [
     "ProconsulChecks", at: "Sources/Agent/Checks",
     [
       "Basics", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPCompression", "NIOPosix",
-      "NIOSSL", "NIOTLS", "ProconsulDialing", "ProconsulFiles", "ProconsulGRPC", "ProconsulProcesses", "ProconsulSystem", "Subprocess",
+      "NIOSSL", "NIOTLS", "ProconsulDialing", "ProconsulFiles", "ProconsulGRPC", "ProconsulProcesses",
+      "ProconsulSystem", "Subprocess",
       "SystemPackage", "TransportSecurity",
     ]),
   module(
@@ -802,7 +803,8 @@ let fuzzer: [Target] = [
     "fuzz", at: "Tests/Fuzz",
     [
       "Basics", "Crypto", "Logging", "Model", "NIOCore", "NIOEmbedded", "NIOHTTP1", "ProconsulAgentConfiguration",
-      "ProconsulAuthentication", "ProconsulBaseSubjects", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulControlPlane", "ProconsulDNS",
+      "ProconsulAuthentication", "ProconsulBaseSubjects", "ProconsulChecks", "ProconsulCloudJoin",
+      "ProconsulControlPlane", "ProconsulDNS",
       "ProconsulDataPlane", "ProconsulEnvoyMessages", "ProconsulGRPC", "ProconsulGossip", "ProconsulHCL",
       "ProconsulHTTPAPI", "ProconsulHTTPServer", "ProconsulJWT", "ProconsulKernel", "ProconsulLastGood",
       "ProconsulLibFuzzer", "ProconsulMeshRules",
