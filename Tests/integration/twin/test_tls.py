@@ -17,7 +17,7 @@ from harness.secured import ACCESS_CONTROL, ROOT_TOKEN
 from harness.tls_target import TLSTarget
 
 from . import Listed, Setting, scenario
-from .side import start
+from .side import Side, start
 from .timing import side_by_side
 from .tls_cases import (
     ADDRESS,
@@ -38,6 +38,10 @@ TLS = Setting("tls", servers=0, clients=0, config={"log_level": "INFO"})
 # The first byte on the server port that asks for TLS, and a call without multiplexing (docs/internals/wire/rpc.md).
 START_TLS = b"\3"
 PING = b"\0\x82\xadServiceMethod\xabStatus.Ping\xa3Seq\x01\x80"
+# The port, the bytes before the handshake, a request, and a part of its answer. For gRPC these are frames of settings.
+HTTPS_CALL = 8501, b"", b"GET /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n", b"200 OK"
+RPC_CALL = 8300, START_TLS, PING, b"Status.Ping"
+GRPC_CALL = 8503, b"", b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0", b"\4\0\0\0\0\0"
 DEBIAN = "ssl/certs/ca-certificates.crt"
 OF_CHAINS = {
     "*: no usage for signatures*": Listed("lacks `digitalSignature`", ours="refused"),
@@ -345,19 +349,21 @@ def test_an_agent_that_dials_its_server(side):
     return cells.observation()
 
 
+def call_listener(agent, context, port, prefix, request, answer):
+    with socket.create_connection((agent.ip, port), timeout=DEADLINE) as plain:
+        plain.sendall(prefix)
+        try:
+            with context.wrap_socket(plain, server_hostname=NAME) as connection:
+                connection.sendall(request)
+                return answer in connection.recv(1000), ""
+        except (ssl.SSLError, ConnectionError) as error:
+            return False, str(error)
+
+
 def call_listeners(agent, cells, place, name, case, context, problem):
     """Calls HTTPS and the server port, unless there is a `problem` already."""
-    for listener, port, prefix, request, answer in [
-        ("HTTPS", 8501, b"", b"GET /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n", b"200 OK"), ("server port", 8300, START_TLS, PING, b"Status.Ping"),
-    ]:
-        with socket.create_connection((agent.ip, port), timeout=DEADLINE) as plain:
-            plain.sendall(prefix)
-            try:
-                with context.wrap_socket(plain, server_hostname=NAME) as connection:
-                    connection.sendall(request)
-                    result = answer in connection.recv(1000), ""
-            except (ssl.SSLError, ConnectionError) as error:
-                result = False, str(error)
+    for listener, call in ("HTTPS", HTTPS_CALL), ("server port", RPC_CALL):
+        result = call_listener(agent, context, *call)
         cells.add(f"{listener} {place}", name, case, *((False, problem) if problem else result))
 
 
@@ -395,3 +401,18 @@ def test_listeners_that_verify_their_callers(side):
         problem = reload(agent, ca_file=None, ca_path=ca_path(agent, name, [*cases[name].anchors, *own.anchors]))
         call_listeners(agent, cells, "with ca_path", name, cases[name], cases[name].context(as_server=False), problem)
     return cells.observation()
+
+
+def test_our_grpc_listener_accepts_the_same_callers_as_https(binary, tmp_path):
+    """Consul 1.8 has no such port, so HTTPS stands in for it."""
+    side, own = Side(binary, TLS), direct(key="RSA")
+    cases = chains(CLIENT) | keys() | {"no certificate": Case([], [authority()], False)}
+    results = {}
+    with side.running(tmp_path):
+        ports = {"https": 8501, "grpc": -1, "grpc_tls": 8503}
+        agent = start_listening(side, "grpc", own, pem(*own.anchors), ports=ports, tls={"defaults": {"verify_incoming": True}})
+        for name, case in (cases | beside_a_leaf(cases)).items():
+            assert not reload(agent, ca_file=agent.write("ca.pem", pem(*case.anchors, *own.anchors)))
+            results[name] = [call_listener(agent, case.context(as_server=False), *call)[0] for call in (HTTPS_CALL, GRPC_CALL)]
+    assert {name for name, (https, grpc) in results.items() if https != grpc} == set()
+    assert (results["root"], results["no certificate"]) == ([True, True], [False, False])
