@@ -39,14 +39,14 @@ def test_the_notices_cover_every_kind_of_bundled_code(usr):
     notices = (usr / "share/proconsul/NOTICES").read_text()
     packages = re.findall(r'\.package\(url: "([^"]+)"', (PROJECT / "Package.swift").read_text())
     phrases = ["The SwiftNIO Project", "The BoringSSL Authors", "Fedor Indutny", "WIDE Project", "Jean-loup Gailly", "Runtime Library Exception",
-               "UNICODE LICENSE", "Marijn Haverbeke", "node-react-dom", "node-lodash", "Envoy Project Authors", "2008 Google Inc."]
+               "UNICODE LICENSE", "Marijn Haverbeke", "node-react-dom", "node-lodash", "Envoy Project Authors", "2008 Google Inc.", "c-ares"]
     assert [expected for expected in packages + phrases if expected not in notices] == []
 
 
 @pytest.mark.parametrize(("files", "complaint"), [
     (["NOTICE"], "has no license file"),
     (["LICENSE", "Sources/CNew/src/new.c"], "has C code in CNew"),
-    (["LICENSE"], "has no checkout of grpc-swift-nio-transport"),
+    (["LICENSE"], "has no checkout of grpc-swift-2"),
 ])
 def test_there_are_no_notices_while_a_dependency_is_unaccounted_for(tmp_path, files, complaint):
     new = {"packageRef": {"identity": "new", "location": "https://example.org/new"}, "state": {"checkoutState": {}}, "subpath": "new"}
