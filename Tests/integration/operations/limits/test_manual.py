@@ -34,6 +34,10 @@ REASONS = {
     Row("Root certificates", "256 KiB"): PEER_INPUT,
     Row("Pending Raft log entries", "256"): INTERNAL,
     Row("Data that was sent to the peer", "256 KiB"): "`exportsPauseForAPeerThatDoesNotRead`",
+    Row("Host names being looked up", "8,000"):
+        "it takes as many checks of silent names; `silentNamesShareFewSocketsAndDelayNoOther`, `threadsAreSharedAndBoundedButLocalhostNeverQueues`",
+    Row("Wait for the IPv6 addresses", "1 s"): f"{REMOTE}; `theReplyForIPv6IsAwaitedInFullOnlyIfItIsTheLastHope`",
+    Row("Response to an HTTP check", "10 MiB"): f"{REMOTE}; `longHeadsAreLimited`",
     Row("Time for a cloud query", "2 minutes"): REMOTE,
     Row("Data that a cloud query reads", "1,000"): REMOTE,
     Row("Response from Vault", "1 MiB"): REMOTE,
