@@ -22,7 +22,15 @@ enum AddressOrder {
 
     init(_ address: IPAddress) {
       let isUniqueLocal = address.bytes[0] & 0xFE == 0xFC
-      self = address.isLoopback ? .machine : address.isLinkLocal ? .link : isUniqueLocal ? .site : .world
+      if address.isLoopback {
+        self = .machine
+      } else if address.isLinkLocal {
+        self = .link
+      } else if isUniqueLocal {
+        self = .site
+      } else {
+        self = .world
+      }
     }
   }
 }

@@ -44,10 +44,10 @@ final class LookupDriver {
   private var timers = CircularBuffer<(due: NIODeadline, action: () -> Void)>()
   private var turn = 0
 
-  init(_ sources: NameLookup.Sources) {
-    pool = ChannelPool(port: sources.serverPort)
-    hostsFile = WatchedFile(sources.hostsFile)
-    settingsFile = WatchedFile(sources.settingsFile)
+  init(_ locations: NameLookup.Locations) {
+    pool = ChannelPool(port: locations.serverPort)
+    hostsFile = WatchedFile(locations.hostsFile)
+    settingsFile = WatchedFile(locations.settingsFile)
   }
 
   func begin(_ requests: [LookupRequest]) {

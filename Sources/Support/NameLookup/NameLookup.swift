@@ -16,7 +16,7 @@ import SystemPackage
 /// Hands lookups to one thread, which starts with the first of them.
 package final class NameLookup: LookupBackend {
   /// Where the configuration is. Only tests change this.
-  struct Sources: Sendable {
+  struct Locations: Sendable {
     var hostsFile = "/etc/hosts"
     var settingsFile = "/etc/resolv.conf"
     var serverPort = 53
@@ -30,12 +30,12 @@ package final class NameLookup: LookupBackend {
   /// Between so many new lookups, answers are read, so that a burst of them does not overflow the sockets.
   private static let requestsPerRound = 64
 
-  private let sources: Sources
+  private let locations: Locations
   private let state = Mutex(State())
 
-  package convenience init() { self.init(Sources()) }
+  package convenience init() { self.init(Locations()) }
 
-  init(_ sources: Sources) { self.sources = sources }
+  init(_ locations: Locations) { self.locations = locations }
 
   package func lookUp(_ host: String, until deadline: NIODeadline, _ completion: @escaping Completion) {
     do {
@@ -60,7 +60,7 @@ package final class NameLookup: LookupBackend {
   }
 
   private func run(_ poller: Poller) {
-    let driver = LookupDriver(sources)
+    let driver = LookupDriver(locations)
     while true {
       driver.advance(waitingWith: poller)
       let requests = state.withLock { state in

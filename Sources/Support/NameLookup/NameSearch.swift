@@ -69,7 +69,8 @@ struct NameSearch {
       if !isSettled, case .failed(let cause)? = replies[unanswered[0]] { reason = cause }
       failure = .failed(reason, server: tries[tryIndex])
     }
-    (tryIndex, replies) = (0, [:])
+    tryIndex = 0
+    replies = [:]
     return ask()
   }
 

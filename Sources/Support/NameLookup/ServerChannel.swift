@@ -14,8 +14,11 @@ final class ServerChannel {
     let usesEDNS: Bool
 
     init(server: String, port: Int, _ settings: ResolverSettings) {
-      (self.server, self.port) = (server, port)
-      (timeoutSeconds, usesTCP, usesEDNS) = (settings.timeoutSeconds, settings.usesTCP, settings.usesEDNS)
+      self.server = server
+      self.port = port
+      timeoutSeconds = settings.timeoutSeconds
+      usesTCP = settings.usesTCP
+      usesEDNS = settings.usesEDNS
     }
   }
 
@@ -25,7 +28,9 @@ final class ServerChannel {
     let completion: (NameSearch.Reply) -> Void
 
     init(_ channel: ServerChannel, _ family: NameSearch.Family, _ completion: @escaping (NameSearch.Reply) -> Void) {
-      (self.channel, self.family, self.completion) = (channel, family, completion)
+      self.channel = channel
+      self.family = family
+      self.completion = completion
     }
   }
 

@@ -215,7 +215,9 @@ struct ResponseReader {
   private mutating func endHead() throws(Fault) -> Bool {
     try endField()
     if (100...199).contains(head.status), head.status != 101 {
-      (state, length, isChunked) = (.statusLine, nil, false)
+      state = .statusLine
+      length = nil
+      isChunked = false
       return false
     }
     if answersHEAD || head.status == 101 || head.status == 204 || head.status == 304 {

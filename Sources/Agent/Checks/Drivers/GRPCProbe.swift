@@ -18,7 +18,10 @@ struct GRPCProbe: Probe {
   private let service: String
 
   init(target: String, tls: TLSOptions?, timeout: GoDuration, dialer: Dialer) {
-    (self.target, self.tls, self.timeout, self.dialer) = (target, tls, timeout, dialer)
+    self.target = target
+    self.tls = tls
+    self.timeout = timeout
+    self.dialer = dialer
     let parts = target.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     address = CheckAddress(parts.first.map(String.init) ?? "")
     service = parts.count > 1 ? String(parts[1]) : ""

@@ -20,7 +20,9 @@ final class OutboundPools: Sendable {
     init(_ route: OutboundRoute, to address: WebAddress, proxy: HTTPProxy?) {
       self.route = address.isSecure ? route : OutboundRoute()
       self.proxy = proxy
-      (host, port, isSecure) = (address.host, address.port, address.isSecure)
+      host = address.host
+      port = address.port
+      isSecure = address.isSecure
     }
   }
 

@@ -25,7 +25,8 @@ package final class Poller: Sendable {
   package init() throws(SystemError) {
     var ends: [Int32] = [-1, -1]
     try systemCall("pipe") { pipe(&ends) }
-    (readEnd, writeEnd) = (Socket(descriptor: ends[0]), Socket(descriptor: ends[1]))
+    readEnd = Socket(descriptor: ends[0])
+    writeEnd = Socket(descriptor: ends[1])
     for end in [readEnd, writeEnd] {
       end.closeOnExec()
       end.makeNonBlocking()

@@ -42,21 +42,21 @@ private final class NameServer: ChannelInboundHandler, Sendable {
 @Suite final class NameLookupTests: Sendable {
   private let server = NameServer()
   private let channel: any Channel
-  private let sources: NameLookup.Sources
+  private let locations: NameLookup.Locations
   private let lookup: NameLookup
 
   init() async throws {
     channel = try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
       .channelInitializer { [server] in $0.pipeline.addHandler(server) }.bind(host: "127.0.0.1", port: 0).get()
     let path = NSTemporaryDirectory() + UUID().uuidString
-    sources = .init(
+    locations = .init(
       hostsFile: path + ".hosts", settingsFile: path + ".conf", serverPort: channel.localAddress?.port ?? 0)
-    lookup = NameLookup(sources)
+    lookup = NameLookup(locations)
   }
 
   deinit {
     channel.close(promise: nil)
-    for path in [sources.hostsFile, sources.settingsFile] { unlink(path) }
+    for path in [locations.hostsFile, locations.settingsFile] { unlink(path) }
   }
 
   private func write(_ text: String, to path: String) throws { try Data(text.utf8).write(to: URL(filePath: path)) }
@@ -79,23 +79,23 @@ private final class NameServer: ChannelInboundHandler, Sendable {
   func withoutFilesTheLocalServerIsAsked(host: String, expected: String) async { #expect(await find(host) == expected) }
 
   @Test func silenceIsATimeoutAndAClosedPortIsNot() async throws {
-    try write("options timeout:1 attempts:1", to: sources.settingsFile)
+    try write("options timeout:1 attempts:1", to: locations.settingsFile)
     #expect(await find("silent.") == "i/o timeout")
-    try write("nameserver 127.0.0.2", to: sources.settingsFile)
+    try write("nameserver 127.0.0.2", to: locations.settingsFile)
     #expect(await find("silent.") == "connection refused")
   }
 
   @Test func eachChangeOfTheHostsFileAppliesToTheNextLookup() async throws {
     for number in 1...9 {
-      try write("10.0.0.\(number) four.test", to: sources.hostsFile)
+      try write("10.0.0.\(number) four.test", to: locations.hostsFile)
       #expect(await find("four.test") == "10.0.0.\(number)")
     }
-    unlink(sources.hostsFile)
+    unlink(locations.hostsFile)
     #expect(await find("four.test") == "192.0.2.1")
   }
 
   @Test func silentNamesShareFewSocketsAndDelayNoOther() async throws {
-    try write("options timeout:30", to: sources.settingsFile)
+    try write("options timeout:30", to: locations.settingsFile)
     for number in 0..<120 { lookup.lookUp("silent.\(number % 40).", until: .now() + .seconds(20)) { _ in } }
     #expect(await find("four.") == "192.0.2.1")
     let silent = server.questions.withLock { $0.filter { $0.label == "silent" } }
