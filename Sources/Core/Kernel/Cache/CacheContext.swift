@@ -1,4 +1,6 @@
+import Basics
 import Model
+import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
@@ -76,6 +78,16 @@ package struct FetchRate: Sendable {
   init(_ perSecond: Double = .infinity, burst: Int = 2) {
     self.perSecond = perSecond
     self.burst = burst
+  }
+
+  /// - Parameter bucket: the bucket of an entry, which is replaced if the limit has changed.
+  /// - Returns: the pause before the entry's next refresh, which is at most an hour.
+  func reserveRefresh(in bucket: inout TokenBucket?, now: NIODeadline) -> TimeAmount {
+    if bucket?.rate != perSecond || bucket?.burst != Double(burst) {
+      bucket = TokenBucket(rate: perSecond, burst: Double(burst), now: now.uptimeNanoseconds)
+    }
+    let pause = bucket?.reserve(now: now.uptimeNanoseconds, waitMax: 3_600_000_000_000)
+    return pause.map { .nanoseconds(Int64($0)) } ?? .hours(1)
   }
 }
 

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import ProconsulTelemetry
@@ -8,7 +9,7 @@ package final class CacheEntry: SweptEntry {
   private struct State {
     var core: CacheEntryState
     var reads: [ObjectIdentifier: CacheRead] = [:]
-    var allowance: FetchAllowance?
+    var allowance: TokenBucket?
     var stream: (any EventStream)?
     var pending: (any PendingQuery)?
     /// The events that wait for a survey of the servers, and the events queued behind them.
@@ -270,10 +271,7 @@ package final class CacheEntry: SweptEntry {
       guard state.core.attempt == attempt, state.core.isUpdating else { return }
       effects = state.core.take(event, isReusable: isReusable, at: time, now: now)
       guard case .answer = event, effects?.pause != nil else { return }
-      var allowance = state.allowance ?? FetchAllowance(burst: rate.burst, now: now.uptimeNanoseconds)
-      let delay = allowance.take(rate: rate.perSecond, burst: rate.burst, now: now.uptimeNanoseconds)
-      effects?.pause = .nanoseconds(Int64(clamping: delay))
-      state.allowance = allowance
+      effects?.pause = rate.reserveRefresh(in: &state.allowance, now: now)
     }
     guard let effects else { return }
     // Always in a later turn of the loop: answers from memory would recurse.

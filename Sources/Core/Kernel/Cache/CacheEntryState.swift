@@ -202,23 +202,3 @@ struct CacheEntryState: Sendable {
     latestUpdate = nil
   }
 }
-
-/// Limits the refresh rate of an entry (`cache.entry_fetch_rate`) with a token bucket.
-package struct FetchAllowance: Sendable {
-  private var tokens: Double
-  private var last: UInt64
-
-  package init(burst: Int, now: UInt64) {
-    tokens = Double(burst)
-    last = now
-  }
-
-  /// Takes a token. Returns the delay in nanoseconds until it may be used.
-  package mutating func take(rate: Double, burst: Int, now: UInt64) -> UInt64 {
-    guard rate.isFinite, rate > 0 else { return 0 }
-    if now > last { tokens = min(tokens + Double(now - last) / 1e9 * rate, Double(max(burst, 1))) }
-    last = max(last, now)
-    tokens -= 1
-    return tokens >= 0 ? 0 : UInt64(min(-tokens / rate * 1e9, 3.6e12))
-  }
-}
