@@ -153,7 +153,7 @@ func module(_ name: String, at folder: String, _ imports: [String], optional: [T
 
 func tests(_ name: String, at folder: String, _ imports: [String]) -> Target {
   .testTarget(
-    name: name, dependencies: dependencies(imports + ["ProconsulTestSeed"]), path: folder,
+    name: name, dependencies: dependencies(imports + ["ProconsulTestIsolation", "ProconsulTestSeed"]), path: folder,
     swiftSettings: settings(of: name),
     linkerSettings: variant == .sanitized ? [.unsafeFlags(["-use-ld=lld", "-sanitize=address"])] : nil)
 }
@@ -551,6 +551,7 @@ let commandLine: [Target] = [
 
 /// What the tests of several modules share.
 let testSupport: [Target] = [
+  module("ProconsulTestIsolation", at: "Tests/Support/Isolation", []),
   module("ProconsulTestSeed", at: "Tests/Support/Seed", []),
   module("ProconsulBackendTestSupport", at: "Tests/Support/Backend", ["Model", "NIOCore", "ProconsulKernel"]),
   module(
@@ -569,7 +570,7 @@ let testSupport: [Target] = [
       "Logging", "Model", "NIOCore", "NIOPosix", "NIOSSL", "ProconsulACL", "ProconsulAuthorization",
       "ProconsulBaseSubjects", "ProconsulCA", "ProconsulCertificates", "ProconsulFederation", "ProconsulGRPC",
       "ProconsulKernel", "ProconsulRPC", "ProconsulRaft", "ProconsulServer", "ProconsulStore",
-      "ProconsulSubjectTestSupport", "ProconsulTestSupport", "TransportSecurity",
+      "ProconsulSubjectTestSupport", "ProconsulTestIsolation", "ProconsulTestSupport", "TransportSecurity",
     ]),
   module("ProconsulJWTTestSupport", at: "Tests/Support/JWT", ["Crypto", "CryptoExtras", "Model", "ProconsulJWT"]),
   module("ProconsulSimulation", at: "Tests/Simulation/Network", ["Basics", "Logging", "ProconsulRaft"]),

@@ -1,16 +1,27 @@
 #!/usr/bin/env python3
-"""Fails if a Swift test draws random numbers without a seed, or throws away all of its results."""
+"""Fails if a Swift test draws random numbers without a seed, throws away all of its results, or can be disturbed by other tests."""
 import re
 import sys
 from collections.abc import Iterator
 
 from manifest import ROOT
 
+ISOLATION = ROOT / "Tests/Support/Isolation"
 # Identifiers and keys that only have to be unique, such as `UUID()` and `Identifier.random()`, are not choices.
 DRAW = re.compile(r"\.random\(\s*in:|\bBool\.random\(|\.(?:randomElement|shuffled?)\(")
 TEST = re.compile(r"^( *)@Test\b.*?\bfunc (\w+|`[^`]+`)(.*?\n\1\}|[^\n]*\})$", re.MULTILINE | re.DOTALL)
 DISCARD = re.compile(r"_ = try\?")
 JUDGEMENT = re.compile(r"#expect|#require|Issue\.record|\btry\b(?!\?)")
+# Real time, sockets, processes and state of the whole process, and the fixtures that use them.
+NEEDS_EXCLUSIVE = re.compile(
+    r"\.timeLimit\b|\bTask\.sleep\b|\b(?:usleep|setenv|setrlimit|chdir|posix_spawn|Process)\(|(?<![.\w])socket\(|MetricsRegistry\.shared"
+    r"|\b(?:Loopback|MultiThreadedEventLoopGroup|NIOThreadPool|DispatchSemaphore|WorkerThread|ChildProcess|CommandLineInterface)[.(]"
+    r"|\b(?:AgentFolder|AgentProcess|AnsweringServer|LoneServer|RunningAgent|TestAgent|TestPool|TestServer|runBinary|eventually)\b"
+    r"|\bFederation(?:\(| \{)")
+# Tests that are nested in a type are indented, so the last line before them that is not begins that type.
+OUTERMOST = re.compile(r"^(?:@Suite\b[^{]*?)?(?:private |final )*(?:struct|class|enum|actor|extension) \w+|^@Test\b", re.MULTILINE)
+# Addresses in 127.0.0.0/24 are taken to be data, or to have a port that the kernel chose.
+FIXED_ADDRESS = re.compile(r"\b127\.(?!0\.0\.)(?:\d+\.|\\\()")
 
 
 def arguments(text: str, start: int) -> str:
@@ -21,6 +32,20 @@ def arguments(text: str, start: int) -> str:
         if depth == 0:
             return text[start:end]
     return text[start:]
+
+
+def isolation_problems(text: str) -> Iterator[tuple[int, str]]:
+    if not (use := NEEDS_EXCLUSIVE.search(text)):
+        return
+    for address in FIXED_ADDRESS.finditer(text):
+        yield address.start(), "has a fixed address, which another test may use, too: take `Loopback.address()`"
+    declarations = list(OUTERMOST.finditer(text))
+    for declaration, end in zip(declarations, [it.start() for it in declarations[1:]] + [len(text)], strict=False):
+        if declaration[0] == "@Test":
+            if NEEDS_EXCLUSIVE.search(text, declaration.start(), text.find("\n}", declaration.start())):
+                yield declaration.start(), "can be disturbed by other tests: move it into a `@Suite(.exclusive)`"
+        elif "@Test" in text[declaration.start():end] and ".exclusive" not in declaration[0]:
+            yield declaration.start(), f"is in a file that uses `{use[0]}`: make it a `@Suite(.exclusive)`"
 
 
 def problems(text: str) -> Iterator[tuple[int, str]]:
@@ -39,7 +64,10 @@ def main() -> int:
     status = 0
     for file in sorted((ROOT / "Tests").rglob("*.swift")):
         text = file.read_text()
-        for position, problem in problems(text):
+        found = list(problems(text))
+        if not file.is_relative_to(ISOLATION):
+            found += isolation_problems(text)
+        for position, problem in found:
             line = text.count("\n", 0, position) + 1
             print(f"{file.relative_to(ROOT)}:{line}: {problem}", file=sys.stderr)
             status = 1

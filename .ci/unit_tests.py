@@ -14,7 +14,6 @@ import collections
 import concurrent.futures
 import contextlib
 import dataclasses
-import fcntl
 import os
 import pathlib
 import re
@@ -33,8 +32,6 @@ MEASUREMENT = "prints figures"
 NEEDS_SHARED = "../shared is absent"
 # SwiftNIO prints this, and goes on, when a test's event loop is used by another thread.
 MISUSE = "NIO API misuse"
-# The tests listen on fixed addresses, so a machine runs one bundle at a time.
-LOCK = pathlib.Path(tempfile.gettempdir(), f"proconsul-unit-tests-{os.getuid()}.lock")
 # For a module. The time limit of a test cannot end one that waits for a future of SwiftNIO, and tests that compute for long have
 # none, because their time depends on the machine.
 SECONDS_MAX = 1800
@@ -151,7 +148,6 @@ def main() -> int:
     # The order of sets and dictionaries is a random choice, too.
     if "TEST_SEED" not in os.environ:
         os.environ["SWIFT_DETERMINISTIC_HASHING"] = "1"
-    fcntl.flock(os.open(LOCK, os.O_RDONLY | os.O_CREAT, 0o444), fcntl.LOCK_EX)
     runner = Runner(bundle)
     if arguments and arguments[0].startswith("-"):
         results = runner.run_all({" ".join(arguments): arguments})

@@ -10,7 +10,8 @@ import Testing
 @testable import ProconsulSubjects
 
 /// See `DatacenterSimulation`, and `Seeds` for running more seeds or replaying one.
-@Suite struct DatacenterSimulationTests {
+@Suite(.enabled(if: Seeds.areRequested, "runs on request: set SIMULATION_ALL=1"))
+struct DatacenterSimulationTests {
   @Test func threeServersSatisfyAllInvariants() throws { try run(.three, defaultCount: 150) }
 
   @Test func fiveServersSatisfyAllInvariants() throws { try run(.five, defaultCount: 50) }

@@ -9,6 +9,11 @@ package enum TestSeed {
 /// The seeds of a simulation: `SIMULATION_SEED=n` replays one, `SIMULATION_SEEDS=n` sets their number, and `SIMULATION_FIRST=n`
 /// the first one.
 package enum Seeds {
+  /// Whether the long simulations run.
+  package static var areRequested: Bool {
+    number(in: "SIMULATION_ALL") == 1 || number(in: "SIMULATION_SEED") != nil || number(in: "SIMULATION_SEEDS") != nil
+  }
+
   /// - Parameters:
   ///   - defaultCount: how many seeds `make simulation` runs, which sets `SIMULATION_ALL=1`.
   ///   - slowdown: how many times longer a seed takes without optimisation. `make test` runs so many times fewer seeds.

@@ -8,6 +8,7 @@ import NIOPosix
 import ProconsulGRPC
 import ProconsulRaft
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import TransportSecurity
 
 @testable import ProconsulKernel
@@ -53,7 +54,8 @@ final class TestServer: Sendable {
 
   /// Starts the server with this number of a cluster. The only server of a cluster leads it when this returns.
   init(
-    _ number: Int, of hosts: [String], datacenter: String = "dc1", storage: RaftStorage = .memory(),
+    _ number: Int = 1, of hosts: [String] = [Loopback.address()], datacenter: String = "dc1",
+    storage: RaftStorage = .memory(),
     bootstrap: Bool = true, holdTimeout: TimeAmount = .seconds(7), accessControl: AccessControlSettings? = nil,
     coordinatePeriod: GoDuration = .seconds(5), security: TransportSecurity? = nil,
     authority: AuthoritySettings? = nil, autoConfiguration: AutoConfigService? = nil, streams: Bool = true,

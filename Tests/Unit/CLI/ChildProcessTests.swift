@@ -1,8 +1,9 @@
 import Testing
+import ProconsulTestIsolation
 
 @testable import ProconsulCLI
 
-struct ChildProcessTests {
+@Suite(.exclusive) struct ChildProcessTests {
   @Test(
     "The end of a program is told in the words of Consul",
     arguments: [

@@ -1,4 +1,5 @@
 import Dispatch
+import ProconsulTestIsolation
 import Foundation
 import Glibc
 import Synchronization
@@ -17,7 +18,8 @@ final class AnsweringServer: Sendable {
   var requests: [String] { heads.all.withLock { $0 } }
 
   /// - Parameter answer: the body for a path with its query; nil for 404.
-  init(_ host: String, answer: @escaping @Sendable (String) -> String?) throws {
+  init(answer: @escaping @Sendable (String) -> String?) throws {
+    let host = Loopback.address()
     descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     var place = sockaddr_in()
     place.sin_family = sa_family_t(AF_INET)

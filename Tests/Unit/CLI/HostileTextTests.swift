@@ -1,10 +1,11 @@
 import Model
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulCLI
 
 /// Names in the catalog may contain anything. Listing them must neither control the terminal nor forge output.
-@Suite struct HostileTextTests {
+@Suite(.exclusive) struct HostileTextTests {
   /// Forges a line, colours it, clears the screen, and turns text around.
   private static let name = "web\nFORGED  10.0.0.1\r\u{1B}[31m\u{1B}[2J\u{9B}0m\u{7}\u{202E}"
   /// Values may have several lines.
@@ -71,7 +72,7 @@ import Testing
     "connect proxies", "operator diagnose", "operator requests", "catalog doctor",
   ])
   func `A list shows names and nothing else`(_ command: String) async throws {
-    let server = try AnsweringServer("127.118.4.1") { path in
+    let server = try AnsweringServer { path in
       let name = Dynamic.string(Self.name).json
       return Self.answers.first { path.hasPrefix($0.path) }?.body.replacing("§", with: name)
     }
@@ -84,7 +85,7 @@ import Testing
   }
 
   @Test func `The value of one key is printed as it is`() async throws {
-    let server = try AnsweringServer("127.118.4.2") { _ in
+    let server = try AnsweringServer { _ in
       #"[{"Key":"a","Value":"\#(Base64.encode(Array(Self.value.utf8)))"}]"#
     }
     defer { server.close() }
@@ -93,7 +94,7 @@ import Testing
 
   @Test func `JSON stays what it is`() async throws {
     let name = Dynamic.string(Self.name).json
-    let server = try AnsweringServer("127.118.4.3") { _ in "[{\"ID\":\"1\",\"Name\":\(name)}]" }
+    let server = try AnsweringServer { _ in "[{\"ID\":\"1\",\"Name\":\(name)}]" }
     defer { server.close() }
     let out = try await runBinary("acl policy list -format=json", agent: server.address).out
     let read = try Dynamic(json: Array(out.utf8))

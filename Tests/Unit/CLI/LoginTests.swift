@@ -1,4 +1,5 @@
 import Dispatch
+import ProconsulTestIsolation
 import Glibc
 import Model
 import ProconsulAgent
@@ -8,7 +9,7 @@ import Testing
 @testable import ProconsulCLI
 @testable import ProconsulOutbound
 
-@Suite struct LoginTests {
+@Suite(.exclusive) struct LoginTests {
   /// What a browser gets for a request to the listener.
   private static func visit(_ port: UInt16, _ host: String, _ target: String) async -> String {
     // Blocks on its own thread, because there are few for tasks.
@@ -39,7 +40,7 @@ import Testing
   }
 
   @Test func `The listener waits for the visit that carries the code`() async throws {
-    let host = "127.91.1.1"
+    let host = Loopback.address()
     let listener = try CallbackListener("\(host):8550")
     defer { listener.close() }
     async let callback = listener.wait(.seconds(60))
@@ -51,7 +52,7 @@ import Testing
   }
 
   @Test func `A refusal of the provider ends the login with its words`() async throws {
-    let host = "127.91.1.2"
+    let host = Loopback.address()
     let listener = try CallbackListener("\(host):8550")
     defer { listener.close() }
     async let callback = listener.wait(.seconds(60))
@@ -84,7 +85,7 @@ import Testing
 
   /// The service of a machine, played at an address of this one; nothing else can be asked.
   @Test func `A machine of AWS hands out its credentials for a login`() async throws {
-    let machine = try AnsweringServer("127.91.1.3") { path in
+    let machine = try AnsweringServer { path in
       switch path {
       case "/latest/api/token": "token"
       case "/latest/meta-data/iam/security-credentials/": "web"

@@ -1,10 +1,11 @@
 import Glibc
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulCLI
 
 /// The program as a whole, without an agent: exit codes, and what goes to which stream.
-struct ProgramTests {
+@Suite(.exclusive) struct ProgramTests {
   @Test(
     "Without a command, or with an unknown one, the list of commands goes to standard error",
     arguments: [
@@ -186,9 +187,10 @@ struct ProgramTests {
       (["troubleshoot", "ports", "-host=localhost", "-ports=80,x"], "Invalid port: x"),
     ])
   func refusals(words: [String], text: String) async {
+    let absent = Loopback.address()
     let captured = CapturedConsole()
     let code = await CommandLineInterface.run(
-      arguments: words, environment: Environment(["CONSUL_HTTP_ADDR": "127.118.1.1:8500"]), console: captured.console)
+      arguments: words, environment: Environment(["CONSUL_HTTP_ADDR": "\(absent):8500"]), console: captured.console)
     #expect(code == 1)
     #expect(captured.out.isEmpty)
     #expect(captured.err == text + "\n")
@@ -221,14 +223,15 @@ struct ProgramTests {
 
   @Test("An unreachable agent is reported with the request")
   func noAgent() async {
-    let environment = ["CONSUL_HTTP_ADDR": "127.118.2.1:8500"]
-    let cause = "dial tcp 127.118.2.1:8500: connect: connection refused"
+    let absent = Loopback.address()
+    let environment = ["CONSUL_HTTP_ADDR": "\(absent):8500"]
+    let cause = "dial tcp \(absent):8500: connect: connection refused"
     for (words, text) in [
-      (["kv", "get", "a"], #"Error querying Consul agent: Get "http://127.118.2.1:8500/v1/kv/a": "#),
-      (["members"], #"Error retrieving members: Get "http://127.118.2.1:8500/v1/agent/members?segment=_all": "#),
-      (["leave"], #"Error leaving: Put "http://127.118.2.1:8500/v1/agent/leave": "#),
-      (["catalog", "services"], #"Error listing services: Get "http://127.118.2.1:8500/v1/catalog/services": "#),
-      (["watch", "-type=nodes"], #"Error querying Consul agent: Get "http://127.118.2.1:8500/v1/agent/version": "#),
+      (["kv", "get", "a"], #"Error querying Consul agent: Get "http://\#(absent):8500/v1/kv/a": "#),
+      (["members"], #"Error retrieving members: Get "http://\#(absent):8500/v1/agent/members?segment=_all": "#),
+      (["leave"], #"Error leaving: Put "http://\#(absent):8500/v1/agent/leave": "#),
+      (["catalog", "services"], #"Error listing services: Get "http://\#(absent):8500/v1/catalog/services": "#),
+      (["watch", "-type=nodes"], #"Error querying Consul agent: Get "http://\#(absent):8500/v1/agent/version": "#),
     ] {
       let captured = CapturedConsole()
       let code = await CommandLineInterface.run(

@@ -1,4 +1,5 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Glibc
 import ProconsulCertificates
 import Testing
@@ -6,7 +7,7 @@ import Testing
 @testable import ProconsulCLI
 
 /// The files created by `consul tls`.
-final class TLSCommandTests {
+@Suite(.exclusive) final class TLSCommandTests {
   private let folder: String
 
   init() {

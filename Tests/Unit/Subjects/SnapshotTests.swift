@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestIsolation
 import Foundation
 import Model
 import ProconsulSubjectTestSupport
@@ -94,7 +95,7 @@ private func canonical(_ value: Any) throws -> String {
   return String(decoding: data, as: UTF8.self)
 }
 
-@Suite(.needsRecordings)
+@Suite(.exclusive, .needsRecordings)
 struct RecordedSnapshotTests {
   @Test(arguments: ["basic", "full", "cluster"]) func answersAreThoseThatWereRecorded(name: String) throws {
     let state = try restored(Recorded.stream(name)).current
@@ -180,7 +181,7 @@ struct RecordedSnapshotTests {
   }
 }
 
-@Suite struct SnapshotTests {
+@Suite(.exclusive) struct SnapshotTests {
   let catalog = Catalog()
 
   init() {

@@ -1,8 +1,9 @@
 import ProconsulSystem
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 
-@Suite struct WorkerThreadTests {
+@Suite(.exclusive) struct WorkerThreadTests {
   private let worker = WorkerThread(name: "test")
 
   @Test func jobsRunInTheOrderInWhichTheyWereAdded() {

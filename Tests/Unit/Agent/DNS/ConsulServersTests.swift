@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulBackendTestSupport
@@ -10,7 +11,7 @@ import Testing
 @testable import ProconsulDNS
 
 /// An agent whose servers run Consul.
-@Suite struct ConsulServersTests {
+@Suite(.exclusive) struct ConsulServersTests {
   /// Only supports Consul's methods.
   private let servers = ScriptedBackend(()) { _, call in
     var node = Node()

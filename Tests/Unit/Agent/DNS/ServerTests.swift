@@ -1,4 +1,5 @@
 import Logging
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
@@ -51,13 +52,13 @@ private func ask(
   return Answer(message)
 }
 
-@Suite("DNS over sockets")
+@Suite("DNS over sockets", .exclusive)
 struct ServerTests {
   static let web = Answer(["web.service.consul. 0 A 192.0.2.1"])
 
   @Test(arguments: [1, 2])
   func queriesOverUDPAndTCPAreAnswered(threads: Int) async throws {
-    let host = "127.86.1.\(threads)"
+    let host = Loopback.address()
     try await withServer(on: host, threads: threads, exampleCatalog()) { _ async throws in
       for _ in 0..<20 {
         #expect(try ask(host, "web.service.consul") == Self.web)
@@ -71,13 +72,14 @@ struct ServerTests {
   }
 
   /// The client's socket is connected: the kernel drops packets from other addresses.
-  @Test(arguments: [("0.0.0.0", 28_601), ("::", 28_602)])
-  func responsesComeFromTheQueriedAddress(all: String, port: Int) async throws {
+  @Test(arguments: ["0.0.0.0", "::"])
+  func responsesComeFromTheQueriedAddress(all: String) async throws {
+    let port = Loopback.port()
     let catalog = exampleCatalog()
     try await withServer(on: all, port: port, threads: 2, catalog) { _ in
       for isRemote in [false, true] {
         catalog.change { $0.isRemote = isRemote }
-        for host in ["127.0.0.1", "127.86.1.22", "127.86.1.23"] {
+        for host in ["127.0.0.1"] + Loopback.addresses(2) {
           let query = try TestClient.query("web.service.consul")
           let answer = try DNSMessage(try TestClient.datagram(query, to: host, port: UInt16(port)))
           #expect(Answer(answer) == Self.web)
@@ -87,9 +89,10 @@ struct ServerTests {
   }
 
   @Test func pipelinedQueriesAreAnswered() async throws {
-    try await withServer(on: "127.86.1.3", exampleCatalog()) { _ async throws in
+    let host = Loopback.address()
+    try await withServer(on: host, exampleCatalog()) { _ async throws in
       let queries = try (0..<200).map { try TestClient.query("web.service.consul", .srv, id: UInt16($0)) }
-      let answers = try TestClient.stream(queries, to: "127.86.1.3").map { try DNSMessage($0) }
+      let answers = try TestClient.stream(queries, to: host).map { try DNSMessage($0) }
       #expect(answers.map(\.header.id) == (0..<200).map { UInt16($0) })
       #expect(answers.allSatisfy { $0.answers.count == 1 && $0.additionals.count == 1 })
     }
@@ -97,11 +100,12 @@ struct ServerTests {
 
   @Test(arguments: [false, true], [1, 300])
   func aClientThatHalfClosesGetsAllItsResponses(isRemote: Bool, count: Int) async throws {
+    let host = Loopback.address()
     let catalog = exampleCatalog()
     catalog.change { $0.isRemote = isRemote }
-    try await withServer(on: "127.86.2.1", catalog) { _ async throws in
+    try await withServer(on: host, catalog) { _ async throws in
       let queries = try (0..<count).map { try TestClient.query("big.service.consul", .srv, id: UInt16($0)) }
-      let answers = try TestClient.stream(queries, to: "127.86.2.1", halfCloses: true).map { try DNSMessage($0) }
+      let answers = try TestClient.stream(queries, to: host, halfCloses: true).map { try DNSMessage($0) }
       #expect(Set(answers.map(\.header.id)).count == count)
     }
   }
@@ -109,18 +113,19 @@ struct ServerTests {
   /// An instance stays out of first place in 200 queries with a chance of 0.6 %, so most must get there.
   @Test(arguments: [false, true])
   func consecutiveQueriesGetDifferentInstances(isRemote: Bool) async throws {
+    let host = Loopback.address()
     let catalog = exampleCatalog()
     catalog.change { $0.isRemote = isRemote }
-    try await withServer(on: "127.86.2.2", catalog) { _ async throws in
+    try await withServer(on: host, catalog) { _ async throws in
       let query = try TestClient.query("big.service.consul")
-      let firsts = try (0..<200).map { _ in try DNSMessage(try TestClient.datagram(query, to: "127.86.2.2")).answers[0]
+      let firsts = try (0..<200).map { _ in try DNSMessage(try TestClient.datagram(query, to: host)).answers[0]
       }
       #expect(Set(firsts.map { "\($0.data)" }).count > 30)
     }
   }
 
   @Test func malformedMessagesGetAFormatError() async throws {
-    let host = "127.86.1.4"
+    let host = Loopback.address()
     try await withServer(on: host, exampleCatalog()) { _ async throws in
       let truncated = Array(try TestClient.query("web.service.consul").dropLast(3))
       let answer = try DNSMessage(try TestClient.datagram(truncated, to: host))
@@ -142,7 +147,7 @@ struct ServerTests {
   @Test func remoteCatalogsAnswerLater() async throws {
     let catalog = exampleCatalog()
     catalog.change { $0.isRemote = true }
-    let host = "127.86.1.5"
+    let host = Loopback.address()
     try await withServer(on: host, catalog) { _ in
       #expect(try ask(host, "web.service.consul") == Self.web)
       #expect(try ask(host, "web.service.consul", tcp: true) == Self.web)
@@ -156,7 +161,7 @@ struct ServerTests {
   }
 
   @Test func settingsChangeWhileRunning() async throws {
-    let host = "127.86.1.6"
+    let host = Loopback.address()
     try await withServer(on: host, exampleCatalog()) { server async throws in
       var settings = DNSSettings()
       settings.serviceTTL = ["*": .seconds(9)]
@@ -169,7 +174,7 @@ struct ServerTests {
   }
 
   @Test(.timeLimit(.minutes(1))) func anAddressInUseIsReported() async throws {
-    let host = "127.86.1.7"
+    let host = Loopback.address()
     try await withServer(on: host, threads: 2, exampleCatalog()) { _ async throws in
       await #expect(throws: DNSServerError.self) {
         try await withServer(on: host, threads: 2, exampleCatalog()) { _ in }
@@ -198,7 +203,7 @@ struct ServerTests {
       }
     }
     let recorder = Recorder()
-    let host = "127.86.1.8"
+    let host = Loopback.address()
     try await withServer(on: host, exampleCatalog(), observer: recorder) { _ in
       _ = try ask(host, "web.service.consul")
       _ = try ask(host, "1.2.0.192.in-addr.arpa", .ptr)
@@ -227,11 +232,12 @@ struct ServerTests {
   }
 
   @Test func otherNamesAreForwarded() async throws {
-    let host = "127.86.1.10", upstream = "127.86.1.11"
+    let host = Loopback.address()
+    let upstream = Loopback.address()
     try await withServer(on: upstream, Self.upstreamCatalog(), Self.upstreamSettings()) { _ in
       var settings = DNSSettings()
       // Nothing listens on the first.
-      settings.recursors = ["127.86.1.12:8600", "\(upstream):8600"]
+      settings.recursors = ["\(Loopback.address()):8600", "\(upstream):8600"]
       let catalog = exampleCatalog()
       catalog.addNode("alias", "www.node.up.test")
       catalog.addService("alias", on: "alias")
@@ -269,7 +275,9 @@ struct ServerTests {
   }
 
   @Test func unresponsiveUpstreamServersTimeOut() async throws {
-    let host = "127.86.1.13", upstream = "127.86.1.14", silent = "127.86.1.15"
+    let host = Loopback.address()
+    let upstream = Loopback.address()
+    let silent = Loopback.address()
     try await withServer(on: upstream, Self.upstreamCatalog(), Self.upstreamSettings()) { _ in
       var settings = DNSSettings()
       settings.recursorTimeout = .milliseconds(100)
@@ -294,7 +302,7 @@ struct ServerTests {
 
   @Test(.enabled(if: TestClient.isInstalled("/usr/bin/dig"), "dig is not installed"))
   func digUnderstandsTheAnswers() async throws {
-    let host = "127.86.1.20"
+    let host = Loopback.address()
     let catalog = exampleCatalog()
     catalog.addNode("meta", "192.0.2.7", meta: ["k": #"with "quotes""#, "rfc1035-x": "bare"])
     try await withServer(on: host, catalog) { _ in
@@ -321,7 +329,7 @@ struct ServerTests {
 
   @Test(.enabled(if: TestClient.isInstalled("/usr/bin/kdig"), "kdig is not installed"))
   func kdigUnderstandsTheAnswers() async throws {
-    let host = "127.86.1.21"
+    let host = Loopback.address()
     try await withServer(on: host, exampleCatalog()) { _ async throws in
       let output = try TestClient.run(
         "/usr/bin/kdig", ["@\(host)", "-p", "8600", "+tcp", "+bufsize=1232", "big.service.consul", "SRV"])

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulRPC
 import ProconsulServer
 import ProconsulSubjectTestSupport
@@ -7,7 +8,7 @@ import Testing
 
 @testable import ProconsulLocalAgent
 
-@Suite struct CheckStatusesTests {
+@Suite(.exclusive) struct CheckStatusesTests {
   private static let definition = #"{"name": "port", "tcp": "127.0.0.1:9", "interval": "1h"}"#
 
   private func start(in folder: TemporaryDirectory) throws -> TestAgent {

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulBackendTestSupport
 import ProconsulChecks
@@ -10,7 +11,7 @@ import Testing
 @testable import ProconsulLocalAgent
 
 /// What config entries add to the agent's proxies and gateways.
-@Suite struct ConfigurationTests {
+@Suite(.exclusive) struct ConfigurationTests {
   private static let proxy = #"""
     {"Kind": "connect-proxy", "Name": "p", "Port": 21000,
      "Proxy": {"DestinationServiceName": "web", "Config": {"own": 1, "both": 1}}}

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
 import Testing
@@ -7,7 +8,7 @@ import Testing
 @testable import ProconsulLocalAgent
 
 /// Changes through the agent are in the catalog when they are answered.
-@Suite struct DeliveryTests {
+@Suite(.exclusive) struct DeliveryTests {
   /// An agent after its first full sync.
   private func started(
     _ adjust: (inout LocalAgentSettings) -> Void = { $0.syncTimeout = .minutes(1) }

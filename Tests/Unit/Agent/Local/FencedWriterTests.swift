@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulKernel
 import Synchronization
@@ -7,7 +8,7 @@ import Testing
 @testable import ProconsulBaseSubjects
 @testable import ProconsulLocalAgent
 
-@Suite struct FencedWriterTests {
+@Suite(.exclusive) struct FencedWriterTests {
   /// Answers each write with the next result: an epoch to retry with, or 0 for success.
   private final class Servers: CatalogWriter {
     let results: Mutex<[Result<UInt64, ServerError>]>

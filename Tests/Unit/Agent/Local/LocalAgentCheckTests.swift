@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
 import ProconsulRPC
@@ -8,7 +9,7 @@ import Testing
 
 @testable import ProconsulLocalAgent
 
-@Suite struct LocalAgentCheckTests {
+@Suite(.exclusive) struct LocalAgentCheckTests {
   @Test("an application reports its own health")
   func ttl() async throws {
     let test = TestAgent()

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulBackendTestSupport
 import ProconsulChecks
@@ -9,7 +10,7 @@ import Testing
 
 @testable import ProconsulLocalAgent
 
-@Suite struct LocalAgentDriverTests {
+@Suite(.exclusive) struct LocalAgentDriverTests {
   @Test("a service with a permanently critical check is deregistered, with its sidecar and its persisted registration")
   func reaping() async throws {
     let folder = try TemporaryDirectory()

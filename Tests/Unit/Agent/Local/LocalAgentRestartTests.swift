@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
 import ProconsulRPC
@@ -8,7 +9,7 @@ import Testing
 
 @testable import ProconsulLocalAgent
 
-@Suite struct LocalAgentRestartTests {
+@Suite(.exclusive) struct LocalAgentRestartTests {
   @Test("registrations, reported health and maintenance survive a restart")
   func restart() async throws {
     let folder = try TemporaryDirectory()

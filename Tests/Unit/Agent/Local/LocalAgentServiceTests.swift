@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
 import ProconsulRPC
@@ -8,7 +9,7 @@ import Testing
 
 @testable import ProconsulLocalAgent
 
-@Suite struct LocalAgentServiceTests {
+@Suite(.exclusive) struct LocalAgentServiceTests {
   @Test("a service exists once its registration has completed, and is gone after its removal")
   func registration() async throws {
     let test = TestAgent()

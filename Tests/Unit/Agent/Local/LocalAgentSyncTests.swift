@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
 import ProconsulKernel
@@ -6,7 +7,7 @@ import Testing
 
 @testable import ProconsulLocalAgent
 
-@Suite struct LocalAgentSyncTests {
+@Suite(.exclusive) struct LocalAgentSyncTests {
   @Test("changes are synced to the catalog one by one")
   func follows() async throws {
     let test = TestAgent()

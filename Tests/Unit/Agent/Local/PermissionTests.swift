@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulAuthorization
 import ProconsulChecks
 import Testing
@@ -6,7 +7,7 @@ import Testing
 @testable import ProconsulLocalAgent
 
 /// The permissions that registrations with an agent need.
-@Suite struct PermissionTests {
+@Suite(.exclusive) struct PermissionTests {
   /// An agent with service `web` (id `w`), a check of it, one of the node, and the proxy `p` of `db`.
   private func agent() async throws -> TestAgent {
     let test = TestAgent()

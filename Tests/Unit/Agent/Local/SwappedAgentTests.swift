@@ -1,11 +1,12 @@
 import Model
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulLocalAgent
 
 /// Replacing the binary of a client agent on its data directory. The files are those of Consul 1.8.7, except for line breaks
 /// and the expiry of states.
-@Suite struct SwappedAgentTests {
+@Suite(.exclusive) struct SwappedAgentTests {
   private static let files = [
     "services/e694aa37abf20c91a442da4841aeccdf": #"""
     {"Token":"","Service":{"ID":"web1","Service":"web","Tags":["a"],"Address":"","Meta":{"v":"1"},"Port":80,

@@ -1,4 +1,5 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Crypto
 import Foundation
 import Model
@@ -7,7 +8,9 @@ import Testing
 @testable import ProconsulAgent
 
 /// A client agent in its own process, configured only with server addresses and an intro token.
-@Suite struct AutoConfigTests {
+@Suite(.exclusive) struct AutoConfigTests {
+  private let serverAddress = Loopback.address()
+  private let clientAddress = Loopback.address()
   private let folder: AgentFolder
   private let key = P256.Signing.PrivateKey()
 
@@ -31,7 +34,7 @@ import Testing
     try folder.run("tls", "ca", "create")
     try folder.run("tls", "cert", "create", "-server")
     try folder.start(
-      "s1", "127.87.6.1",
+      "s1", serverAddress,
       [
         "server": true, "bootstrap": true, "encrypt": "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=",
         "connect": ["enabled": true],
@@ -61,11 +64,11 @@ import Testing
   private func startClient(_ token: String) throws -> AgentProcess {
     try folder.write("intro", token)
     return try folder.start(
-      "c1", "127.87.6.2",
+      "c1", clientAddress,
       [
         "tls": ["defaults": ["ca_file": "\(folder.path)/consul-agent-ca.pem", "verify_outgoing": true]],
         "auto_config": [
-          "enabled": true, "intro_token_file": "\(folder.path)/intro", "server_addresses": ["127.87.6.1"],
+          "enabled": true, "intro_token_file": "\(folder.path)/intro", "server_addresses": [serverAddress],
           "dns_sans": ["c1.example"],
         ],
       ])
@@ -85,7 +88,7 @@ import Testing
     #expect(!FileManager.default.fileExists(atPath: file))
     try folder.write("intro", try introduction())
     // It joins the encrypted pool, registers itself with its token, and asks the servers over TLS.
-    let client = try AgentFolder.client("127.87.6.2", token: Self.management)
+    let client = try AgentFolder.client(clientAddress, token: Self.management)
     defer { Task { await client.shutdown() } }
     _ = try await folder.until {
       let nodes = try await client.perform(APIRequest("GET", "/v1/catalog/nodes")).json().array ?? []

@@ -1,4 +1,5 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Model
 import ProconsulAgentConfiguration
@@ -8,7 +9,7 @@ import Testing
 @testable import ProconsulHTTPAPI
 
 /// What a server takes over when it replaces a Consul server, and when it refuses to.
-@Suite struct ConsulMigrationTests {
+@Suite(.exclusive) struct ConsulMigrationTests {
   private let folder = FileManager.default.temporaryDirectory.path + "/former-\(UUID().uuidString)"
 
   private func configuration(_ text: String, isDevelopment: Bool = false) throws -> RuntimeConfiguration {
@@ -98,15 +99,16 @@ import Testing
 }
 
 /// Real servers that find Consul's Raft state in their data directory.
-@Suite struct SwappedServerTests {
+@Suite(.exclusive) struct SwappedServerTests {
+  private let hosts = Loopback.addresses(3)
   private let folder: AgentFolder
 
   init() throws { folder = try AgentFolder() }
 
-  private func start(_ number: Int, net: String) throws -> AgentProcess {
+  private func start(_ number: Int) throws -> AgentProcess {
     try folder.start(
-      "s\(number)", "\(net).\(number)",
-      ["server": true, "bootstrap_expect": 3, "retry_join": (1...3).map { "\(net).\($0)" }])
+      "s\(number)", hosts[number - 1],
+      ["server": true, "bootstrap_expect": 3, "retry_join": hosts])
   }
 
   /// Replaces a server's state with that of Consul.
@@ -125,11 +127,10 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(3))) func migratedServerKeepsItsIDAndReplicatesTheState() async throws {
-    let net = "127.87.25"
     var processes: [AgentProcess] = []
-    for number in 1...3 { processes.append(try start(number, net: net)) }
-    let first = try AgentFolder.client("\(net).1")
-    let third = try AgentFolder.client("\(net).3")
+    for number in 1...3 { processes.append(try start(number)) }
+    let first = try AgentFolder.client(hosts[0])
+    let third = try AgentFolder.client(hosts[2])
     defer {
       Task {
         await first.shutdown()
@@ -140,7 +141,7 @@ import Testing
     let id = try String(contentsOfFile: "\(folder.path)/s3/node-id", encoding: .utf8)
     folder.stop(processes[2])
     try writeConsulState(3)
-    _ = try start(3, net: net)
+    _ = try start(3)
     _ = try await folder.until { try await value(third, "a") == "before" ? true : nil }
     _ = try await folder.until { try await first.perform(APIRequest("PUT", "/v1/kv/b", body: Array("after".utf8))) }
     _ = try await folder.until { try await value(third, "b") == "after" ? true : nil }
@@ -150,10 +151,9 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(3))) func serversWithConsulStateDoNotBootstrapAnEmptyDatacenter() async throws {
-    let net = "127.87.26"
     for number in 1...3 {
       try writeConsulState(number)
-      _ = try start(number, net: net)
+      _ = try start(number)
     }
     for number in 1...3 {
       _ = try await folder.until { () -> Bool? in
@@ -161,7 +161,7 @@ import Testing
         return log.contains("already belongs to a cluster, waiting") ? true : nil
       }
     }
-    let client = try AgentFolder.client("\(net).1")
+    let client = try AgentFolder.client(hosts[0])
     defer { Task { await client.shutdown() } }
     let leader = try await folder.until {
       try await client.perform(APIRequest("GET", "/v1/status/leader")).json().string

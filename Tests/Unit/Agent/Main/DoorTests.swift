@@ -1,13 +1,14 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Model
 import Testing
 
 /// Deleted tokens are rejected, and secrets are never logged.
-@Suite struct DoorTests {
+@Suite(.exclusive) struct DoorTests {
   @Test(.timeLimit(.minutes(2))) func deletedTokenIsRejectedAndNeverLogged() async throws {
     let folder = try AgentFolder()
-    let address = "127.88.7.1"
+    let address = Loopback.address()
     try folder.start(
       "s1", address,
       [

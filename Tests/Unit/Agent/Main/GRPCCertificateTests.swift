@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -13,7 +14,7 @@ import TransportSecurity
 @testable import ProconsulStore
 
 /// What Envoys find at the port for gRPC over TLS.
-@Suite struct GRPCCertificateTests {
+@Suite(.exclusive) struct GRPCCertificateTests {
   /// The certificate that an agent shows to those who trust one root and expect a server.
   private func certificate(at address: String, trusting root: String) async throws -> SignedCertificate {
     var configuration = TLSConfiguration.makeClientConfiguration()
@@ -32,10 +33,11 @@ import TransportSecurity
   }
 
   @Test(.timeLimit(.minutes(1))) func serversHaveACertificateOfTheMeshWithoutAnyFiles() async throws {
-    let running = try await RunningAgent("127.87.77.1")
+    let address = Loopback.address()
+    let running = try await RunningAgent(at: address)
     while running.agent.security.serverContext(.grpc) == nil { await Task.yield() }
     let root = try #require(running.agent.server?.store.current.activeCARoot?.rootCert)
-    let shown = try await certificate(at: "127.87.77.1", trusting: root)
+    let shown = try await certificate(at: address, trusting: root)
     #expect(shown.isSigned(by: try SignedCertificate(pem: root)))
     #expect(shown.names.uris.first?.hasSuffix("/agent/server/dc/dc1") == true)
     await running.agent.stop()

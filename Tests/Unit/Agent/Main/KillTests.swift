@@ -1,13 +1,14 @@
 import Basics
+import ProconsulTestIsolation
 import Foundation
 import ProconsulTestSeed
 import Synchronization
 import Testing
 
 /// Durability of the real binary: an acknowledged write survives SIGKILL.
-@Suite struct KillTests {
+@Suite(.exclusive) struct KillTests {
   private static let roundCount = 50
-  private static let address = "127.87.3.1"
+  private static let address = Loopback.address()
 
   @Test func acknowledgedWritesSurviveKilling() throws {
     let seed = TestSeed.value

@@ -1,9 +1,10 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Testing
 
 /// Log lines that documentation tells operators to search for, at the documented levels.
-@Suite struct LogWordsTests {
+@Suite(.exclusive) struct LogWordsTests {
   private func lines(_ folder: AgentFolder, _ name: String) -> [String] {
     let text = (try? String(contentsOfFile: "\(folder.path)/\(name).log", encoding: .utf8)) ?? ""
     return text.split(separator: "\n").map(String.init)
@@ -15,7 +16,7 @@ import Testing
 
   @Test(.timeLimit(.minutes(2))) func serverLogContainsTheLinesFromTheDocumentation() async throws {
     let folder = try AgentFolder()
-    let address = "127.87.14.1"
+    let address = Loopback.address()
     try folder.start(
       "n1", address,
       [
@@ -38,7 +39,7 @@ import Testing
 
   @Test(.timeLimit(.minutes(3))) func lastServerLogsTheFailedVoters() async throws {
     let folder = try AgentFolder()
-    let hosts = (1...3).map { "127.87.15.\($0)" }
+    let hosts = Loopback.addresses(3)
     var agents: [AgentProcess] = []
     for (index, host) in hosts.enumerated() {
       agents.append(

@@ -1,22 +1,24 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Model
 import Testing
 
 /// Servers that restart without their data directory.
-@Suite struct LostDiskTests {
+@Suite(.exclusive) struct LostDiskTests {
+  private let hosts = Loopback.addresses(3)
   private let folder: AgentFolder
 
   init() throws { folder = try AgentFolder() }
 
   private func start(_ number: Int, name: String? = nil, id: String? = nil) throws -> AgentProcess {
     var settings: [String: Any] = [
-      "server": true, "bootstrap_expect": 3, "retry_join": ["127.87.8.1", "127.87.8.2", "127.87.8.3"],
+      "server": true, "bootstrap_expect": 3, "retry_join": hosts,
       // A server that has just joined votes at once.
       "autopilot": ["server_stabilization_time": "0s"],
     ]
     if let id { settings["node_id"] = id }
-    return try folder.start(name ?? "s\(number)", "127.87.8.\(number)", settings)
+    return try folder.start(name ?? "s\(number)", hosts[number - 1], settings)
   }
 
   private func voters(_ client: ConsulClient) async throws -> [String] {
@@ -27,7 +29,7 @@ import Testing
   @Test(.timeLimit(.minutes(3))) func serverWithoutItsDataJoinsAsNewAndADuplicateIDIsRejected() async throws {
     var processes: [AgentProcess] = []
     for number in 1...3 { processes.append(try start(number)) }
-    let client = try AgentFolder.client("127.87.8.1")
+    let client = try AgentFolder.client(hosts[0])
     defer { Task { await client.shutdown() } }
     let before = try await folder.until {
       let ids = try await voters(client)
@@ -46,7 +48,7 @@ import Testing
       return ids.count == 3 && !ids.contains(kept) ? ids : nil
     }
     #expect(Set(after).subtracting(before).count == 1)
-    let third = try AgentFolder.client("127.87.8.3")
+    let third = try AgentFolder.client(hosts[2])
     defer { Task { await third.shutdown() } }
     var request = APIRequest("GET", "/v1/kv/a")
     request.add("raw")

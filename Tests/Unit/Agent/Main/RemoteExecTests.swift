@@ -1,11 +1,12 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Synchronization
 import Testing
 
 /// `consul exec` on an agent that allows it.
-@Suite struct RemoteExecTests {
-  private static let address = "127.87.4.1"
+@Suite(.exclusive) struct RemoteExecTests {
+  private static let address = Loopback.address()
 
   @Test(.timeLimit(.minutes(1))) func commandReturnsOutputAndExitCode() async throws {
     let folder = FileManager.default.temporaryDirectory.path + "/exec-\(UUID().uuidString)"

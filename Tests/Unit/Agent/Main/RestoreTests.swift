@@ -1,12 +1,13 @@
 import Basics
+import ProconsulTestIsolation
 import ConsulClient
 import Foundation
 import ProconsulTestSeed
 import Testing
 
 /// Archives too large for memory are written to disk as they arrive.
-@Suite struct RestoreTests {
-  private static let address = "127.87.1.1"
+@Suite(.exclusive) struct RestoreTests {
+  private static let address = Loopback.address()
 
   @Test func aLargeArchiveIsRestoredAndADamagedOneChangesNothing() async throws {
     let folder = FileManager.default.temporaryDirectory.path + "/restore-\(UUID().uuidString)"

@@ -1,11 +1,12 @@
 import Foundation
+import ProconsulTestIsolation
 import Model
 import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulAgent
 
-@Suite struct SupportedEnvoysTests {
+@Suite(.exclusive) struct SupportedEnvoysTests {
   private func lines(of path: String) throws -> [Substring] {
     return try String(contentsOf: Repository.file(path), encoding: .utf8).split(separator: "\n")
   }
@@ -25,7 +26,7 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(1))) func anAgentAnnouncesThemWithATestedOneFirst() async throws {
-    let running = try await RunningAgent("127.88.7.1")
+    let running = try await RunningAgent()
     var writer = JSONWriter()
     running.agent.describe(&writer)
     await running.agent.stop()

@@ -1,9 +1,10 @@
 import Foundation
+import ProconsulTestIsolation
 import Glibc
 import Testing
 
 /// What service managers and test harnesses expect from the real binary.
-@Suite(.serialized) struct SurroundingsTests {
+@Suite(.exclusive) struct SurroundingsTests {
   /// The file that `TestServer` of `github.com/hashicorp/consul/sdk/testutil` writes for a server, with all that a test may add.
   private static func harness(_ address: String) -> [String: Any] {
     [
@@ -36,7 +37,7 @@ import Testing
 
   @Test(.timeLimit(.minutes(1))) func serverStartsWithConfigurationOfConsulsTestHarness() async throws {
     let folder = try AgentFolder()
-    let address = "127.89.1.1"
+    let address = Loopback.address()
     let agent = try folder.start("harness", address, Self.harness(address))
     let roots = try await folder.until { () -> String? in
       var client = BlockingClient(address: address, port: 8500)
@@ -51,15 +52,17 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(1))) func serviceManagerIsNotifiedAfterJoining() async throws {
+    let clientAddress = Loopback.address()
+    let serverAddress = Loopback.address()
     let folder = try AgentFolder()
     let waiting = try NotifySocket("@proconsul-\(UUID().uuidString)")
-    let client: [String: Any] = ["server": false, "retry_join": ["127.89.2.2"], "retry_interval": "100ms"]
-    try folder.start("client", "127.89.2.1", client, variables: ["NOTIFY_SOCKET=\(waiting.name)"])
-    _ = try await folder.until { BlockingClient(address: "127.89.2.1", port: 8500) == nil ? nil : true }
+    let client: [String: Any] = ["server": false, "retry_join": [serverAddress], "retry_interval": "100ms"]
+    try folder.start("client", clientAddress, client, variables: ["NOTIFY_SOCKET=\(waiting.name)"])
+    _ = try await folder.until { BlockingClient(address: clientAddress, port: 8500) == nil ? nil : true }
     #expect(waiting.receive(waits: false) == nil)
     let alone = try NotifySocket(folder.path + "/notify")
     let server: [String: Any] = ["server": true, "bootstrap": true]
-    try folder.start("server", "127.89.2.2", server, variables: ["NOTIFY_SOCKET=\(alone.name)"])
+    try folder.start("server", serverAddress, server, variables: ["NOTIFY_SOCKET=\(alone.name)"])
     #expect(alone.receive(waits: true) == "READY=1")
     #expect(waiting.receive(waits: true) == "READY=1")
   }
@@ -68,18 +71,19 @@ import Testing
   func agentExitsWithAnErrorAfterMaximumJoinAttempts(pool: String) async throws {
     let folder = try AgentFolder()
     let settings: [String: Any] = [
-      "server": true, "bootstrap": true, "retry_join\(pool)": ["127.89.3.9"], "retry_max\(pool)": 2,
+      "server": true, "bootstrap": true, "retry_join\(pool)": [Loopback.address()], "retry_max\(pool)": 2,
       "retry_interval\(pool)": "10ms",
     ]
-    let agent = try folder.start("lonely", "127.89.3.1", settings)
+    let agent = try folder.start("lonely", Loopback.address(), settings)
     #expect(folder.end(of: agent) == 1)
     #expect(agent.output.contains("gave up joining the cluster"))
   }
 
   @Test(.timeLimit(.minutes(1))) func metricsArePrintedOnASignal() async throws {
+    let address = Loopback.address()
     let folder = try AgentFolder()
-    let agent = try folder.start("measured", "127.89.4.1", ["server": true, "bootstrap": true, "log_level": "error"])
-    _ = try await folder.until { BlockingClient(address: "127.89.4.1", port: 8500) == nil ? nil : true }
+    let agent = try folder.start("measured", address, ["server": true, "bootstrap": true, "log_level": "error"])
+    _ = try await folder.until { BlockingClient(address: address, port: 8500) == nil ? nil : true }
     agent.signal(SIGUSR1)
     let line = try await folder.until {
       try String(contentsOfFile: folder.path + "/measured.log", encoding: .utf8).split(separator: "\n")
@@ -92,19 +96,20 @@ import Testing
   @Test(
     .timeLimit(.minutes(1)),
     arguments: [
-      ("ports.http", "127.89.5.1:8500"), ("ports.dns", "127.89.5.1:8600"), ("ports.server", "127.89.5.1:8300"),
-      ("ports.serf_lan", "127.89.5.1:8301"), ("ports.grpc_tls", "127.89.5.1:8503"),
+      ("ports.http", 8500), ("ports.dns", 8600), ("ports.server", 8300),
+      ("ports.serf_lan", 8301), ("ports.grpc_tls", 8503),
     ])
-  func errorForAPortInUseNamesItsOption(option: String, place: String) async throws {
+  func errorForAPortInUseNamesItsOption(option: String, port: Int) async throws {
+    let address = Loopback.address()
     let folder = try AgentFolder()
-    let owner = try folder.start("owner", "127.89.5.1", ["server": true, "bootstrap": true, "ports": ["dns": 8600]])
-    _ = try await folder.until { BlockingClient(address: "127.89.5.1", port: 8500) == nil ? nil : true }
+    let owner = try folder.start("owner", address, ["server": true, "bootstrap": true, "ports": ["dns": 8600]])
+    _ = try await folder.until { BlockingClient(address: address, port: 8500) == nil ? nil : true }
     // All ports but the one in question are others.
     var ports = ["dns": 9600, "http": 9500, "server": 9300, "serf_lan": 9301, "serf_wan": 9302, "grpc_tls": -1]
     ports[String(option.dropFirst("ports.".count))] = nil
-    let second = try folder.start("second", "127.89.5.1", ["server": true, "bootstrap": true, "ports": ports])
+    let second = try folder.start("second", address, ["server": true, "bootstrap": true, "ports": ports])
     #expect(folder.end(of: second) == 1)
-    #expect(second.output.contains("cannot listen on \(place) for"))
+    #expect(second.output.contains("cannot listen on \(address):\(port) for"))
     #expect(second.output.contains("(`\(option)`): Address already in use"))
     try owner.requireAlive()
   }

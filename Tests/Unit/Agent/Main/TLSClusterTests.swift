@@ -1,15 +1,19 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Model
 import Testing
 
 /// A cluster of real processes with certificates from `consul tls`, which requires certificates from all agents.
-@Suite struct TLSClusterTests {
+@Suite(.exclusive) struct TLSClusterTests {
   private let folder: AgentFolder
 
   init() throws { folder = try AgentFolder() }
 
   @Test(.timeLimit(.minutes(3))) func onlyAgentsWithCertificatesFormACluster() async throws {
+    let servers = Loopback.addresses(3)
+    let memberAddress = Loopback.address()
+    let outsideAddress = Loopback.address()
     try folder.run("tls", "ca", "create")
     for _ in 1...3 { try folder.run("tls", "cert", "create", "-server") }
     let verified: [String: Any] = [
@@ -20,22 +24,22 @@ import Testing
       defaults["cert_file"] = "\(folder.path)/dc1-server-consul-\(number).pem"
       defaults["key_file"] = "\(folder.path)/dc1-server-consul-\(number)-key.pem"
       try folder.start(
-        "s\(number + 1)", "127.87.5.\(number + 1)",
+        "s\(number + 1)", servers[number],
         [
-          "server": true, "bootstrap_expect": 3, "auto_encrypt": ["allow_tls": true], "retry_join": ["127.87.5.1"],
+          "server": true, "bootstrap_expect": 3, "auto_encrypt": ["allow_tls": true], "retry_join": [servers[0]],
           "tls": ["defaults": defaults, "internal_rpc": ["verify_server_hostname": true]],
         ])
     }
     var fromServers = verified
     fromServers["verify_incoming"] = false
     try folder.start(
-      "c1", "127.87.5.4",
+      "c1", memberAddress,
       [
-        "auto_encrypt": ["tls": true], "retry_join": ["127.87.5.1"],
+        "auto_encrypt": ["tls": true], "retry_join": [servers[0]],
         "ports": ["dns": -1, "grpc": -1, "grpc_tls": -1, "https": 8501],
         "tls": ["defaults": fromServers, "internal_rpc": ["verify_server_hostname": true]],
       ])
-    let (server, member) = (try AgentFolder.client("127.87.5.2"), try AgentFolder.client("127.87.5.4"))
+    let (server, member) = (try AgentFolder.client(servers[1]), try AgentFolder.client(memberAddress))
     defer {
       Task {
         await server.shutdown()
@@ -57,7 +61,7 @@ import Testing
     let roots = try await member.mesh.authorityRoots()
     let root = try #require(roots["Roots"]?.array?.first?["RootCert"]?.string)
     try folder.write("root.pem", root)
-    var secured = ClientConfiguration(address: try AgentAddress(parsing: "https://127.87.5.4:8501"))
+    var secured = ClientConfiguration(address: try AgentAddress(parsing: "https://\(memberAddress):8501"))
     secured.tls.authorityFile = "\(folder.path)/root.pem"
     secured.tls.serverName = "localhost"
     let https = try ConsulClient(secured)
@@ -65,8 +69,8 @@ import Testing
     #expect(!leader.isEmpty)
     await https.shutdown()
     // Connections without a certificate are rejected.
-    try folder.start("x1", "127.87.5.5", ["retry_join": ["127.87.5.1"]])
-    let outside = try AgentFolder.client("127.87.5.5")
+    try folder.start("x1", outsideAddress, ["retry_join": [servers[0]]])
+    let outside = try AgentFolder.client(outsideAddress)
     let members = try await folder.until {
       let members = try await outside.perform(APIRequest("GET", "/v1/agent/members")).json().array ?? []
       return members.count >= 5 ? members : nil

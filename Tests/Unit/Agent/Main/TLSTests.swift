@@ -1,11 +1,12 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import ProconsulCertificates
 import Testing
 
 /// TLS of the real binary.
-@Suite struct TLSTests {
-  private static let address = "127.87.2.1"
+@Suite(.exclusive) struct TLSTests {
+  private static let address = Loopback.address()
 
   private func authority(_ name: String) throws -> CertificateAuthority {
     let template = CertificateTemplate(

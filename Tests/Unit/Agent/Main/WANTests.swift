@@ -1,13 +1,15 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Model
 import Testing
 
 /// Datacenters of real processes that reach each other over encrypted gossip and verified TLS.
-@Suite struct WANTests {
+@Suite(.exclusive) struct WANTests {
   private static let key = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
   private static let otherKey = "yhbs0Y2iDsMYzVKPGHmEcdvF2WMwpF0LtEF2KlAQ8I8="
 
+  private let hosts = Loopback.addresses(4)
   private let folder: AgentFolder
 
   init() throws { folder = try AgentFolder() }
@@ -21,7 +23,7 @@ import Testing
     try folder.start(
       "s1-\(datacenter)", address,
       [
-        "server": true, "bootstrap": true, "datacenter": datacenter, "encrypt": key, "retry_join_wan": ["127.87.7.1"],
+        "server": true, "bootstrap": true, "datacenter": datacenter, "encrypt": key, "retry_join_wan": [hosts[0]],
         "retry_interval_wan": "1s",
         "tls": [
           "defaults": [
@@ -49,12 +51,12 @@ import Testing
   @Test(.timeLimit(.minutes(3))) func datacentersNeedMatchingKeysAndCertificatesToConnect() async throws {
     try folder.run("tls", "ca", "create")
     for datacenter in ["dc1", "dc2"] { try folder.run("tls", "cert", "create", "-server", "-dc", datacenter) }
-    try start("dc1", "127.87.7.1")
-    try start("dc2", "127.87.7.2")
+    try start("dc1", hosts[0])
+    try start("dc2", hosts[1])
     // Its certificate is that of a server of another datacenter.
-    try start("dc3", "127.87.7.3", certified: "dc2")
-    try start("dc4", "127.87.7.4", certified: "dc2", key: Self.otherKey)
-    let client = try AgentFolder.client("127.87.7.1")
+    try start("dc3", hosts[2], certified: "dc2")
+    try start("dc4", hosts[3], certified: "dc2", key: Self.otherKey)
+    let client = try AgentFolder.client(hosts[0])
     defer { Task { await client.shutdown() } }
     let known: Set = ["s1-dc1.dc1", "s1-dc2.dc2", "s1-dc3.dc3"]
     _ = try await folder.until { try await members(client).isSuperset(of: known) ? true : nil }
@@ -70,7 +72,7 @@ import Testing
     }
     // The server with another key has kept trying to join, and is still alone.
     #expect(try await members(client) == known)
-    let alone = try AgentFolder.client("127.87.7.4")
+    let alone = try AgentFolder.client(hosts[3])
     defer { Task { await alone.shutdown() } }
     _ = try await folder.until {
       folder.agents[3].output.contains("Join cluster failed, will retry: cluster=WAN") ? true : nil

@@ -1,4 +1,5 @@
 import Glibc
+import ProconsulTestIsolation
 import Model
 import ProconsulAgent
 import Testing
@@ -6,15 +7,15 @@ import Testing
 @testable import ProconsulCLI
 
 /// `consul connect envoy` as a whole, with an agent that has one sidecar.
-@Suite(.serialized) struct EnvoyCommandTests {
+@Suite(.exclusive) struct EnvoyCommandTests {
   /// A server with the sidecar of `web`, in the answers of Consul 1.21.4.
-  private static func agent(_ host: String) throws -> AnsweringServer {
+  private static func agent() throws -> AnsweringServer {
     let sidecar =
       #"{"Kind": "connect-proxy", "ID": "web-sidecar-proxy", "Service": "web-sidecar-proxy", "Tags": [], "Meta": {}, "#
       + #""Port": 21000, "Address": "", "Weights": {"Passing": 1, "Warning": 1}, "EnableTagOverride": false, "#
       + #""Proxy": {"DestinationServiceName": "web", "DestinationServiceID": "web", "LocalServicePort": 8080, "#
       + #""MeshGateway": {}, "Expose": {}}, "Datacenter": "dc1"}"#
-    return try AnsweringServer(host) { path in
+    return try AnsweringServer { path in
       if path.hasPrefix("/v1/agent/services?filter=") { return "{\"web-sidecar-proxy\": \(sidecar)}" }
       return switch path {
       case "/v1/agent/service/web-sidecar-proxy": sidecar
@@ -28,7 +29,7 @@ import Testing
 
   @Test("The sidecar of a service is found, and its configuration printed")
   func bootstrap() async throws {
-    let agent = try Self.agent("127.118.9.1")
+    let agent = try Self.agent()
     defer { agent.close() }
     let recorded = try Dynamic(json: Array(recordedBootstrap.utf8))
     for words in ["-sidecar-for web", "-proxy-id web-sidecar-proxy", "-sidecar-for web -no-central-config"] {
@@ -40,7 +41,7 @@ import Testing
 
   @Test("Envoy takes the place of the command, with its configuration in a file without a name and no signal blocked")
   func start() async throws {
-    let agent = try Self.agent("127.118.9.2")
+    let agent = try Self.agent()
     defer { agent.close() }
     let path = "/tmp/proconsul-envoy-\(getpid())"
     // Written by another process: nobody may have it open for writing when it is started.
@@ -57,7 +58,7 @@ import Testing
     #expect(await writer.run(input: .bytes(Array(script.utf8))) == .exited(0))
     defer { unlink(path) }
     let (out, _) = try await runBinary(
-      "connect envoy -sidecar-for web -grpc-addr 127.118.9.3:8502 -envoy-binary \(path) -- -l debug",
+      "connect envoy -sidecar-for web -grpc-addr \(Loopback.address()):8502 -envoy-binary \(path) -- -l debug",
       agent: agent.address)
     let lines = out.split(separator: "\n").map(String.init)
     try #require(lines.count == 3, "\(out)")
@@ -81,13 +82,14 @@ import Testing
     #expect(await writer.run(input: .bytes(Array(script.utf8))) == .exited(0))
     defer { unlink(path) }
     let (out, err) = try await runBinary(
-      "connect envoy -sidecar-for web -grpc-addr 127.118.9.3:8502 -envoy-binary \(path)\(flags)", agent: agent.address)
+      "connect envoy -sidecar-for web -grpc-addr \(Loopback.address()):8502 -envoy-binary \(path)\(flags)",
+      agent: agent.address)
     return (out, err)
   }
 
   @Test("An untested Envoy starts with a warning, and only one before the oldest series is refused")
   func versions() async throws {
-    let agent = try Self.agent("127.118.9.4")
+    let agent = try Self.agent()
     defer { agent.close() }
     for version in SupportedEnvoys.tested {
       let (out, err) = try await start(version, "", agent: agent)

@@ -1,10 +1,11 @@
 import Basics
+import ProconsulTestIsolation
 import Model
 import Testing
 
 @testable import ProconsulCLI
 
-struct TrafficRulesTests {
+@Suite(.exclusive) struct TrafficRulesTests {
   private static var rules: TrafficRules {
     var rules = TrafficRules(proxyUser: "1234", inboundPort: 20000)
     rules.excludedInboundPorts = [22, 9102]

@@ -1,4 +1,5 @@
 import Glibc
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOHTTP1
@@ -8,12 +9,13 @@ import Testing
 @testable import ConsulClient
 
 /// Against real sockets on loopback addresses of their own.
-struct NetworkTests {
+@Suite(.exclusive) struct NetworkTests {
   @Test("A request reaches a server and returns its response")
   func roundTrip() async throws {
-    let server = try await EchoServer.start(on: .init(ipAddress: "127.117.1.1", port: 8500))
+    let host = Loopback.address()
+    let server = try await EchoServer.start(on: .init(ipAddress: host, port: 8500))
     var configuration = ClientConfiguration(
-      address: AgentAddress(endpoint: .host("127.117.1.1", port: 8500), pathPrefix: "front"))
+      address: AgentAddress(endpoint: .host(host, port: 8500), pathPrefix: "front"))
     configuration.token = "secret"
     configuration.credentials = .init(user: "u", password: "p")
     let client = try ConsulClient(configuration)
@@ -22,7 +24,7 @@ struct NetworkTests {
     let response = try await client.perform(request)
     #expect(
       response.text
-        == "PUT /front/v1/kv/a%20b?cas=7 host=127.117.1.1:8500 token=secret authorization=Basic dTpw body=3")
+        == "PUT /front/v1/kv/a%20b?cas=7 host=\(host):8500 token=secret authorization=Basic dTpw body=3")
     #expect(response.metadata.index == 42)
     let latin = APIRequest("GET", "/v1/kv/" + String(wire: [0x6C, 0xE9]))
     #expect(try await client.perform(latin).text.hasPrefix("GET /front/v1/kv/l%E9 host="))
@@ -35,8 +37,9 @@ struct NetworkTests {
 
   @Test("Blocking queries hold up no other request, and end by cancellation or timeout")
   func waiting() async throws {
-    let server = try await EchoServer.start(on: .init(ipAddress: "127.117.5.1", port: 8500))
-    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "127.117.5.1:8500")))
+    let host = Loopback.address()
+    let server = try await EchoServer.start(on: .init(ipAddress: host, port: 8500))
+    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "\(host):8500")))
     var never = APIRequest("GET", "/never")
     never.add("index", "1")
     let watches = (1...50).map { _ in Task { [never] in try await client.send(never) } }
@@ -54,8 +57,9 @@ struct NetworkTests {
 
   @Test("A body that breaks off is an error, and the next request gets a new connection")
   func cutShort() async throws {
-    let server = try await EchoServer.start(on: .init(ipAddress: "127.117.6.1", port: 8500))
-    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "127.117.6.1:8500")))
+    let host = Loopback.address()
+    let server = try await EchoServer.start(on: .init(ipAddress: host, port: 8500))
+    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "\(host):8500")))
     await #expect(throws: ClientError.self) { try await client.send(APIRequest("GET", "/cut")) }
     #expect(try await client.send(APIRequest("PUT", "/")).status == 200)
     var forged = APIRequest("GET", "/")
@@ -78,18 +82,20 @@ struct NetworkTests {
 
   @Test("A refused connection is reported at once with the system's message")
   func refused() async throws {
-    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "127.117.2.1:8500")))
+    let absent = Loopback.address()
+    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "\(absent):8500")))
     let error = await #expect(throws: ClientError.self) { try await client.kv.get("a") }
     #expect(
       error?.description
-        == #"Get "http://127.117.2.1:8500/v1/kv/a": dial tcp 127.117.2.1:8500: connect: connection refused"#)
+        == #"Get "http://\#(absent):8500/v1/kv/a": dial tcp \#(absent):8500: connect: connection refused"#)
     await client.shutdown()
   }
 
   @Test("A server without TLS is detected")
   func plainServer() async throws {
-    let server = try await EchoServer.start(on: .init(ipAddress: "127.117.3.1", port: 8500))
-    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "https://127.117.3.1:8500")))
+    let host = Loopback.address()
+    let server = try await EchoServer.start(on: .init(ipAddress: host, port: 8500))
+    let client = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: "https://\(host):8500")))
     let error = await #expect(throws: ClientError.self) { try await client.kv.get("a") }
     #expect(error?.description.hasSuffix("http: server gave HTTP response to HTTPS client") == true)
     await client.shutdown()
@@ -98,8 +104,9 @@ struct NetworkTests {
 
   @Test("A client released without shutdown closes after its responses have arrived")
   func letGo() async throws {
-    let server = try await EchoServer.start(on: .init(ipAddress: "127.117.4.1", port: 8500))
-    let configuration = ClientConfiguration(address: try AgentAddress(parsing: "127.117.4.1:8500"))
+    let host = Loopback.address()
+    let server = try await EchoServer.start(on: .init(ipAddress: host, port: 8500))
+    let configuration = ClientConfiguration(address: try AgentAddress(parsing: "\(host):8500"))
     let answer = try await ConsulClient(configuration).perform(APIRequest("GET", "/v1/agent/self"))
     #expect(answer.text.hasPrefix("GET /v1/agent/self "))
     let archive = try await ConsulClient(configuration).stream(APIRequest("GET", "/v1/snapshot"))

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Glibc
 import NIOCore
 import NIOHTTP1
@@ -10,7 +11,7 @@ import Testing
 @testable import ConsulClient
 
 /// How a client verifies its agent.
-final class TLSTests {
+@Suite(.exclusive) final class TLSTests {
   private let path: String
   private let authority: CertificateAuthority
 
@@ -74,40 +75,44 @@ final class TLSTests {
 
   @Test("An agent with a valid certificate is trusted, by address and by name")
   func trusted() async throws {
-    let server = try await server("127.117.4.1")
-    #expect(try await get("127.117.4.1") { $0.authorityFile = self.path } == "welcome")
+    let host = Loopback.address()
+    let server = try await server(host)
+    #expect(try await get(host) { $0.authorityFile = self.path } == "welcome")
     #expect(
-      try await get("127.117.4.1") {
+      try await get(host) {
         $0.authorityFile = self.path
         $0.serverName = "server.dc1.consul"
       } == "welcome")
-    #expect(try await get("127.117.4.1") { $0.verifies = false } == "welcome")
+    #expect(try await get(host) { $0.verifies = false } == "welcome")
     try await server.close()
   }
 
   @Test("A wrong name is rejected even if the address matches")
   func wrongName() async throws {
-    let server = try await server("127.117.4.2")
-    let answer = try await get("127.117.4.2") {
+    let host = Loopback.address()
+    let server = try await server(host)
+    let answer = try await get(host) {
       $0.authorityFile = self.path
       $0.serverName = "wrong.name"
     }
     #expect(
       answer
-        == refusal("127.117.4.2", "certificate is valid for server.dc1.consul, localhost, not wrong.name"))
+        == refusal(host, "certificate is valid for server.dc1.consul, localhost, not wrong.name"))
     try await server.close()
   }
 
   @Test("An unknown CA and an expired certificate are distinguished")
   func distrusted() async throws {
-    let server = try await server("127.117.4.3")
+    let host = Loopback.address()
+    let expiredHost = Loopback.address()
+    let server = try await server(host)
     #expect(
-      try await get("127.117.4.3") { _ in } == refusal("127.117.4.3", "certificate signed by unknown authority"))
+      try await get(host) { _ in } == refusal(host, "certificate signed by unknown authority"))
     try await server.close()
-    let expired = try await self.server("127.117.4.4", from: Self.now - 10 * 86400)
-    let answer = try await get("127.117.4.4") { $0.authorityFile = self.path }
+    let expired = try await self.server(expiredHost, from: Self.now - 10 * 86400)
+    let answer = try await get(expiredHost) { $0.authorityFile = self.path }
     #expect(
-      answer.hasPrefix(refusal("127.117.4.4", "certificate has expired or is not yet valid: current time ")),
+      answer.hasPrefix(refusal(expiredHost, "certificate has expired or is not yet valid: current time ")),
       "\(answer)")
     try await expired.close()
   }

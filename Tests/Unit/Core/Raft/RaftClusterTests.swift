@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Logging
 import Synchronization
 import Testing
@@ -10,7 +11,7 @@ import Testing
 /// Three nodes with real threads, connected in memory.
 ///
 /// No timeout expires within a test, unless it asks for short ones. So a machine that stalls cannot depose a leader.
-@Suite(.serialized) struct RaftClusterTests {
+@Suite(.exclusive) struct RaftClusterTests {
   final class Cluster: Sendable {
     let network = MemoryNetwork()
     let machines: [ServerID: RecordingMachine]

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Logging
 import Synchronization
 import Testing
@@ -8,7 +9,7 @@ import Testing
 @testable import ProconsulSystem
 
 /// A single server with real threads.
-@Suite struct RaftNodeTests {
+@Suite(.exclusive) struct RaftNodeTests {
   private static let quiet: Logger = {
     var logger = Logger(label: "test")
     logger.logLevel = .critical

@@ -1,10 +1,11 @@
 import Foundation
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulDataPlane
 @testable import ProconsulSystem
 
-@Suite final class ListenAddressTests {
+@Suite(.exclusive) final class ListenAddressTests {
   private let folder = NSTemporaryDirectory() + "addresses-\(UUID().uuidString)"
 
   init() throws {

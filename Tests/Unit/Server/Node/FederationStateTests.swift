@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulSubjectTestSupport
 import Testing
 
@@ -10,7 +11,7 @@ import Testing
 @testable import ProconsulStore
 
 /// What datacenters tell each other, through the servers of the primary one.
-@Suite struct FederationStateTests {
+@Suite(.exclusive) struct FederationStateTests {
   private static func state(of datacenter: String, gateway: String) -> FederationState {
     var (node, service) = (Node(), NodeService())
     (node.node, node.address) = (gateway, "192.0.2.1")
@@ -23,7 +24,7 @@ import Testing
   }
 
   @Test func whatADatacenterTellsIsKeptInThePrimaryAndReadEverywhere() async throws {
-    let pair = try await Federation(60)
+    let pair = try await Federation()
     #expect(try await pair.second.manage(FederationStateApply(.upsert, Self.state(of: "dc2", gateway: "gw"))))
     let kept = try #require(pair.first.node.store.current.federationState(of: "dc2").value?.value)
     #expect(kept.primaryModifyIndex == kept.modifyIndex && kept.modifyIndex > 0 && !kept.updatedAt.isUnset)
@@ -42,7 +43,7 @@ import Testing
   }
 
   @Test func everyDatacenterKnowsTheMeshGatewaysOfAll() async throws {
-    let pair = try await Federation(61, hasMesh: true)
+    let pair = try await Federation(hasMesh: true)
     func known(_ server: TestServer) async throws -> [String: [String?]] {
       try await server.read(FederationGateways()).mapValues { $0.map { $0.node?.value.node } }
     }

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Logging
 import Model
 import NIOCore
@@ -15,7 +16,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// Logs that servers of other releases wrote.
-@Suite struct ForeignLogTests {
+@Suite(.exclusive) struct ForeignLogTests {
   private static func key(_ name: String, index: LogIndex) -> LogEntry {
     var entry = KVEntry()
     entry.key = name

@@ -1,4 +1,5 @@
 import Crypto
+import ProconsulTestIsolation
 import Foundation
 import Model
 import NIOCore
@@ -17,7 +18,7 @@ import TransportSecurity
 @testable import ProconsulStore
 
 /// Agents that are introduced to servers, over the server port.
-@Suite struct InitialConfigurationTests {
+@Suite(.exclusive) struct InitialConfigurationTests {
   private let key = P256.Signing.PrivateKey()
 
   private func introduction(_ more: [String: Any] = [:], algorithm: String = "ES256") throws -> String {
@@ -83,7 +84,7 @@ import TransportSecurity
   @Test func anAgentThatIsIntroducedGetsItsSettingsThroughAnyServer() async throws {
     let files = try Self.files()
     let security = try files.security("server")
-    let hosts = (1...3).map { "127.85.41.\($0)" }
+    let hosts = Loopback.addresses(3)
     let service = try service(security, withACL: true)
     var access = AccessControlSettings(nodeName: "s1")
     access.fallback = .deny
@@ -124,7 +125,7 @@ import TransportSecurity
     let files = try Self.files()
     let security = try files.security("server")
     let server = try await TestServer(
-      1, of: ["127.85.41.4"], security: security, authority: AuthoritySettings(),
+      security: security, authority: AuthoritySettings(),
       autoConfiguration: try service(security, withACL: false))
     while server.node.store.current.activeCARoot == nil { await Task.yield() }
     let call = try Self.call(files, server)
@@ -165,8 +166,7 @@ import TransportSecurity
 
   @Test func aServerThatGivesNothingSaysSo() async throws {
     let files = try Self.files()
-    let server = try await TestServer(
-      1, of: ["127.85.41.5"], security: try files.security("server"), authority: AuthoritySettings())
+    let server = try await TestServer(security: try files.security("server"), authority: AuthoritySettings())
     while !server.node.isLeader { await Task.yield() }
     let call = try Self.call(files, server)
     let request = try Self.request(try introduction())

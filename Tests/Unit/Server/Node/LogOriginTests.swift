@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulRaft
 import ProconsulStore
 import ProconsulSubjectTestSupport
@@ -11,7 +12,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// How servers know by which rules an entry is applied.
-@Suite struct LogOriginTests {
+@Suite(.exclusive) struct LogOriginTests {
   /// A server's state machine. Whether it keeps weights of zero shows which rules it has applied.
   private final class Follower {
     let store = StateStore()

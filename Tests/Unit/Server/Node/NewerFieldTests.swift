@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulRaft
 import ProconsulSnapshotArchive
@@ -14,7 +15,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// Fields of newer releases are refused wherever the record would be stored without them.
-@Suite struct NewerFieldTests {
+@Suite(.exclusive) struct NewerFieldTests {
   private static func packed(_ json: String) throws -> [UInt8] {
     var writer = MessagePackWriter()
     try Dynamic(json: Array(json.utf8)).encode(&writer)
@@ -89,7 +90,7 @@ import Testing
   }
 
   @Test func aWriteWithThemIsRefused() async throws {
-    let server = try await TestServer(1, of: ["127.90.20.1"])
+    let server = try await TestServer()
     try await eventually { server.node.isLeader }
     #expect(try await server.problem("Catalog.Register", Self.registration()).contains(Self.ports.description))
     #expect(try await server.problem("ConfigEntry.Apply", Self.routeRequest()).contains(Self.invert.description))
@@ -132,7 +133,7 @@ import Testing
   @Test(.needsRecordings)
   func everyFieldOfConsulsCallsIsKnown() async throws {
     let structs = try ConsulStructs()
-    let server = try await TestServer(1, of: ["127.90.20.2"], holdTimeout: .zero)
+    let server = try await TestServer(holdTimeout: .zero)
     try await eventually { server.node.isLeader }
     for (method, type) in structs.arguments where server.methods.has(method) {
       // The datacenter "x" does not exist, so the call ends after its argument was read.

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import ProconsulSnapshotArchive
 import ProconsulSubjectTestSupport
 import Testing
@@ -22,7 +23,7 @@ private func records(_ archive: [UInt8]) throws -> [[UInt8]] {
   return found.sorted { $0.lexicographicallyPrecedes($1) }
 }
 
-@Suite struct ServerSnapshotTests {
+@Suite(.exclusive) struct ServerSnapshotTests {
   @Test func aRestoreBringsTheStateBackAndTheServerGoesOn() async throws {
     let server = try await LoneServer()
     defer { server.node.shutdown() }

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Model
 import ProconsulSubjectTestSupport
 import Testing
@@ -51,7 +52,7 @@ private enum Unusable {
   }
 }
 
-@Suite struct UnusableEntryTests {
+@Suite(.exclusive) struct UnusableEntryTests {
   private static func applier(_ store: StateStore, _ log: LogLines = LogLines()) -> CommandApplier {
     CommandApplier(store: store, logger: log.logger, stop: { fatalError($0) }, applied: { _ in })
   }

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
@@ -18,14 +19,13 @@ import Testing
 @testable import ProconsulStore
 
 /// Three servers of one process that reach each other over loopback.
-@Suite(.serialized) struct ClusterTests {
+@Suite(.exclusive) struct ClusterTests {
   /// A cluster whose servers come and go.
   private final class Cluster: Sendable {
     let hosts: [String]
     let servers: Mutex<[Int: TestServer]> = Mutex([:])
 
-    /// - Parameter places: where in the net each server is.
-    init(_ net: Int, places: [Int] = [1, 2, 3]) { hosts = places.map { "127.82.\(net).\($0)" } }
+    init(hosts: [String] = Loopback.addresses(3)) { self.hosts = hosts }
 
     @discardableResult
     func start(_ number: Int, _ storage: RaftStorage = .memory(), bootstrap: Bool = true) async throws -> TestServer {
@@ -34,8 +34,8 @@ import Testing
       return server
     }
 
-    static func running(_ net: Int) async throws -> Cluster {
-      let cluster = Cluster(net)
+    static func running() async throws -> Cluster {
+      let cluster = Cluster()
       for number in 1...3 { try await cluster.start(number) }
       return cluster
     }
@@ -71,7 +71,7 @@ import Testing
   }
 
   @Test func followersForwardToTheLeaderAndEveryServerGetsEverything() async throws {
-    let cluster = try await Cluster.running(1)
+    let cluster = try await Cluster.running()
     let followers = await cluster.followers()
     for (index, follower) in followers.enumerated() {
       try await follower.put("from/\(index)", "value \(index)")
@@ -86,7 +86,7 @@ import Testing
   }
 
   @Test func aWriteThatItsAgentHasGivenUpOnDoesNotOvertakeALaterOne() async throws {
-    let cluster = try await Cluster.running(41)
+    let cluster = try await Cluster.running()
     let follower = await cluster.followers()[0]
     func register(_ address: String, epoch: UInt64?) async throws -> UInt64 {
       var request = RegisterRequest()
@@ -109,7 +109,7 @@ import Testing
   }
 
   @Test func staleReadsAreAnsweredByTheFollowerItself() async throws {
-    let cluster = try await Cluster.running(2)
+    let cluster = try await Cluster.running()
     let leader = await cluster.leader()
     try await leader.put("a", "1")
     for follower in await cluster.followers() {
@@ -124,7 +124,7 @@ import Testing
   }
 
   @Test func everyServerTakesAnotherOneOutOfConsensus() async throws {
-    let cluster = try await Cluster.running(20)
+    let cluster = try await Cluster.running()
     let leader = await cluster.leader()
     let followers = await cluster.followers()
     var request = RaftRemovePeerRequest()
@@ -151,7 +151,7 @@ import Testing
   }
 
   @Test func leadershipIsHandedOverWhereverThatIsAskedFor() async throws {
-    let cluster = try await Cluster.running(21)
+    let cluster = try await Cluster.running()
     let leader = await cluster.leader()
     let followers = await cluster.followers()
     try await followers[1].put("a", "1")
@@ -167,7 +167,7 @@ import Testing
     var settings = AccessControlSettings(nodeName: "s1")
     settings.fallback = .deny
     settings.initialManagement = Secret("11111111-2222-3333-4444-555555555555")
-    let server = try await TestServer(1, of: ["127.85.44.1"], accessControl: settings)
+    let server = try await TestServer(accessControl: settings)
     while await Self.transfer(server, to: "", token: settings.initialManagement.revealed) != "cannot find peer" {
       await Task.yield()
     }
@@ -177,7 +177,7 @@ import Testing
   }
 
   @Test func aBlockingQueryAtAFollowerWaitsAtTheLeader() async throws {
-    let cluster = try await Cluster.running(3)
+    let cluster = try await Cluster.running()
     let follower = try #require(await cluster.followers().first)
     try await follower.put("watched", "1")
     let first = try await follower.query(KVGet(key: "watched"))
@@ -193,7 +193,7 @@ import Testing
   }
 
   @Test func anotherServerTakesOverAndNoAcknowledgedWriteIsLost() async throws {
-    let cluster = try await Cluster.running(4)
+    let cluster = try await Cluster.running()
     let old = await cluster.leader()
     let survivors = await cluster.followers()
     let load = WriteLoad()
@@ -222,14 +222,15 @@ import Testing
   }
 
   /// As containers do: all of them restart at other addresses, at each other's, or at those that others had.
-  @Test(arguments: [(30, [4, 5, 6]), (31, [2, 1, 3]), (32, [2, 3, 1]), (33, [3, 4, 1])])
-  func serversGoOnWhereverTheyAre(net: Int, places: [Int]) async throws {
+  @Test(arguments: [[4, 5, 6], [2, 1, 3], [2, 3, 1], [3, 4, 1]])
+  func serversGoOnWhereverTheyAre(places: [Int]) async throws {
     let disks = Disks()
-    let before = Cluster(net)
+    let hosts = Loopback.addresses(6)
+    let before = Cluster(hosts: Array(hosts.prefix(3)))
     for number in 1...3 { try await before.start(number, disks.storage(number)) }
     try await before.leader().put("a", "1")
     await before.stopAll()
-    let now = Cluster(net, places: places)
+    let now = Cluster(hosts: places.map { hosts[$0 - 1] })
     for number in 1...3 { try await now.start(number, disks.storage(number)) }
     try await now.leader().put("b", "2")
     for server in now.all { await now.until(server, has: "b", "2") }
@@ -246,14 +247,14 @@ import Testing
   /// A cluster that has just begun takes over the state of one with a long history.
   @Test func indexesGoOnBehindThoseOfARestoredArchive() async throws {
     let disks = Disks()
-    let old = Cluster(34)
+    let old = Cluster()
     let alone = try await TestServer(1, of: [old.hosts[0]])
     for number in 0..<150 { try await alone.put("old/\(number % 10)", "\(number)") }
     let archive = try await alone.archive()
     let known = try #require(try await alone.query(KVGet(key: "old/9")).value).value.modifyIndex
     await alone.stop()
 
-    let cluster = Cluster(35)
+    let cluster = Cluster()
     for number in 1...3 { try await cluster.start(number, disks.storage(number)) }
     let leader = await cluster.leader()
     try await leader.put("old/9", "of this cluster")
@@ -293,7 +294,7 @@ import Testing
   @Test func aServerThatComesBackCatchesUpFromTheLogAndFromASnapshot() async throws {
     let disks = Disks()
     func storage(_ number: Int) throws -> RaftStorage { try disks.storage(number) }
-    let cluster = Cluster(5)
+    let cluster = Cluster()
     for number in 1...3 { try await cluster.start(number, storage(number)) }
     let leader = await cluster.leader()
     try await leader.put("a", "1")
@@ -319,7 +320,7 @@ import Testing
   }
 
   @Test func snapshotsAreSavedAndRestoredThroughAFollower() async throws {
-    let cluster = try await Cluster.running(9)
+    let cluster = try await Cluster.running()
     let follower = try #require(await cluster.followers().first)
     try await follower.put("a", "1")
     let archive = try await follower.archive()
@@ -333,7 +334,7 @@ import Testing
   }
 
   @Test func aServerIsAddedWhileTheClusterRuns() async throws {
-    let cluster = Cluster(6)
+    let cluster = Cluster()
     let first = try await TestServer(1, of: [cluster.hosts[0]])
     cluster.servers.withLock { $0[1] = first }
     try await first.put("a", "1")
@@ -346,7 +347,7 @@ import Testing
   }
 
   @Test func withoutALeaderRequestsAreHeldAndThenFail() async throws {
-    let cluster = Cluster(7)
+    let cluster = Cluster()
     let alone = try await TestServer(1, of: cluster.hosts, holdTimeout: .milliseconds(200))
     await #expect(throws: ServerError.noLeader) { try await alone.put("a", "1") }
     await #expect(throws: ServerError.noLeader) { _ = try await alone.value("a", .stale) }
@@ -355,7 +356,7 @@ import Testing
 
   /// A client agent asks one server, and another when that one is gone.
   @Test func aClientGoesOnWithAnotherServer() async throws {
-    let cluster = try await Cluster.running(8)
+    let cluster = try await Cluster.running()
     let client = RPCClient(group: cluster.all[0].group)
     let servers = ServerList(cluster.all.map(\.address))
     let backend = ClusterBackend(datacenter: "dc1", servers: servers, client: client)
@@ -377,7 +378,7 @@ import Testing
   @Test func aClientWhoseServersAreAllGoneHoldsItsRequestsAndThenFails() async throws {
     let group = MultiThreadedEventLoopGroup.singleton
     let client = RPCClient(group: group)
-    let gone = ServerList((1...3).map { "127.82.90.\($0):28300" })
+    let gone = ServerList(Loopback.addresses(3).map { "\($0):28300" })
     let backend = ClusterBackend(
       datacenter: "dc1", servers: gone, client: client, holdTimeout: .milliseconds(400))
     let loop = group.any()

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import Synchronization
@@ -15,7 +16,7 @@ import Testing
 @testable import ProconsulStore
 
 /// Requests that servers cannot answer out of their own state: those about other datacenters, and those about gossip.
-@Suite struct DatacenterTests {
+@Suite(.exclusive) struct DatacenterTests {
   /// Two datacenters of one server each that know each other.
   private struct Pair {
     let first: TestServer
@@ -23,8 +24,8 @@ import Testing
     let gossip = [TestGossip("dc1"), TestGossip("dc2")]
 
     /// - Parameter dead: How many servers of the second datacenter do not answer.
-    init(_ net: Int, dead: Int = 0, accessControl: AccessControlSettings? = nil) async throws {
-      let hosts = ["127.141.\(net).1", "127.141.\(net).2"]
+    init(dead: Int = 0, accessControl: AccessControlSettings? = nil) async throws {
+      let hosts = Loopback.addresses(2)
       first = try await TestServer(1, of: [hosts[0]], datacenter: "dc1", accessControl: accessControl)
       second = try await TestServer(1, of: [hosts[1]], datacenter: "dc2", accessControl: accessControl)
       for server in [first, second] {
@@ -32,7 +33,7 @@ import Testing
         server.node.members.put(TestServer.member(1, hosts[1], datacenter: "dc2").named("s1.dc2"), in: .wan)
       }
       for number in 0..<dead {
-        let host = "127.141.\(net).\(100 + number)"
+        let host = Loopback.address()
         first.node.members.put(TestServer.member(2, host, datacenter: "dc2").named("d\(number).dc2"), in: .wan)
       }
       first.backend.gossip.set(gossip[0])
@@ -53,7 +54,7 @@ import Testing
   }
 
   @Test func aDatacenterIsReachedThroughWhicheverOfItsServersAnswers() async throws {
-    let pair = try await Pair(1, dead: 3)
+    let pair = try await Pair(dead: 3)
     try await pair.second.put("there", "x")
     var options = QueryOptions(in: .default)
     options.datacenter = "dc2"
@@ -70,7 +71,7 @@ import Testing
   }
 
   @Test func aDatacenterWithoutALivingServerSaysWhyAtOnce() async throws {
-    let pair = try await Pair(2)
+    let pair = try await Pair()
     await pair.second.stop()
     var options = QueryOptions(in: .default)
     options.datacenter = "dc2"
@@ -84,7 +85,7 @@ import Testing
   }
 
   @Test func whoLeadsIsAskedInEveryDatacenter() async throws {
-    let pair = try await Pair(3)
+    let pair = try await Pair()
     let (backend, loop) = (pair.first.backend, pair.first.loop)
     let leader = await Self.result { backend.leaderAddress(in: "dc2", on: loop, $0) }
     #expect(leader == .success(pair.second.address))
@@ -95,7 +96,7 @@ import Testing
   }
 
   @Test func keysAreChangedInAllPoolsOnce() async throws {
-    let pair = try await Pair(4)
+    let pair = try await Pair()
     let (backend, loop) = (pair.first.backend, pair.first.loop)
     let request = KeyringRequest(.install("key"), token: "")
     let all = try await Self.result { backend.keyring(request, on: loop, $0) }.get()
@@ -115,7 +116,7 @@ import Testing
   }
 
   @Test func aDatacenterThatCannotBeAskedShowsAsAnErrorOfItsOwn() async throws {
-    let pair = try await Pair(5)
+    let pair = try await Pair()
     await pair.second.stop()
     let (backend, loop) = (pair.first.backend, pair.first.loop)
     let all = try await Self.result { backend.keyring(KeyringRequest(.list, token: ""), on: loop, $0) }.get()
@@ -125,7 +126,7 @@ import Testing
   }
 
   @Test func eventsAreFiredWhereTheyAreMeant() async throws {
-    let pair = try await Pair(6)
+    let pair = try await Pair()
     let (backend, loop) = (pair.first.backend, pair.first.loop)
     let sent: Result<Void, ServerError> = await Self.result {
       backend.fireEvent("deploy", payload: [1, 2], datacenter: "dc2", token: "", on: loop, $0)
@@ -138,7 +139,7 @@ import Testing
   @Test func gossipMethodsCheckPermissions() async throws {
     var settings = AccessControlSettings(nodeName: "s1")
     settings.initialManagement = Secret("11111111-2222-3333-4444-555555555555")
-    let pair = try await Pair(7, accessControl: settings)
+    let pair = try await Pair(accessControl: settings)
     var event = EventFireRequest()
     event.name = "deploy"
     let requests: [(String, [UInt8])] = [
@@ -159,7 +160,7 @@ import Testing
   }
 
   @Test func aPreparedQueryFailsOverAtTheServerThatIsAsked() async throws {
-    let pair = try await Pair(8)
+    let pair = try await Pair()
     var registration = RegisterRequest()
     registration.node = "n"
     registration.address = "10.0.0.1"

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import Testing
@@ -13,8 +14,8 @@ import Testing
 @testable import ProconsulStore
 
 /// Followers and client agents enforce ACLs as the leader does.
-@Suite struct ForwardedPermissionTests {
-  private static let hosts = (1...3).map { "127.87.10.\($0)" }
+@Suite(.exclusive) struct ForwardedPermissionTests {
+  private static let hosts = Loopback.addresses(3)
 
   /// All that a face sees of an answer.
   private func outcome<Query: ReadQuery>(

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOHPACK
 import ProconsulGRPC
@@ -9,7 +10,7 @@ import Testing
 @testable import ProconsulServerTestSupport
 
 /// Consul's agents ask whom else the proxies of a service trust before they configure one.
-@Suite struct GRPCMethodsTests {
+@Suite(.exclusive) struct GRPCMethodsTests {
   private static func call(
     _ server: TestServer, _ path: String, _ metadata: HPACKHeaders = [:]
   ) async throws -> UnaryCall.Response {
@@ -22,7 +23,7 @@ import Testing
   }
 
   @Test func aQueryReportsItsIndexAndWaitsForAChange() async throws {
-    let server = try await TestServer(1, of: ["127.88.41.1"])
+    let server = try await TestServer()
     let path = "/hashicorp.consul.internal.peering.PeeringService/TrustBundleListByService"
     let first = try await Self.call(server, path)
     #expect(first.metadata.first(name: "index") == "1" && first.message == [8, 1])

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
@@ -11,11 +12,11 @@ import Testing
 @testable import ProconsulServerTestSupport
 
 /// Results that the caller holds, and that a server sends only when they have changed.
-@Suite struct HeldReplyTests {
+@Suite(.exclusive) struct HeldReplyTests {
   private let query = HealthServiceNodes(service: "web")
 
-  private func withServer(_ host: String, _ body: (TestServer, RPCClient) async throws -> Void) async throws {
-    let server = try await TestServer(1, of: [host])
+  private func withServer(_ body: (TestServer, RPCClient) async throws -> Void) async throws {
+    let server = try await TestServer()
     while !server.node.isLeader { await Task.yield() }
     let client = RPCClient(group: server.group)
     try await register("web", port: 80, at: server)
@@ -47,7 +48,7 @@ import Testing
   }
 
   @Test func `A server sends only metadata until the result changes`() async throws {
-    try await withServer("127.87.21.1") { server, client in
+    try await withServer { server, client in
       let first = try await response(of: server, client) { $0.wantsDigest = true }.reply
       func again() async throws -> IndexedCheckServiceNodes {
         try await response(of: server, client) { options in
@@ -66,7 +67,7 @@ import Testing
   }
 
   @Test func `A caller that asks for no digest gets the same bytes before and after others did`() async throws {
-    try await withServer("127.87.21.2") { server, client in
+    try await withServer { server, client in
       let before = try await response(of: server, client) { _ in }
       _ = try await response(of: server, client) { $0.wantsDigest = true }
       let after = try await response(of: server, client) { _ in }
@@ -77,7 +78,7 @@ import Testing
 
   @Test(arguments: [false, true])
   func `An agent keeps results unless a server runs Consul, and sees every change`(includesConsul: Bool) async throws {
-    try await withServer(includesConsul ? "127.87.21.3" : "127.87.21.4") { server, client in
+    try await withServer { server, client in
       let servers = ServerList([server.address])
       servers.includesConsul = includesConsul
       let agent = AgentCache(
@@ -95,7 +96,7 @@ import Testing
   }
 
   @Test func `An encoded request is sent again only for the same query with the same options`() async throws {
-    try await withServer("127.87.21.6") { server, client in
+    try await withServer { server, client in
       try await register("db", port: 5432, at: server)
       let agent = ClusterBackend(datacenter: "dc1", servers: ServerList([server.address]), client: client)
       agent.servers.includesConsul = false
@@ -116,7 +117,7 @@ import Testing
   }
 
   @Test func `A node is held once for all of its services`() async throws {
-    try await withServer("127.87.21.5") { server, client in
+    try await withServer { server, client in
       try await register("db", port: 5432, at: server)
       let agent = ClusterBackend(datacenter: "dc1", servers: ServerList([server.address]), client: client)
       let web = try await agent.query(query, QueryOptions(in: .default), on: server.loop)

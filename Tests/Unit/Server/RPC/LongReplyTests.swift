@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import Testing
 
@@ -10,7 +11,7 @@ import Testing
 @testable import ProconsulStore
 
 /// Answers that another server or a client agent gets, and that take longer than an event loop may be held up.
-@Suite struct LongReplyTests {
+@Suite(.exclusive) struct LongReplyTests {
   private func isLong<Query: ReadQuery>(_ query: Query.Type, _ reply: Query.Reply) -> Bool { query.isLong(reply) }
 
   @Test(arguments: [(0, false), (1000, false), (1001, true), (100_000, true)])
@@ -24,7 +25,7 @@ import Testing
   }
 
   @Test func aLongListArrivesWhole() async throws {
-    let server = try await TestServer(1, of: ["127.87.20.1"])
+    let server = try await TestServer()
     while !server.node.isLeader { await Task.yield() }
     let value = String(repeating: "x", count: 300)
     let keys = (0..<1500).map { "key/\($0)" }

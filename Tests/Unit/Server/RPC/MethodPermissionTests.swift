@@ -1,5 +1,6 @@
 @testable import ProconsulSubjects
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import ProconsulTestSupport
@@ -22,7 +23,7 @@ import Testing
 
 /// Every method of the server port without a token, with one that may do everything but what the method needs, and with one
 /// that may do just that. The table has to know every method: one that is missing fails the suite.
-@Suite struct MethodPermissionTests {
+@Suite(.exclusive) struct MethodPermissionTests {
   private enum Refusal {
     case denied
     /// The response omits what the token may not see, and says so unless the caller is anonymous.
@@ -487,7 +488,7 @@ import Testing
 
   @Test func onlyATokenWithThePermissionGetsThrough() async throws {
     let server = try await TestServer(
-      1, of: ["127.87.9.2"], accessControl: RightsWorld.settings,
+      accessControl: RightsWorld.settings,
       coordinatePeriod: GoDuration(nanoseconds: 20_000_000), authority: AuthoritySettings())
     let world = try await RightsWorld(server)
     let (names, known) = (Set(server.methods.names), Set(Self.table.map(\.0)))

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import Testing
@@ -12,9 +13,9 @@ import Testing
 @testable import ProconsulStore
 
 /// The server port enforces the same ACLs as the HTTP API.
-@Suite struct PortPermissionTests {
+@Suite(.exclusive) struct PortPermissionTests {
   private static let secret = "11111111-2222-3333-4444-555555555555"
-  private static let host = "127.87.9.1"
+  private static let host = Loopback.address()
 
   private func message(_ server: TestServer, _ method: String, _ body: [UInt8]) async -> String {
     do {

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
@@ -14,7 +15,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// Consul's servers find no path to a datacenter that a request does not name.
-@Suite struct RPCArgumentTests {
+@Suite(.exclusive) struct RPCArgumentTests {
   /// A port that takes whatever it is sent and answers nothing.
   private final class SilentPort: Sendable {
     private final class Handler: ChannelInboundHandler, Sendable {
@@ -62,7 +63,7 @@ import Testing
   }
 
   @Test func whateverAClientAgentAsksNamesItsDatacenter() async throws {
-    let host = "127.84.171.1"
+    let host = Loopback.address()
     let port = SilentPort()
     let listening = try await port.open(host)
     let client = RPCClient(group: MultiThreadedEventLoopGroup.singleton)

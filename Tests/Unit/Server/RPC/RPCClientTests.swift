@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
@@ -11,25 +12,26 @@ import Testing
 @testable import ProconsulServerTestSupport
 @testable import ProconsulStore
 
-@Suite struct RPCClientTests {
+@Suite(.exclusive) struct RPCClientTests {
   private let group = MultiThreadedEventLoopGroup.singleton
 
   @Test func aServerThatIsNotThereCannotBeConnected() async throws {
+    let absent = Loopback.address()
     let client = RPCClient(group: group)
     do {
-      _ = try await client.call("Status.Ping", RPCBody.empty, to: "127.84.1.1:28300", on: group.any())
+      _ = try await client.call("Status.Ping", RPCBody.empty, to: "\(absent):28300", on: group.any())
       Issue.record("somebody answered")
     } catch let error as RPCError {
       #expect(
         error.description
-          == "rpc error getting client: failed to get conn: dial tcp 127.84.1.1:28300: connect: connection refused")
+          == "rpc error getting client: failed to get conn: dial tcp \(absent):28300: connect: connection refused")
     }
     await #expect(throws: RPCError.self) {
       _ = try await client.call("Status.Ping", RPCBody.empty, to: "nowhere", on: group.any())
     }
     client.shutdown()
     await #expect(throws: RPCError.shutDown) {
-      _ = try await client.call("Status.Ping", RPCBody.empty, to: "127.84.1.1:28300", on: group.any())
+      _ = try await client.call("Status.Ping", RPCBody.empty, to: "\(absent):28300", on: group.any())
     }
   }
 
@@ -39,7 +41,7 @@ import Testing
     settings.refusal = { "nobody may connect" }
     let client = RPCClient(group: group, settings: settings)
     let backend = ClusterBackend(
-      datacenter: "dc1", servers: ServerList(["127.84.1.2:1", "127.84.1.3:1"]), client: client,
+      datacenter: "dc1", servers: ServerList(Loopback.addresses(2).map { "\($0):1" }), client: client,
       holdTimeout: .milliseconds(800))
     await #expect(
       throws: ServerError.rejected("rpc error getting client: failed to get conn: nobody may connect")
@@ -53,24 +55,26 @@ import Testing
   }
 
   @Test func aCallWithoutAnswerEndsWhenItsTimeIsOver() async throws {
-    let silent = try await silentServer("127.84.2.1")
+    let host = Loopback.address()
+    let silent = try await silentServer(host)
     let client = RPCClient(group: group)
     await #expect(throws: RPCError.timeout) {
       _ = try await client.call(
-        "Status.Ping", RPCBody.empty, to: "127.84.2.1:28300", timeout: .milliseconds(30), on: group.any())
+        "Status.Ping", RPCBody.empty, to: "\(host):28300", timeout: .milliseconds(30), on: group.any())
     }
     client.shutdown()
     try await silent.close()
   }
 
   @Test func callsBeyondTheRateAreNotSent() async throws {
+    let absent = Loopback.address()
     var settings = RPCClient.Settings()
     settings.rate = 0.001
     settings.burst = 1
     let client = RPCClient(group: group, settings: settings)
     for expected in [false, true] {
       do {
-        _ = try await client.call("Status.Ping", RPCBody.empty, to: "127.84.3.1:28300", on: group.any())
+        _ = try await client.call("Status.Ping", RPCBody.empty, to: "\(absent):28300", on: group.any())
       } catch let error as RPCError {
         #expect((error == .rateLimited) == expected)
       }
@@ -79,7 +83,7 @@ import Testing
   }
 
   @Test func manyCallsShareOneConnection() async throws {
-    let host = "127.84.4.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host]) { $0.connectionsPerClientMax = 1 }
     try await server.put("a", "1")
     let client = RPCClient(group: group)
@@ -101,7 +105,7 @@ import Testing
 
   /// No response arrives on the connection, only the server's acceptance of each stream.
   @Test func aCallBehindManyBlockingQueriesIsSent() async throws {
-    let server = try await TestServer(1, of: ["127.84.4.2"])
+    let server = try await TestServer()
     try await server.put("a", "1")
     let client = RPCClient(group: group)
     var request = ReadArguments<KVGet>()
@@ -119,7 +123,7 @@ import Testing
   }
 
   @Test func aCancelledCallIsNotAnsweredAndDisturbsNoOther() async throws {
-    let host = "127.84.5.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     try await server.put("a", "1")
     var request = ReadArguments<KVGet>()
@@ -140,7 +144,7 @@ import Testing
   }
 
   @Test func callsUnderWayFailWhenTheConnectionBreaks() async throws {
-    let host = "127.84.6.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     try await server.put("a", "1")
     let client = RPCClient(group: group)

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulRaft
 import Testing
@@ -11,7 +12,7 @@ import Testing
 @testable import ProconsulStore
 
 /// What operators are shown of the servers of consensus.
-@Suite struct RaftConfigurationTests {
+@Suite(.exclusive) struct RaftConfigurationTests {
   private func configuration(
     _ server: TestServer, _ consistency: QueryOptions.Consistency
   ) async throws -> RaftConfigurationResponse {
@@ -25,7 +26,7 @@ import Testing
   }
 
   @Test func eachServerIsShownAsFarAsItsLogIsKnownToBe() async throws {
-    let hosts = (1...3).map { "127.87.12.\($0)" }
+    let hosts = Loopback.addresses(3)
     var servers: [TestServer] = []
     for number in 1...3 { servers.append(try await TestServer(number, of: hosts)) }
     while !servers.contains(where: \.node.isLeader) { await Task.yield() }
@@ -55,7 +56,7 @@ import Testing
   }
 
   @Test func aServerThatHasNeverHeardOfALeaderShowsThePeersToo() async throws {
-    let server = try await TestServer(1, of: (1...3).map { "127.87.13.\($0)" }, holdTimeout: .milliseconds(20))
+    let server = try await TestServer(1, of: Loopback.addresses(3), holdTimeout: .milliseconds(20))
     await #expect(throws: ServerError.noLeader) { try await configuration(server, .leaseBased) }
     let response = try await configuration(server, .stale)
     #expect(response.servers.map(\.id) == ["s1", "s2", "s3"])

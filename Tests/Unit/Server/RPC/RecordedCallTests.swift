@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import Testing
@@ -15,7 +16,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// Calls that Consul's agents made.
-@Suite struct RecordedCallTests {
+@Suite(.exclusive) struct RecordedCallTests {
   /// Reads a request and an answer and writes both again.
   struct Form: Sendable {
     var request: @Sendable ([UInt8]) throws -> [UInt8]
@@ -171,11 +172,9 @@ import Testing
   // MARK: Replay
 
   /// The recorded requests against a server of ours: those that succeeded do so here, with an answer of the same shape.
-  @Test(
-    .needsRecordings,
-    arguments: zip(["client-agent", "client-agent-2"], ["127.81.1.1", "127.81.2.1"]))
-  func recordedRequestsAreAnswered(name: String, host: String) async throws {
-    let server = try await TestServer(1, of: [host])
+  @Test(.needsRecordings, arguments: ["client-agent", "client-agent-2"])
+  func recordedRequestsAreAnswered(name: String) async throws {
+    let server = try await TestServer()
     server.backend.gossip.set(TestGossip("dc1"))
     var unknown: Set<String> = []
     for call in try RecordedCall.all(name) where call.error.isEmpty {

@@ -1,4 +1,5 @@
 import Logging
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOSSL
@@ -16,7 +17,7 @@ import TransportSecurity
 @testable import ProconsulStore
 
 /// TLS on the server port: who gets in, who does not, and that a whole cluster works behind it.
-@Suite struct SecurePortTests {
+@Suite(.exclusive) struct SecurePortTests {
   private static let ping = RPCRequestHeader(sequence: 1, method: "Status.Ping").messagePack + RPCBody.empty
 
   private static func isAnswer(_ bytes: [UInt8]) throws -> Bool {
@@ -46,7 +47,7 @@ import TransportSecurity
   @Test func threeServersThatVerifyEachOtherAreACluster() async throws {
     let files = try Self.files()
     let security = try files.security("server")
-    let hosts = (1...3).map { "127.85.30.\($0)" }
+    let hosts = Loopback.addresses(3)
     var servers: [TestServer] = []
     for number in 1...3 { servers.append(try await TestServer(number, of: hosts, security: security)) }
     while !servers.contains(where: \.node.isLeader) { await Task.yield() }
@@ -70,7 +71,7 @@ import TransportSecurity
     let files = try Self.files()
     try files.makeExpired("expired")
     try files.make("stranger", dnsNames: ["server.dc1.consul"], by: try TLSFiles.root("another"))
-    let host = "127.85.31.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host], security: try files.security("server"))
     let announced: [UInt8] = [ServerProtocol.tls.rawValue]
     let request = [ServerProtocol.rpc.rawValue] + Self.ping
@@ -95,7 +96,7 @@ import TransportSecurity
 
   @Test func withoutVerificationConnectionsInClearGetInToo() async throws {
     let files = try Self.files()
-    let host = "127.85.31.2"
+    let host = Loopback.address()
     let server = try await TestServer(
       1, of: [host], security: try files.security("server") { $0.verifiesIncoming = false })
     let clear = try await RawConnection.open(host)
@@ -109,7 +110,7 @@ import TransportSecurity
     let files = try Self.files()
     // The cluster's own authority may give an agent any name that it asks for, and yet it is no server.
     try files.make("agent", dnsNames: ["server.dc1.consul"], uris: ["spiffe://x.consul/agent/client/dc/dc1/id/a"])
-    let host = "127.85.31.3"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host], security: try files.security("server"))
     var vote = RaftPreVoteRecord()
     vote.header.protocolVersion = 3
@@ -134,7 +135,7 @@ import TransportSecurity
 
   @Test func aHandshakeThatComesFirstNamesTheProtocol() async throws {
     let files = try Self.files()
-    let host = "127.85.31.4"
+    let host = Loopback.address()
     let server = try await TestServer(
       1, of: [host], security: try files.security("server") { $0.verifiesIncoming = false })
     func isAnswered(_ certificate: String?, _ protocols: [String]) async throws -> Bool {
@@ -153,7 +154,7 @@ import TransportSecurity
 
   @Test func aHandshakeThatStopsHalfwayCostsItsConnectionOnly() async throws {
     let files = try Self.files()
-    let host = "127.85.31.5"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host], security: try files.security("server")) {
       $0.handshakeTimeout = .milliseconds(200)
     }
@@ -170,7 +171,7 @@ import TransportSecurity
 
   @Test func olderVersionsThanAllowedAreRefused() async throws {
     let files = try Self.files()
-    let host = "127.85.31.6"
+    let host = Loopback.address()
     let server = try await TestServer(
       1, of: [host], security: try files.security("server") { $0.minimumVersion = .tls13 })
     let old = try files.client("client") { $0.maximumTLSVersion = .tlsv12 }
@@ -184,7 +185,7 @@ import TransportSecurity
 
   @Test func renewedCertificatesCountForNewConnectionsAndOldOnesStay() async throws {
     let files = try Self.files()
-    let host = "127.85.31.7"
+    let host = Loopback.address()
     let security = try files.security("server")
     let server = try await TestServer(1, of: [host], security: security)
     let early = try await RawConnection.open(host, opening: [3], try files.client("client"))
@@ -211,7 +212,7 @@ import TransportSecurity
   @Test func aDiallerSaysWhyItDoesNotTrustAServer() async throws {
     let files = try Self.files()
     try files.make("nameless", dnsNames: ["localhost"])
-    let host = "127.85.31.8"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host], security: try files.security("nameless"))
     func failure(_ security: TransportSecurity) async throws -> String {
       let members = MemberTable(datacenter: "dc1")

@@ -1,11 +1,12 @@
 import NIOCore
+import ProconsulTestIsolation
 import NIOPosix
 import Synchronization
 import Testing
 
 @testable import ProconsulRPC
 
-struct ServerMonitorTests {
+@Suite(.exclusive) struct ServerMonitorTests {
   @Test func `A client probes less often as soon as it knows that the cluster is large`() {
     let group = MultiThreadedEventLoopGroup.singleton
     let backend = ClusterBackend(

@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
@@ -14,7 +15,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// What a server does with connections and calls, well-formed and not.
-@Suite struct ServerPortTests {
+@Suite(.exclusive) struct ServerPortTests {
   private static func request(_ sequence: UInt64, _ method: String, _ body: [UInt8] = RPCBody.empty) -> [UInt8] {
     RPCRequestHeader(sequence: sequence, method: method).messagePack + body
   }
@@ -31,7 +32,7 @@ import Testing
 
   @Test(arguments: [[2], [6], [7], [9], [10], [3, 3], [0xFF]] as [[UInt8]])
   func protocolsThatAreNotSpokenAreClosedWithoutAWord(bytes: [UInt8]) async throws {
-    let host = "127.85.1.\(Int(bytes[0] >> 1) + bytes.count * 20 + Int(bytes[0] & 1) * 10)"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     let connection = try await RawConnection.open(host)
     try await connection.write(bytes)
@@ -40,7 +41,7 @@ import Testing
   }
 
   @Test func aConnectionThatSaysNothingIsClosed() async throws {
-    let host = "127.85.2.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host]) { $0.handshakeTimeout = .milliseconds(50) }
     let connection = try await RawConnection.open(host)
     #expect(try await connection.readToEnd() == [])
@@ -48,9 +49,9 @@ import Testing
   }
 
   /// Connections to a loopback address come from 127.0.0.1.
-  @Test(arguments: [("127.0.0.1", true), ("127.85.60.9", false)])
+  @Test(arguments: [("127.0.0.1", true), ("192.0.2.9", false)])
   func onlyConnectionsFromServersMoveToTheirOwnLoops(serverAddress: String, moves: Bool) async throws {
-    let host = moves ? "127.85.60.1" : "127.85.60.2"
+    let host = Loopback.address()
     let members = MemberTable(datacenter: "dc1")
     let tags = ["role": "consul", "dc": "dc1", "port": "8300", "vsn": "2", "build": "1.21.4:abcdef01"]
     members.put(ClusterMember(name: "peer", address: serverAddress, port: 8301, tags: tags))
@@ -70,7 +71,7 @@ import Testing
   }
 
   @Test func aClientHasOnlySoManyConnections() async throws {
-    let host = "127.85.3.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host]) { $0.connectionsPerClientMax = 1 }
     let first = try await RawConnection.open(host)
     try await first.write([0] + Self.request(1, "Status.Ping"))
@@ -82,7 +83,7 @@ import Testing
   }
 
   @Test func theLastAnswerArrivesAlthoughTheCallerWasStillSending() async throws {
-    let host = "127.85.19.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     var request = SnapshotRequest()
     request.op = 7
@@ -113,7 +114,7 @@ import Testing
   // MARK: Calls
 
   @Test func requestsOfOneConnectionAreAnsweredInOrder() async throws {
-    let host = "127.85.4.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     let connection = try await RawConnection.open(host)
     let requests = (1...5).flatMap { Self.request(UInt64($0), $0 % 2 == 0 ? "Status.Ping" : "Status.Leader") }
@@ -134,7 +135,7 @@ import Testing
 
   /// Far more than is read ahead waits in the peer until its turn comes.
   @Test func whatComesBehindAWaitingRequestIsAnsweredAfterIt() async throws {
-    let host = "127.85.8.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     try await server.put("a", "1")
     var waiting = ReadArguments<KVGet>()
@@ -160,7 +161,7 @@ import Testing
     ("KVS.Get", [0xC3], "codec.decoder: "),
   ])
   func whatIsNotUnderstoodIsAnsweredAndEndsTheSession(method: String, body: [UInt8], text: String) async throws {
-    let host = "127.85.5.\(text.utf8.count)"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     let connection = try await RawConnection.open(host)
     try await connection.write([0] + Self.request(7, method, body) + Self.request(8, "Status.Ping"))
@@ -172,7 +173,7 @@ import Testing
   }
 
   @Test func errorsOfMethodsLeaveTheSessionOpen() async throws {
-    let host = "127.85.6.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     var wrong = KVSRequest()
     wrong.op = "set"
@@ -186,7 +187,7 @@ import Testing
   }
 
   @Test func requestsForAnotherDatacenterHaveNoPath() async throws {
-    let host = "127.85.7.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     var request = ReadArguments<KVGet>()
     request.datacenter = "elsewhere"
@@ -201,7 +202,7 @@ import Testing
   }
 
   @Test func listsAreFilteredByTheServer() async throws {
-    let host = "127.85.13.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     try await server.put("a", "1")
     var request = DCSpecificRequest()
@@ -219,7 +220,7 @@ import Testing
   }
 
   @Test func largeValuesTravelInBothDirections() async throws {
-    let host = "127.85.9.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     var request = KVSRequest()
     request.op = "set"
@@ -244,7 +245,7 @@ import Testing
       ([1, 0, 0xC1, 0xC1], "raft: "),
     ] as [([UInt8], String)])
   func invalidInputClosesTheConnectionAndIsLogged(_ bytes: [UInt8], _ reason: String) async throws {
-    let host = "127.85.42.\(bytes.count * 10 + Int(bytes[0] & 7))"
+    let host = Loopback.address()
     let log = LogLines()
     let server = try await TestServer(1, of: [host], log: log)
     let connection = try await RawConnection.open(host)
@@ -258,7 +259,7 @@ import Testing
   }
 
   @Test func framesBeyondTheLimitEndTheConnection() async throws {
-    let host = "127.85.43.1"
+    let host = Loopback.address()
     let log = LogLines()
     let server = try await TestServer(1, of: [host], log: log)
     // A value of 128 MiB is announced.
@@ -276,7 +277,7 @@ import Testing
   }
 
   @Test func nonsenseDoesNoHarm() async throws {
-    let host = "127.85.10.1"
+    let host = Loopback.address()
     let server = try await TestServer(1, of: [host])
     for seed in 0..<60 as Range<UInt64> {
       var random = SeededRandom(seed: seed)

@@ -1,11 +1,12 @@
 import NIOCore
+import ProconsulTestIsolation
 import NIOPosix
 import ProconsulSystem
 import Testing
 
 @testable import ProconsulDialing
 
-@Suite struct HostResolverTests {
+@Suite(.exclusive) struct HostResolverTests {
   private let loop = MultiThreadedEventLoopGroup.singleton.next()
 
   @Test(arguments: [

@@ -1,4 +1,5 @@
 import NIOCore
+import ProconsulTestIsolation
 import NIOHPACK
 import NIOPosix
 import Synchronization
@@ -7,7 +8,7 @@ import Testing
 @testable import ProconsulGRPC
 
 /// Calls over loopback between our client and server.
-@Suite struct GRPCCallTests {
+@Suite(.exclusive) struct GRPCCallTests {
   /// Records the responses of a call.
   final class Recorder: GRPCResponses {
     private struct State {

@@ -1,4 +1,5 @@
 import NIOCore
+import ProconsulTestIsolation
 import NIOPosix
 import Synchronization
 import Testing
@@ -6,7 +7,7 @@ import Testing
 @testable import ProconsulHTTPServer
 
 /// Real sockets on this machine, at ports that the system chooses.
-@Suite struct ServerTests {
+@Suite(.exclusive) struct ServerTests {
   /// One loop, so that connections are accepted in the order in which they were made.
   private let group = MultiThreadedEventLoopGroup.singleton.any()
 

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulDialing
@@ -39,7 +40,7 @@ private final class NameServer: ChannelInboundHandler, Sendable {
   }
 }
 
-@Suite final class NameLookupTests: Sendable {
+@Suite(.exclusive) final class NameLookupTests: Sendable {
   private let server = NameServer()
   private let channel: any Channel
   private let locations: NameLookup.Locations

@@ -1,4 +1,5 @@
 import NIOCore
+import ProconsulTestIsolation
 import NIOPosix
 import NIOSSL
 import ProconsulSystem
@@ -10,7 +11,7 @@ import X509
 @testable import TransportSecurity
 
 /// Which certificates and names are accepted, on real connections to 127.0.0.1.
-@Suite(.timeLimit(.minutes(1))) struct TrustTests {
+@Suite(.exclusive, .timeLimit(.minutes(1))) struct TrustTests {
   private static let refused = "tls: failed to verify certificate: x509: "
   private static let unknown = refused + "certificate signed by unknown authority"
 

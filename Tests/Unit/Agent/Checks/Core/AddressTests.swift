@@ -1,11 +1,12 @@
 import Basics
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import Testing
 
 @testable import ProconsulChecks
 
-@Suite struct AddressTests {
+@Suite(.exclusive) struct AddressTests {
   @Test(
     arguments: [
       ("1.2.3.4:80", "1.2.3.4", 80), ("name:1", "name", 1), ("[::1]:65535", "::1", 65535), (":9", "localhost", 9),

@@ -1,11 +1,12 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOHTTP1
 import Testing
 
 @testable import ProconsulChecks
 
-@Suite(.timeLimit(.minutes(1))) struct HTTPProbeTests {
+@Suite(.exclusive, .timeLimit(.minutes(1))) struct HTTPProbeTests {
   /// Answers by path, as a service with many faces.
   private static func answer(_ request: HTTPRequest) -> HTTPAnswer {
     let path = request.head.uri.prefix { $0 != "?" }.split(separator: "/").map(String.init)
@@ -49,12 +50,12 @@ import Testing
     }
   }
 
-  private func start(_ host: String) async throws -> Web {
-    Web(server: try await TestServer.http(host) { Self.answer($0) })
+  private func start() async throws -> Web {
+    Web(server: try await TestServer.http { Self.answer($0) })
   }
 
   @Test func theStatusCodeDecides() async throws {
-    let web = try await start("127.82.1.1")
+    let web = try await start()
     let base = web.base
     #expect(
       try await web.get("/status/200") == .passing("HTTP GET \(base)/status/200: 200 OK Output: status 200\n"))
@@ -71,7 +72,7 @@ import Testing
   }
 
   @Test func theRequestIsWhatTheUserWants() async throws {
-    let web = try await start("127.82.1.2")
+    let web = try await start()
     let base = web.base
     let plain = """
       HTTP GET \(base)/echo: 200 OK Output: GET /echo
@@ -109,7 +110,7 @@ import Testing
   }
 
   @Test func credentialsOfTheURLAreSent() async throws {
-    let server = try await TestServer.http("127.82.1.3") { request in
+    let server = try await TestServer.http { request in
       .text(.ok, request.head.headers.first(name: "Authorization") ?? "none")
     }
     let result = try await probe(check { $0.http = "http://foo:bar@\(server.place)/" }).once()
@@ -118,7 +119,7 @@ import Testing
   }
 
   @Test func requestsThatWouldBreakTheProtocolAreRefused() async throws {
-    let web = try await start("127.82.1.4")
+    let web = try await start()
     let base = web.base
     #expect(
       try await web.get("/") { $0.header = ["X-A": ["b\r\nX-B: c"]] }
@@ -133,7 +134,7 @@ import Testing
   }
 
   @Test func theEndOfALongBodyIsKept() async throws {
-    let web = try await start("127.82.1.5")
+    let web = try await start()
     let base = web.base
     let result = try await web.get("/big")
     #expect(
@@ -144,7 +145,7 @@ import Testing
   }
 
   @Test func redirectionsAreFollowedUnlessDisabled() async throws {
-    let web = try await start("127.82.1.6")
+    let web = try await start()
     let base = web.base
     let followed = try await web.get("/redirect") {
       $0.method = "POST"
@@ -169,14 +170,14 @@ import Testing
   }
 
   @Test func compressedBodiesAreRead() async throws {
-    let web = try await start("127.82.1.7")
+    let web = try await start()
     let base = web.base
     #expect(try await web.get("/gzip") == .passing("HTTP GET \(base)/gzip: 200 OK Output: hello"))
     try await web.server.close()
   }
 
   @Test func timeIsLimited() async throws {
-    let web = try await start("127.82.1.8")
+    let web = try await start()
     let base = web.base
     let silent = try await web.get("/silent") { $0.timeout = .milliseconds(50) }
     let reason = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
@@ -187,8 +188,9 @@ import Testing
   }
 
   @Test func whatIsNotAWebServerIsCritical() async throws {
-    let closing = try await TestServer.raw("127.82.1.9", answer: nil, closes: true)
-    let babbling = try await TestServer.raw("127.82.1.10", answer: "220 mail ready\r\n\r\n", closes: true)
+    let absent = Loopback.address()
+    let closing = try await TestServer.raw(answer: nil, closes: true)
+    let babbling = try await TestServer.raw(answer: "220 mail ready\r\n\r\n", closes: true)
     #expect(
       try await probe(check { $0.http = "http://\(closing.place)/" }).once()
         == .critical("Get \"http://\(closing.place)/\": EOF"))
@@ -197,8 +199,8 @@ import Testing
       try await probe(check { $0.http = "http://\(babbling.place)/" }).once()
         == .critical("Get \"http://\(babbling.place)/\": \(reason)"))
     #expect(
-      try await probe(check { $0.http = "http://127.82.9.9:1/" }).once()
-        == .critical("Get \"http://127.82.9.9:1/\": dial tcp 127.82.9.9:1: connect: connection refused"))
+      try await probe(check { $0.http = "http://\(absent):1/" }).once()
+        == .critical("Get \"http://\(absent):1/\": dial tcp \(absent):1: connect: connection refused"))
     #expect(
       try await probe(check { $0.http = "mailto:x" }).once()
         == .critical("Get \"mailto:x\": unsupported protocol scheme \"\"; begin the URL with http:// or https://"))

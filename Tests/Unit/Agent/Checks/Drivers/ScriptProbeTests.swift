@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Glibc
 import Model
 import NIOCore
@@ -7,6 +8,9 @@ import NIOPosix
 import Testing
 
 @testable import ProconsulChecks
+
+/// Nothing listens here.
+private let absent = Loopback.address()
 
 private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLimit: Int = 4096) async throws
   -> ProbeResult?
@@ -19,7 +23,7 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
   ).once()
 }
 
-@Suite(.timeLimit(.minutes(1))) struct ScriptProbeTests {
+@Suite(.exclusive, .timeLimit(.minutes(1))) struct ScriptProbeTests {
   @Test(
     arguments: [
       ("echo fine", CheckStatus.passing, "fine\n"), ("echo careful; exit 1", .warning, "careful\n"),
@@ -111,7 +115,7 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
   }
 }
 
-@Suite(.timeLimit(.minutes(1))) struct DockerProbeTests {
+@Suite(.exclusive, .timeLimit(.minutes(1))) struct DockerProbeTests {
   private func docker(_ daemon: String, container: String = "web", timeout: GoDuration = .seconds(10)) -> DockerProbe {
     DockerProbe(
       container: container, arguments: ["check", "-v"], daemon: daemon, timeout: timeout, outputLimit: 8,
@@ -123,8 +127,8 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
   }
 
   /// A Docker daemon with one container, in which every program prints and exits with `code`.
-  private func daemon(_ host: String, code: Int) async throws -> TestServer {
-    try await TestServer.http(host) { request in
+  private func daemon(code: Int) async throws -> TestServer {
+    try await TestServer.http { request in
       switch (request.head.method, request.head.uri) {
       case (.POST, "/containers/web/exec"):
         let isOrder = request.body.contains("\"Cmd\":[\"check\",\"-v\"]") && request.body.contains("\"Tty\":false")
@@ -139,14 +143,14 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
 
   @Test(arguments: [(0, CheckStatus.passing), (1, .warning), (2, .critical)])
   func exitCodeAndOutputInTheContainerCount(code: Int, status: CheckStatus) async throws {
-    let server = try await daemon("127.84.1.\(code + 1)", code: code)
+    let server = try await daemon(code: code)
     let result = await docker("tcp://\(server.place)").once()
     #expect(result == ProbeResult(status: status, output: "Captured 8 of 12 bytes\n...\n\nor not\n", exitCode: code))
     try await server.close()
   }
 
   @Test func aMissingContainerIsCritical() async throws {
-    let server = try await daemon("127.84.1.9", code: 0)
+    let server = try await daemon(code: 0)
     let result = await docker("tcp://\(server.place)", container: "x").once()
     #expect(result == .critical("Failed to create exec for container x: No such container: x"))
     try await server.close()
@@ -156,7 +160,7 @@ private func script(_ arguments: [String], timeout: GoDuration = .zero, outputLi
     arguments: [
       ("unix:///nowhere/docker.sock", "dial unix /nowhere/docker.sock: connect: no such file or directory"),
       ("/nowhere/docker.sock", "dial unix /nowhere/docker.sock: connect: no such file or directory"),
-      ("tcp://127.84.9.9:1", "dial tcp 127.84.9.9:1: connect: connection refused"),
+      ("tcp://\(absent):1", "dial tcp \(absent):1: connect: connection refused"),
       ("npipe://x", "unsupported address; give unix:///path or tcp://host:port"),
     ])
   func withoutADaemonTheCheckIsCritical(daemon: String, reason: String) async {

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOHTTP2
 import NIOPosix
@@ -7,11 +8,11 @@ import Testing
 @testable import ProconsulChecks
 
 /// Nothing listens here.
-private let absent = "127.81.9.9:9"
+private let absent = "\(Loopback.address()):9"
 
-@Suite(.timeLimit(.minutes(1))) struct SocketProbeTests {
+@Suite(.exclusive, .timeLimit(.minutes(1))) struct SocketProbeTests {
   @Test func aTCPServerThatAcceptsIsPassing() async throws {
-    let server = try await TestServer.raw("127.81.1.1", answer: nil)
+    let server = try await TestServer.raw(answer: nil)
     let result = try await probe(check { $0.tcp = server.place }).once()
     #expect(result == .passing("TCP connect \(server.place): Success"))
     try await server.close()
@@ -20,7 +21,7 @@ private let absent = "127.81.9.9:9"
   @Test(
     arguments: [
       (absent, "dial tcp \(absent): connect: connection refused"),
-      ("127.81.9.9", "dial tcp: address 127.81.9.9: missing port in address"),
+      ("127.0.0.1", "dial tcp: address 127.0.0.1: missing port in address"),
       ("no..host:80", "dial tcp: lookup no..host: no such host"),
     ])
   func aTCPServerThatIsNotThereIsCritical(address: String, output: String) async throws {
@@ -28,15 +29,15 @@ private let absent = "127.81.9.9:9"
   }
 
   @Test func aNameIsResolved() async throws {
-    let server = try await TestServer.raw("127.0.0.1", answer: nil)
+    let server = try await TestServer.raw(at: "127.0.0.1", answer: nil)
     let result = try await probe(check { $0.tcp = "localhost:\(server.port)" }).once()
     #expect(result == .passing("TCP connect localhost:\(server.port): Success"))
     try await server.close()
   }
 
-  @Test(arguments: [("127.81.2.1", true), ("127.81.2.2", false)])
-  func aUDPServerIsPassingWhetherItAnswersOrNot(host: String, answers: Bool) async throws {
-    let server = try await TestServer.udp(host, answers: answers)
+  @Test(arguments: [true, false])
+  func aUDPServerIsPassingWhetherItAnswersOrNot(answers: Bool) async throws {
+    let server = try await TestServer.udp(answers: answers)
     let udp = try probe(
       check {
         $0.udp = server.place
@@ -66,8 +67,8 @@ private let absent = "127.81.9.9:9"
   }
 
   @Test func aServerThatIsAboutToEndStillAnswersPings() async throws {
-    let draining = try await TestServer.grpc("127.81.3.6", [:], farewell: (last: 0, code: .noError))
-    let failing = try await TestServer.grpc("127.81.3.7", [:], farewell: (last: 0, code: .internalError))
+    let draining = try await TestServer.grpc([:], farewell: (last: 0, code: .noError))
+    let failing = try await TestServer.grpc([:], farewell: (last: 0, code: .internalError))
     func ping(_ server: TestServer) throws -> any Probe {
       try probe(
         check {
@@ -83,8 +84,8 @@ private let absent = "127.81.9.9:9"
 
   @Test func anHTTP2ServerAnswersPings() async throws {
     let certificate = try TestCertificate(name: "h2", dnsNames: ["h2.test"])
-    let plain = try await TestServer.grpc("127.81.3.1", [:])
-    let tls = try await TestServer.grpc("127.81.3.2", tls: certificate.serverConfiguration(alpn: ["h2"]), [:])
+    let plain = try await TestServer.grpc([:])
+    let tls = try await TestServer.grpc(tls: certificate.serverConfiguration(alpn: ["h2"]), [:])
     func ping(_ server: TestServer, tls: Bool?) throws -> any Probe {
       try probe(
         check {
@@ -103,9 +104,9 @@ private let absent = "127.81.9.9:9"
   }
 
   @Test func aServerWithoutHTTP2FailsPings() async throws {
-    let closing = try await TestServer.raw("127.81.3.3", answer: nil, closes: true)
-    let silent = try await TestServer.raw("127.81.3.4", answer: nil)
-    let http1 = try await TestServer.raw("127.81.3.5", answer: "HTTP/1.1 400 Bad Request\r\n\r\n", closes: true)
+    let closing = try await TestServer.raw(answer: nil, closes: true)
+    let silent = try await TestServer.raw(answer: nil)
+    let http1 = try await TestServer.raw(answer: "HTTP/1.1 400 Bad Request\r\n\r\n", closes: true)
     func ping(_ address: String, tls: Bool = false, timeout: GoDuration = .minutes(1)) throws -> any Probe {
       try probe(
         check {
@@ -130,7 +131,7 @@ private let absent = "127.81.9.9:9"
   }
 }
 
-@Suite(.timeLimit(.minutes(1))) struct GRPCProbeTests {
+@Suite(.exclusive, .timeLimit(.minutes(1))) struct GRPCProbeTests {
   private func ask(_ target: String, tls: Bool = false, _ change: (inout CheckType) -> Void = { _ in }) throws
     -> any Probe
   {
@@ -143,7 +144,7 @@ private let absent = "127.81.9.9:9"
   }
 
   @Test func theStatusOfTheServiceIsThatOfTheCheck() async throws {
-    let server = try await TestServer.grpc("127.81.4.1", ["": 1, "good": 1, "bad": 2, "dunno": 0])
+    let server = try await TestServer.grpc(["": 1, "good": 1, "bad": 2, "dunno": 0])
     let place = server.place
     #expect(try await ask(place).once() == .passing("gRPC check \(place): success"))
     #expect(try await ask("\(place)/good").once() == .passing("gRPC check \(place)/good: success"))
@@ -157,12 +158,12 @@ private let absent = "127.81.9.9:9"
   /// Servers announce their end for all streams at first, and then name the last one that they took.
   @Test func aServerThatIsAboutToEndIsBelievedAboutTheStreamsThatItTook() async throws {
     let states: [String: UInt8] = ["": 1]
-    for (host, last) in [("127.81.4.5", Int(Int32.max)), ("127.81.4.6", 1)] {
-      let server = try await TestServer.grpc(host, states, farewell: (last: last, code: .noError))
+    for last in [Int(Int32.max), 1] {
+      let server = try await TestServer.grpc(states, farewell: (last: last, code: .noError))
       #expect(try await ask(server.place).once() == .passing("gRPC check \(server.place): success"))
       try await server.close()
     }
-    let server = try await TestServer.grpc("127.81.4.7", states, farewell: (last: 0, code: .noError))
+    let server = try await TestServer.grpc(states, farewell: (last: 0, code: .noError))
     let refused = try await ask(server.place).once()
     #expect(refused?.status == .critical)
     #expect(refused?.output.hasPrefix("rpc error: code = Unavailable desc = server closed the connection") == true)
@@ -171,8 +172,7 @@ private let absent = "127.81.9.9:9"
 
   @Test func tlsIsVerifiedUnlessItIsNot() async throws {
     let certificate = try TestCertificate(name: "grpc", dnsNames: ["grpc.test"])
-    let server = try await TestServer.grpc(
-      "127.81.4.2", tls: certificate.serverConfiguration(alpn: ["h2"]), ["": 1])
+    let server = try await TestServer.grpc(tls: certificate.serverConfiguration(alpn: ["h2"]), ["": 1])
     let skipping = try ask(server.place, tls: true) { $0.tlsSkipVerify = true }
     #expect(await skipping.once() == .passing("gRPC check \(server.place): success"))
     let strict = try ask(server.place, tls: true) { $0.tlsServerName = "grpc.test" }
@@ -183,8 +183,8 @@ private let absent = "127.81.9.9:9"
   }
 
   @Test func aServerThatIsNotGRPCIsCritical() async throws {
-    let silent = try await TestServer.raw("127.81.4.3", answer: nil)
-    let closing = try await TestServer.raw("127.81.4.4", answer: nil, closes: true)
+    let silent = try await TestServer.raw(answer: nil)
+    let closing = try await TestServer.raw(answer: nil, closes: true)
     let timed = try ask(silent.place) { $0.timeout = .milliseconds(50) }
     #expect(await timed.once() == .critical("rpc error: code = DeadlineExceeded desc = context deadline exceeded"))
     #expect(

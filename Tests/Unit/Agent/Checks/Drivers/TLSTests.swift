@@ -1,4 +1,5 @@
 import Crypto
+import ProconsulTestIsolation
 import Model
 import NIOHTTP1
 import NIOSSL
@@ -6,7 +7,7 @@ import Testing
 import TransportSecurity
 @testable import ProconsulChecks
 
-@Suite(.timeLimit(.minutes(1))) struct TLSTests {
+@Suite(.exclusive, .timeLimit(.minutes(1))) struct TLSTests {
   private func get(_ url: String, trust: AgentTLS? = nil, _ change: (inout CheckType) -> Void = { _ in })
     async throws -> ProbeResult?
   {
@@ -23,11 +24,12 @@ import TransportSecurity
   }
 
   @Test func anUnknownCertificateIsRefusedUnlessVerificationIsOff() async throws {
+    let host = Loopback.address()
     let certificate = try TestCertificate(name: "self", dnsNames: ["checks.test"])
-    let server = try await TestServer.http("127.83.1.1", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
+    let server = try await TestServer.http(at: host, tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
     }
     let url = "https://\(server.place)/"
-    let noAddress = "x509: cannot validate certificate for 127.83.1.1 because it doesn't contain any IP SANs"
+    let noAddress = "x509: cannot validate certificate for \(host) because it doesn't contain any IP SANs"
     #expect(try await get(url) == failure(url, "failed to verify certificate: \(noAddress)"))
     #expect(
       try await get(url) { $0.tlsServerName = "checks.test" }
@@ -51,10 +53,11 @@ import TransportSecurity
   }
 
   @Test func aCertificateOfTheAgentsAuthorityIsAccepted() async throws {
+    let host = Loopback.address()
     let authority = try TestCertificate(name: "CA")
     let certificate = try TestCertificate(
-      name: "web", dnsNames: ["a.test", "*.web.test"], addresses: [[127, 83, 1, 2]], issuer: authority)
-    let server = try await TestServer.http("127.83.1.2", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
+      name: "web", dnsNames: ["a.test", "*.web.test"], addresses: [host], issuer: authority)
+    let server = try await TestServer.http(at: host, tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
     }
     let url = "https://\(server.place)/"
     let trust = try authority.trust()
@@ -72,7 +75,7 @@ import TransportSecurity
   @Test func anExpiredCertificateIsNamedSo() async throws {
     let certificate = try TestCertificate(
       name: "old", dnsNames: ["old.test"], validity: ("20200101000000Z", "20200301120000Z"))
-    let server = try await TestServer.http("127.83.1.3", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
+    let server = try await TestServer.http(tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
     }
     let result = try await get("https://\(server.place)/", trust: certificate.trust()) { $0.tlsServerName = "old.test" }
     #expect(result?.status == .critical)
@@ -84,18 +87,18 @@ import TransportSecurity
   }
 
   @Test func aPlainServerBehindHTTPSIsRecognised() async throws {
-    let plain = try await TestServer.raw("127.83.1.4", answer: "HTTP/1.1 400 Bad Request\r\n\r\n", closes: true)
+    let plain = try await TestServer.raw(answer: "HTTP/1.1 400 Bad Request\r\n\r\n", closes: true)
     let url = "https://\(plain.place)/"
     #expect(
       try await get(url) { $0.tlsSkipVerify = true } == failure(url, "first record does not look like a TLS handshake"))
-    let closing = try await TestServer.raw("127.83.1.5", answer: nil, closes: true)
+    let closing = try await TestServer.raw(answer: nil, closes: true)
     #expect(try await get("https://\(closing.place)/") == .critical("Get \"https://\(closing.place)/\": EOF"))
     try await plain.close()
     try await closing.close()
   }
 
   @Test func aServerThatNeverShakesHandsTimesOut() async throws {
-    let silent = try await TestServer.raw("127.83.1.6", answer: nil)
+    let silent = try await TestServer.raw(answer: nil)
     let tcp = try probe(
       check {
         $0.tcp = silent.place
@@ -107,9 +110,10 @@ import TransportSecurity
   }
 
   @Test func newAuthoritiesServeRunningChecks() async throws {
+    let host = Loopback.address()
     let authority = try TestCertificate(name: "CA")
-    let certificate = try TestCertificate(name: "web", addresses: [[127, 83, 1, 7]], issuer: authority)
-    let server = try await TestServer.http("127.83.1.7", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
+    let certificate = try TestCertificate(name: "web", addresses: [host], issuer: authority)
+    let server = try await TestServer.http(at: host, tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
     }
     let environment = testEnvironment(on: group)
     let definition = check { $0.http = "https://\(server.place)/" }
@@ -121,12 +125,14 @@ import TransportSecurity
   }
 
   @Test func theTargetMayHaveItsOwnNameOrTheAgentsUnlessACheckNamesAnother() async throws {
+    let host = Loopback.address()
+    let namedHost = Loopback.address()
     let authority = try TestCertificate(name: "CA")
     let certificate = try TestCertificate(
-      name: "web", dnsNames: ["n1", "a.test"], addresses: [[127, 83, 1, 10]], issuer: authority)
-    let server = try await TestServer.http("127.83.1.8", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
+      name: "web", dnsNames: ["n1", "a.test"], addresses: [namedHost], issuer: authority)
+    let server = try await TestServer.http(at: host, tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
     }
-    let named = try await TestServer.http("127.83.1.10", tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
+    let named = try await TestServer.http(at: namedHost, tls: certificate.serverConfiguration()) { _ in .text(.ok, "in")
     }
     let url = "https://\(server.place)/"
     var trust = try authority.trust()
@@ -136,7 +142,7 @@ import TransportSecurity
     trust.serverName = "n2"
     #expect(
       try await get(url, trust: trust)
-        == failure(url, "failed to verify certificate: x509: certificate is valid for 127.83.1.10, not 127.83.1.8"))
+        == failure(url, "failed to verify certificate: x509: certificate is valid for \(namedHost), not \(host)"))
     #expect(try await get("https://\(named.place)/", trust: trust)?.status == .passing)
     #expect(try await get(url, trust: trust) { $0.tlsServerName = "a.test" }?.status == .passing)
     try await server.close()
@@ -151,12 +157,13 @@ import TransportSecurity
   }
 
   @Test func theAgentsCertificateIsPresentedToServersThatAskForOne() async throws {
+    let host = Loopback.address()
     let authority = try TestCertificate(name: "CA")
-    let certificate = try TestCertificate(name: "web", addresses: [[127, 83, 1, 9]], issuer: authority)
+    let certificate = try TestCertificate(name: "web", addresses: [host], issuer: authority)
     var asking = try certificate.serverConfiguration()
     asking.certificateVerification = .noHostnameVerification
     asking.trustRoots = .certificates([try authority.certificate()])
-    let server = try await TestServer.http("127.83.1.9", tls: asking) { _ in .text(.ok, "in") }
+    let server = try await TestServer.http(at: host, tls: asking) { _ in .text(.ok, "in") }
     let url = "https://\(server.place)/"
     var trust = try authority.trust()
     let refusal = try await get(url, trust: trust)

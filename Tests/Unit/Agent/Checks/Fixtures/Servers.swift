@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOHPACK
 import NIOHTTP1
@@ -20,7 +21,8 @@ struct TestServer {
   var port: Int { channel.localAddress?.port ?? 0 }
 
   static func tcp(
-    _ host: String, tls: TLSConfiguration? = nil, _ handlers: @escaping @Sendable (any Channel) throws -> Void
+    at host: String = Loopback.address(), tls: TLSConfiguration? = nil,
+    _ handlers: @escaping @Sendable (any Channel) throws -> Void
   ) async throws -> TestServer {
     let context = try tls.map { try NIOSSLContext(configuration: $0) }
     let bootstrap = ServerBootstrap(group: group).childChannelInitializer { channel in
@@ -34,22 +36,25 @@ struct TestServer {
 
   /// An HTTP server; `answer` gets method, target, header fields and body.
   static func http(
-    _ host: String, tls: TLSConfiguration? = nil, _ answer: @escaping @Sendable (HTTPRequest) -> HTTPAnswer
+    at host: String = Loopback.address(), tls: TLSConfiguration? = nil,
+    _ answer: @escaping @Sendable (HTTPRequest) -> HTTPAnswer
   ) async throws -> TestServer {
-    try await tcp(host, tls: tls) { channel in
+    try await tcp(at: host, tls: tls) { channel in
       try channel.pipeline.syncOperations.configureHTTPServerPipeline()
       try channel.pipeline.syncOperations.addHandler(HTTPResponder(answer))
     }
   }
 
   /// Writes some bytes as soon as anything arrives, or does nothing.
-  static func raw(_ host: String, answer: String?, closes: Bool = false) async throws -> TestServer {
-    try await tcp(host) { channel in
+  static func raw(at host: String = Loopback.address(), answer: String?, closes: Bool = false) async throws
+    -> TestServer
+  {
+    try await tcp(at: host) { channel in
       try channel.pipeline.syncOperations.addHandler(RawResponder(answer, closes))
     }
   }
 
-  static func udp(_ host: String, answers: Bool) async throws -> TestServer {
+  static func udp(at host: String = Loopback.address(), answers: Bool) async throws -> TestServer {
     let bootstrap = DatagramBootstrap(group: group).channelInitializer { channel in
       channel.eventLoop.makeCompletedFuture {
         try channel.pipeline.syncOperations.addHandler(DatagramResponder(answers))
@@ -65,9 +70,10 @@ struct TestServer {
   ///
   /// - Parameter farewell: sent before the first answer.
   static func grpc(
-    _ host: String, tls: TLSConfiguration? = nil, _ states: [String: UInt8], farewell: Farewell? = nil
+    at host: String = Loopback.address(), tls: TLSConfiguration? = nil, _ states: [String: UInt8],
+    farewell: Farewell? = nil
   ) async throws -> TestServer {
-    try await tcp(host, tls: tls) { channel in
+    try await tcp(at: host, tls: tls) { channel in
       try channel.pipeline.syncOperations.addHandlers([
         NIOHTTP2Handler(mode: .server), HealthResponder(states, farewell),
       ])

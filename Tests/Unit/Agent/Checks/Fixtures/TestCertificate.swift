@@ -12,13 +12,14 @@ struct TestCertificate {
   ///   - validity: start and end as `YYYYMMDDHHMMSSZ`.
   ///   - issuer: nil signs with the certificate's own key and makes it an authority.
   init(
-    name: String, dnsNames: [String] = [], addresses: [[UInt8]] = [],
+    name: String, dnsNames: [String] = [], addresses: [String] = [],
     validity: (String, String) = ("20200101000000Z", "20491231235959Z"), issuer: TestCertificate? = nil
   ) throws {
     let subject = Self.commonName(name)
     let signer = issuer?.key ?? key
     let names =
-      dnsNames.map { DER.value(0x82, Array($0.utf8)) } + addresses.map { DER.value(0x87, $0) }
+      dnsNames.map { DER.value(0x82, Array($0.utf8)) }
+      + addresses.map { DER.value(0x87, $0.split(separator: ".").compactMap { UInt8($0) }) }
     let basic = DER.sequence([
       DER.oid([85, 29, 19]), DER.value(1, [0xff]),
       DER.value(4, DER.sequence(issuer == nil ? [DER.value(1, [0xff])] : [])),

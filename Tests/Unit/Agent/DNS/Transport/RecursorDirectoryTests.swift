@@ -1,4 +1,5 @@
 import Logging
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulDialing
@@ -7,7 +8,7 @@ import Testing
 
 @testable import ProconsulDNS
 
-@Suite struct RecursorDirectoryTests {
+@Suite(.exclusive) struct RecursorDirectoryTests {
   private let loop = MultiThreadedEventLoopGroup.singleton.next()
 
   private func address(_ text: String, port: Int = 53) throws -> SocketAddress {

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Testing
 
 #if canImport(FoundationNetworking)
@@ -8,7 +9,7 @@ import Testing
 @testable import ProconsulAgent
 
 /// Agents with configurations for old releases of Consul, queried over HTTP.
-@Suite struct OldConfigurationTests {
+@Suite(.exclusive) struct OldConfigurationTests {
   /// Retries a request until there is a leader.
   private func ask(_ address: String, _ path: String) async throws -> BlockingClient.Response {
     while true {
@@ -19,9 +20,9 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(1))) func aclDatacenterEnablesACLs() async throws {
-    let address = "127.88.3.1"
+    let address = Loopback.address()
     let running = try await RunningAgent(
-      address, #"acl_datacenter = "dc1" acl_default_policy = "deny" acl_master_token = "root""#)
+      at: address, #"acl_datacenter = "dc1" acl_default_policy = "deny" acl_master_token = "root""#)
     #expect(try await ask(address, "/v1/kv/a").status == 403)
     #expect(try await ask(address, "/v1/agent/self").status == 403)
     var root = try await ask(address, "/v1/agent/self?token=root")
@@ -39,9 +40,9 @@ import Testing
     for (name, text) in [
       "www/index.html": "<h1>own</h1>", "www/assets/a.css": "body{}", "www/large.txt": large, "secret": "secret",
     ] { try text.write(toFile: "\(folder)/\(name)", atomically: true, encoding: .utf8) }
-    let address = "127.88.3.2"
+    let address = Loopback.address()
     let running = try await RunningAgent(
-      address, "ui_dir = \"\(folder)/www\" http_config { block_endpoints = [\"/\"] }")
+      at: address, "ui_dir = \"\(folder)/www\" http_config { block_endpoints = [\"/\"] }")
     let expected = [
       ("/ui/", "<h1>own</h1>", "text/html; charset=utf-8"), ("/ui/assets/a.css", "body{}", "text/css; charset=utf-8"),
       // Pages of the UI, and paths that would leave the directory.

@@ -1,4 +1,5 @@
 import ConsulClient
+import ProconsulTestIsolation
 import Foundation
 import Model
 import ProconsulAgentConfiguration
@@ -24,16 +25,15 @@ import Testing
 @testable import TransportSecurity
 
 /// Changes every reloadable option in running agents.
-@Suite struct ReloadTests {
+@Suite(.exclusive) struct ReloadTests {
   @Test func everyReloadableOptionHasAnEffect() async throws {
     let samples = try OptionSamples()
     defer { samples.remove() }
     // Some options matter on clients only, others in a secondary datacenter.
     let agents = [
-      try await RunningAgent("127.88.1.1", samples.base),
-      try await RunningAgent(
-        "127.88.1.2", samples.base, "server = false limits { rpc_rate = 100 } tenancy { enabled = true }"),
-      try await RunningAgent("127.88.1.3", samples.base, "datacenter = \"dc2\" primary_datacenter = \"dc1\""),
+      try await RunningAgent(samples.base),
+      try await RunningAgent(samples.base, "server = false limits { rpc_rate = 100 } tenancy { enabled = true }"),
+      try await RunningAgent(samples.base, "datacenter = \"dc2\" primary_datacenter = \"dc1\""),
     ]
     for setting in SettingTable.all {
       guard let part = setting.reload else { continue }
@@ -59,16 +59,14 @@ import Testing
 
   @Test(
     .timeLimit(.minutes(1)),
-    arguments: zip(
-      1...8,
-      [
-        "service { name = \"x\" check { ttl = \"10s\" http = \"http://x\" interval = \"1s\" } }",
-        "check { name = \"x\" ttl = \"10s\" service_id = \"nobody\" }", "recursors = [\"no host\"]",
-        "tls { https { ca_file = \"/absent\" } }", "watches = [{ type = \"key\", args = [\"true\"] }]",
-        "dns_config { node_ttl = \"soon\" }", "log_level = \"loud\"", "nonsense = 1",
-      ]))
-  func failedReloadChangesNothing(number: Int, wrong: String) async throws {
-    let running = try await RunningAgent("127.88.2.\(number)", "service { name = \"old\" }")
+    arguments: [
+      "service { name = \"x\" check { ttl = \"10s\" http = \"http://x\" interval = \"1s\" } }",
+      "check { name = \"x\" ttl = \"10s\" service_id = \"nobody\" }", "recursors = [\"no host\"]",
+      "tls { https { ca_file = \"/absent\" } }", "watches = [{ type = \"key\", args = [\"true\"] }]",
+      "dns_config { node_ttl = \"soon\" }", "log_level = \"loud\"", "nonsense = 1",
+    ])
+  func failedReloadChangesNothing(wrong: String) async throws {
+    let running = try await RunningAgent("service { name = \"old\" }")
     let before = ReloadPart.allCases.map { running.inForce($0) }
     var flags = running.flags
     flags.fragments += [
@@ -87,9 +85,9 @@ import Testing
   @Test(.timeLimit(.minutes(1))) func runningWatchUsesTheNewDefaultToken() async throws {
     let file = FileManager.default.temporaryDirectory.path + "/watch-\(UUID().uuidString)"
     defer { try? FileManager.default.removeItem(atPath: file) }
-    let address = "127.88.4.1"
+    let address = Loopback.address()
     let running = try await RunningAgent(
-      address, "acl { enabled = true default_policy = \"deny\" tokens { initial_management = \"root\" } }")
+      at: address, "acl { enabled = true default_policy = \"deny\" tokens { initial_management = \"root\" } }")
     let client = try AgentFolder.client(address, token: "root")
     func ask(_ method: String, _ path: String, _ body: String = "") async throws {
       // Until there is a leader, which makes the token.

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulAgentConfiguration
 import Synchronization
 
@@ -11,7 +12,7 @@ struct RunningAgent {
   let sink: LevelSink
   let flags: AgentFlags
 
-  init(_ address: String, _ texts: String...) async throws {
+  init(at address: String = Loopback.address(), _ texts: String...) async throws {
     var flags = AgentFlags()
     flags.isDevelopment = true
     flags.fragments =

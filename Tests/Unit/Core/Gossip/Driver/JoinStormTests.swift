@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
@@ -7,7 +8,7 @@ import Testing
 
 @testable import ProconsulGossip
 
-@Suite struct JoinStormTests {
+@Suite(.exclusive) struct JoinStormTests {
   private func time(_ milliseconds: Int) -> GossipInstant {
     GossipInstant(nanoseconds: Int64(milliseconds) * 1_000_000)
   }
@@ -74,7 +75,8 @@ import Testing
 
   /// All connect before the first one sends its request.
   @Test func hundredsJoinAtOnce() async throws {
-    let server = try await TestPool.start("server", "127.61.40.1") {
+    let host = Loopback.address()
+    let server = try await TestPool.start("server", at: host) {
       $0.streamTimeout = .seconds(60)
       // The joining nodes exist only as their requests, and must get no packets.
       $0.probeInterval = .hours(10_000)
@@ -84,7 +86,7 @@ import Testing
     var channels: [any Channel] = []
     for _ in 0..<300 {
       let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-      channels.append(try await bootstrap.connect(host: "127.61.40.1", port: 8301).get())
+      channels.append(try await bootstrap.connect(host: host, port: 8301).get())
     }
     var random = SeededRandom(seed: TestSeed.value)
     for (number, channel) in channels.enumerated() {

@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Logging
 import Model
 import NIOCore
@@ -29,7 +30,8 @@ struct TestPool: Sendable {
   var address: String { "\(pool.settings.advertised)" }
 
   static func start(
-    _ name: String, _ ip: String, snapshotPath: String? = nil, _ adjust: (inout GossipSettings) -> Void = { _ in }
+    _ name: String, at ip: String = Loopback.address(), snapshotPath: String? = nil,
+    _ adjust: (inout GossipSettings) -> Void = { _ in }
   ) async throws -> TestPool {
     let address = NodeAddress(try #require(IPAddress(ip)), 8301)
     var settings = GossipSettings.local(name: name, advertised: address)
@@ -69,10 +71,10 @@ func eventually(
   throw NotReached(place: place)
 }
 
-@Suite struct PoolTests {
+@Suite(.exclusive) struct PoolTests {
   @Test func poolsJoinExchangeEventsAndLeave() async throws {
-    let a = try await TestPool.start("a", "127.61.1.1") { $0.tags = ["role": "x"] }
-    let b = try await TestPool.start("b", "127.61.1.2")
+    let a = try await TestPool.start("a") { $0.tags = ["role": "x"] }
+    let b = try await TestPool.start("b")
     let result = await b.pool.join([a.address])
     #expect(result.joinedCount == 1)
     #expect(result.failures.isEmpty)
@@ -95,9 +97,10 @@ func eventually(
   }
 
   @Test func queriesAreAnswered() async throws {
-    let a = try await TestPool.start("a", "127.61.2.1")
-    let b = try await TestPool.start("b", "127.61.2.2")
-    _ = await b.pool.join(["127.61.2.1"])
+    let host = Loopback.address()
+    let a = try await TestPool.start("a", at: host)
+    let b = try await TestPool.start("b")
+    _ = await b.pool.join([host])
     let outcomes = Mutex<[QueryOutcome]>([])
     var options = QueryOptions()
     options.wantsAcknowledgement = true
@@ -121,9 +124,9 @@ func eventually(
     let first = [UInt8](repeating: 1, count: 16)
     let second = [UInt8](repeating: 2, count: 32)
     let keyring = try GossipKeyring(keys: [first])
-    let a = try await TestPool.start("a", "127.61.3.1") { $0.keyring = keyring }
-    let b = try await TestPool.start("b", "127.61.3.2") { $0.keyring = keyring }
-    let stranger = try await TestPool.start("c", "127.61.3.3")
+    let a = try await TestPool.start("a") { $0.keyring = keyring }
+    let b = try await TestPool.start("b") { $0.keyring = keyring }
+    let stranger = try await TestPool.start("c")
     #expect(await b.pool.join([a.address]).joinedCount == 1)
     #expect(await stranger.pool.join([a.address]).joinedCount == 0)
     try await eventually { a.status(of: "b") == .alive }
@@ -138,18 +141,20 @@ func eventually(
   }
 
   @Test func unreachableAddressesAreReported() async throws {
-    let a = try await TestPool.start("a", "127.61.4.1")
-    let result = await a.pool.join(["127.61.4.9", "no such name.invalid"])
+    let absent = Loopback.address()
+    let a = try await TestPool.start("a")
+    let result = await a.pool.join([absent, "no such name.invalid"])
     #expect(result.joinedCount == 0)
     #expect(
       result.failures.map(\.description).sorted() == [
-        "Failed to join 127.61.4.9:8301: dial tcp 127.61.4.9:8301: connect: connection refused",
+        "Failed to join \(absent):8301: dial tcp \(absent):8301: connect: connection refused",
         "Failed to resolve no such name.invalid: lookup no such name.invalid: no such host",
       ])
     await a.pool.stop()
   }
 
   @Test func aFailedNodeIsDetectedAndRejoinsFromItsSnapshot() async throws {
+    let host = Loopback.address()
     let directory = FileManager.default.temporaryDirectory.appending(path: "gossip-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: directory) }
@@ -158,13 +163,13 @@ func eventually(
       $0.probeInterval = .milliseconds(200)
       $0.probeTimeout = .milliseconds(100)
     }
-    let a = try await TestPool.start("a", "127.61.5.1", quick)
-    let b = try await TestPool.start("b", "127.61.5.2", snapshotPath: path, quick)
+    let a = try await TestPool.start("a", quick)
+    let b = try await TestPool.start("b", at: host, snapshotPath: path, quick)
     _ = await b.pool.join([a.address])
     try await eventually { a.status(of: "b") == .alive }
     await b.pool.stop()
     try await eventually { a.status(of: "b") == .failed }
-    let again = try await TestPool.start("b", "127.61.5.2", snapshotPath: path, quick)
+    let again = try await TestPool.start("b", at: host, snapshotPath: path, quick)
     try await eventually { a.status(of: "b") == .alive && again.status(of: "a") == .alive }
     await a.pool.stop()
     await again.pool.stop()
@@ -187,9 +192,10 @@ func eventually(
   }
 
   @Test func anAddressInUseIsReported() async throws {
-    let a = try await TestPool.start("a", "127.61.6.1")
-    let error = await #expect(throws: GossipError.self) { try await TestPool.start("b", "127.61.6.1") }
-    #expect(error?.description.hasPrefix("failed to listen on 127.61.6.1:8301") == true)
+    let host = Loopback.address()
+    let a = try await TestPool.start("a", at: host)
+    let error = await #expect(throws: GossipError.self) { try await TestPool.start("b", at: host) }
+    #expect(error?.description.hasPrefix("failed to listen on \(host):8301") == true)
     await a.pool.stop()
   }
 

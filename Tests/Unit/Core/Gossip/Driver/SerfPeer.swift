@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulGossip
@@ -56,7 +57,9 @@ struct SerfPeer: Sendable {
   var address: String { "\(ip):8301" }
   private var rpc: String { "-rpc-addr=\(ip):7373" }
 
-  static func start(_ name: String, _ ip: String, _ options: [String] = []) async throws -> SerfPeer {
+  static func start(_ name: String, at ip: String = Loopback.address(), _ options: [String] = []) async throws
+    -> SerfPeer
+  {
     let folder = FileManager.default.temporaryDirectory.appending(path: "serf-\(UUID().uuidString)").path
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     let agent = try ChildProgram(

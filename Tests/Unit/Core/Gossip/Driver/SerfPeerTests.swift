@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Model
 import Synchronization
 import Testing
@@ -6,12 +7,12 @@ import Testing
 @testable import ProconsulGossip
 
 /// Our pools together with real Serf agents.
-@Suite(.enabled(if: SerfPeer.isInstalled, "serf is not installed (Debian package serf)"))
+@Suite(.exclusive, .enabled(if: SerfPeer.isInstalled, "serf is not installed (Debian package serf)"))
 struct SerfPeerTests {
   @Test func eitherSideJoinsTheOther() async throws {
-    let serf = try await SerfPeer.start("serf", "127.62.1.1", ["-tag", "role=db"])
-    let ours = try await TestPool.start("ours", "127.62.1.2") { $0.tags = ["role": "web"] }
-    let third = try await TestPool.start("third", "127.62.1.3")
+    let serf = try await SerfPeer.start("serf", ["-tag", "role=db"])
+    let ours = try await TestPool.start("ours") { $0.tags = ["role": "web"] }
+    let third = try await TestPool.start("third")
     #expect(await ours.pool.join([serf.address]).joinedCount == 1)
     try await serf.run(["join", third.address])
     try await eventually { try await serf.members() == ["ours alive role=web", "serf alive role=db", "third alive"] }
@@ -27,8 +28,8 @@ struct SerfPeerTests {
   }
 
   @Test func userEventsReachBothSides() async throws {
-    let serf = try await SerfPeer.start("serf", "127.62.2.1")
-    let ours = try await TestPool.start("ours", "127.62.2.2")
+    let serf = try await SerfPeer.start("serf")
+    let ours = try await TestPool.start("ours")
     _ = await ours.pool.join([serf.address])
     try await eventually { try await serf.members().count == 2 }
     try ours.pool.fire("deploy", payload: Array("v1".utf8))
@@ -46,9 +47,9 @@ struct SerfPeerTests {
   }
 
   @Test func queriesAreSentAndAnsweredByBothSides() async throws {
-    let serf = try await SerfPeer.start("serf", "127.62.3.1", ["-tag", "role=db"])
-    let ours = try await TestPool.start("ours", "127.62.3.2")
-    let third = try await TestPool.start("third", "127.62.3.3")
+    let serf = try await SerfPeer.start("serf", ["-tag", "role=db"])
+    let ours = try await TestPool.start("ours")
+    let third = try await TestPool.start("third")
     _ = await ours.pool.join([serf.address])
     _ = await third.pool.join([serf.address])
     try await eventually { try await serf.members().count == 3 && ours.pool.members.count == 3 }
@@ -81,12 +82,11 @@ struct SerfPeerTests {
   }
 
   @Test(arguments: [16, 32]) func keysAreRotatedWithEncryption(_ keyCount: Int) async throws {
-    let ip = "127.62.4.\(keyCount)"
     let first = [UInt8](repeating: 1, count: keyCount)
     let second = [UInt8](repeating: 2, count: 32)
     let keyring = try GossipKeyring(keys: [first])
-    let serf = try await SerfPeer.start("serf", ip, ["-encrypt=\(Base64.encode(first))"])
-    let ours = try await TestPool.start("ours", "127.62.5.\(keyCount)") { $0.keyring = keyring }
+    let serf = try await SerfPeer.start("serf", ["-encrypt=\(Base64.encode(first))"])
+    let ours = try await TestPool.start("ours") { $0.keyring = keyring }
     #expect(await ours.pool.join([serf.address]).joinedCount == 1)
     try await eventually { try await serf.members().count == 2 }
     // Serf only installs keys with a keyring file, but it can list them and send key queries.
@@ -111,10 +111,10 @@ struct SerfPeerTests {
   }
 
   @Test func leavingIsDistinguishedFromFailing() async throws {
-    let serf = try await SerfPeer.start("serf", "127.62.6.1")
-    let other = try await SerfPeer.start("other", "127.62.6.2")
-    let ours = try await TestPool.start("ours", "127.62.6.3") { $0.probeInterval = .milliseconds(200) }
-    let third = try await TestPool.start("third", "127.62.6.4")
+    let serf = try await SerfPeer.start("serf")
+    let other = try await SerfPeer.start("other")
+    let ours = try await TestPool.start("ours") { $0.probeInterval = .milliseconds(200) }
+    let third = try await TestPool.start("third")
     #expect(await ours.pool.join([serf.address, other.address]).joinedCount == 2)
     _ = await third.pool.join([ours.address])
     try await eventually { try await serf.members().count == 4 && ours.pool.members.count == 4 }
@@ -141,8 +141,8 @@ struct SerfPeerTests {
   }
 
   @Test func coordinatesAreExchanged() async throws {
-    let serf = try await SerfPeer.start("serf", "127.62.7.1")
-    let ours = try await TestPool.start("ours", "127.62.7.2") { $0.probeInterval = .milliseconds(100) }
+    let serf = try await SerfPeer.start("serf")
+    let ours = try await TestPool.start("ours") { $0.probeInterval = .milliseconds(100) }
     _ = await ours.pool.join([serf.address])
     try await eventually {
       let known = await ours.pool.coordinates()
@@ -154,22 +154,24 @@ struct SerfPeerTests {
   }
 
   @Test func snapshotsAreCompatibleWithSerf() async throws {
+    let ourHost = Loopback.address()
+    let host = Loopback.address()
     let folder = FileManager.default.temporaryDirectory.appending(path: "serf-\(UUID().uuidString)").path
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: folder) }
     let snapshot = "\(folder)/snapshot"
-    let ours = try await TestPool.start("ours", "127.62.8.2")
-    let serf = try await SerfPeer.start("serf", "127.62.8.1", ["-snapshot=\(snapshot)"])
+    let ours = try await TestPool.start("ours", at: ourHost)
+    let serf = try await SerfPeer.start("serf", at: host, ["-snapshot=\(snapshot)"])
     _ = await ours.pool.join([serf.address])
     // Serf flushes its snapshot with the next event.
     try await eventually {
       try ours.pool.fire("tick", payload: [])
-      return (try? String(contentsOfFile: snapshot, encoding: .utf8))?.contains("alive: ours 127.62.8.2:8301") ?? false
+      return (try? String(contentsOfFile: snapshot, encoding: .utf8))?.contains("alive: ours \(ourHost):8301") ?? false
     }
     try await serf.stop()
     try await eventually { ours.status(of: "serf") == .failed }
     // One of our pools replaces Serf, with its snapshot file.
-    let heir = try await TestPool.start("serf", "127.62.8.1", snapshotPath: snapshot)
+    let heir = try await TestPool.start("serf", at: host, snapshotPath: snapshot)
     try await eventually { ours.status(of: "serf") == .alive && heir.status(of: "ours") == .alive }
     let time = ours.pool.statistics.eventTime
     try ours.pool.fire("noted", payload: [])
@@ -178,7 +180,7 @@ struct SerfPeerTests {
     }
     await heir.pool.stop()
     try await eventually { ours.status(of: "serf") == .failed }
-    let again = try await SerfPeer.start("serf", "127.62.8.1", ["-snapshot=\(snapshot)"])
+    let again = try await SerfPeer.start("serf", at: host, ["-snapshot=\(snapshot)"])
     try await eventually { try await again.members().contains("ours alive") }
     try await stop([ours], [again])
   }

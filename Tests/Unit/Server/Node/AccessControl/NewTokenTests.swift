@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import ProconsulRaft
@@ -12,9 +13,9 @@ import Testing
 @testable import ProconsulStore
 
 /// A token works at every server as soon as the leader has answered who made it.
-@Suite struct NewTokenTests {
-  private static func cluster(_ network: String) async throws -> [TestServer] {
-    let hosts = (1...3).map { "\(network).\($0)" }
+@Suite(.exclusive) struct NewTokenTests {
+  private static func cluster() async throws -> [TestServer] {
+    let hosts = Loopback.addresses(3)
     var servers: [TestServer] = []
     for number in 1...3 {
       servers.append(try await TestServer(number, of: hosts, accessControl: RightsWorld.settings))
@@ -33,7 +34,7 @@ import Testing
   }
 
   @Test func followersKnowANewTokenAtOnce() async throws {
-    let servers = try await Self.cluster("127.87.11")
+    let servers = try await Self.cluster()
     let world = try await RightsWorld(servers[0])
     for round in 0..<20 {
       let token = try await world.token("node_prefix \"\" { policy = \"read\" }")
@@ -48,7 +49,7 @@ import Testing
   }
 
   @Test func aSecretThatATokenGetsLaterCountsFromThenOn() async throws {
-    let servers = try await Self.cluster("127.87.16")
+    let servers = try await Self.cluster()
     let world = try await RightsWorld(servers[0])
     let access = try #require(servers[1].node.access)
     let secret = "22222222-3333-4444-5555-666666666666"

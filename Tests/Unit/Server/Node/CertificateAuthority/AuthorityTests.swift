@@ -1,4 +1,5 @@
 import Logging
+import ProconsulTestIsolation
 import Model
 import NIOCore
 import ProconsulCertificates
@@ -16,15 +17,15 @@ import TransportSecurity
 @testable import ProconsulStore
 
 /// The certificate authority of a running cluster.
-@Suite struct AuthorityTests {
-  private static func server(_ host: String) async throws -> TestServer {
-    let server = try await TestServer(1, of: [host], authority: AuthoritySettings())
+@Suite(.exclusive) struct AuthorityTests {
+  private static func server() async throws -> TestServer {
+    let server = try await TestServer(authority: AuthoritySettings())
     while try await server.roots().activeID.isEmpty { await Task.yield() }
     return server
   }
 
   @Test func aLeaderMakesTheFirstRoot() async throws {
-    let server = try await Self.server("127.85.40.1")
+    let server = try await Self.server()
     let roots = try await server.roots()
     #expect(roots.roots.count == 1 && roots.roots.first?.value.active == true)
     #expect(roots.trustDomain.hasSuffix(".consul") && roots.trustDomain.utf8.count == 43)
@@ -36,7 +37,7 @@ import TransportSecurity
   }
 
   @Test func withoutAMeshThereIsNone() async throws {
-    let server = try await TestServer(1, of: ["127.85.40.2"])
+    let server = try await TestServer()
     while !server.node.isLeader { await Task.yield() }
     await #expect(throws: ServerError.meshDisabled) { try await server.roots() }
     await #expect(throws: ServerError.meshDisabled) {
@@ -46,7 +47,7 @@ import TransportSecurity
   }
 
   @Test func certificatesAreMadeOnceAndAnswerThoseWhoWait() async throws {
-    let server = try await Self.server("127.85.40.3")
+    let server = try await Self.server()
     let leaves = LeafCertificates(backend: server.backend, on: server.loop)
     let first = try await leaves.certificate(for: "web", on: server.loop)
     let again = try await leaves.certificate(for: "web", on: server.loop)
@@ -63,7 +64,7 @@ import TransportSecurity
   }
 
   @Test(.timeLimit(.minutes(1))) func idleCertificatesAreDroppedButNotOneThatIsWaitedFor() async throws {
-    let server = try await Self.server("127.85.40.33")
+    let server = try await Self.server()
     var settings = LeafCertificates.Settings()
     settings.retention.idleTime = .seconds(1)
     settings.retention.idleMax = 0
@@ -81,8 +82,8 @@ import TransportSecurity
   }
 
   @Test func leavesComeFromTheRestoredAuthorityAtOnce() async throws {
-    let saved = try await Self.server("127.85.40.31")
-    let fresh = try await Self.server("127.85.40.32")
+    let saved = try await Self.server()
+    let fresh = try await Self.server()
     let leaves = LeafCertificates(backend: fresh.backend, on: fresh.loop)
     _ = try await leaves.certificate(for: "before", on: fresh.loop)
     try await fresh.restore(saved.archive())
@@ -95,7 +96,7 @@ import TransportSecurity
   }
 
   @Test func anotherRootRenewsWhatTheOldOneSigned() async throws {
-    let server = try await Self.server("127.85.40.4")
+    let server = try await Self.server()
     var settings = LeafCertificates.Settings()
     settings.rootChangeSpread = .milliseconds(1)
     let leaves = LeafCertificates(backend: server.backend, on: server.loop, settings: settings)
@@ -126,7 +127,7 @@ import TransportSecurity
   }
 
   @Test func whoAsksWithoutAnIndexDoesNotWaitForTheTurnOfARenewal() async throws {
-    let server = try await Self.server("127.85.40.11")
+    let server = try await Self.server()
     var settings = LeafCertificates.Settings()
     settings.rootChangeSpread = .hours(1000)
     let leaves = LeafCertificates(backend: server.backend, on: server.loop, settings: settings)
@@ -149,7 +150,7 @@ import TransportSecurity
   }
 
   @Test func aServerGetsItsOwnCertificateFromTheKeyInItsState() async throws {
-    let server = try await Self.server("127.85.40.12")
+    let server = try await Self.server()
     let authority = try #require(server.node.leaderTasks.components[CAManager.self])
     func certificate() async throws -> IssuedCertificate {
       try await withCheckedThrowingContinuation { continuation in
@@ -177,7 +178,7 @@ import TransportSecurity
   }
 
   @Test func anIngressGatewayIsCertifiedForTheHostsOfItsEntry() async throws {
-    let server = try await Self.server("127.85.40.13")
+    let server = try await Self.server()
     var service = IngressService()
     (service.name, service.hosts) = ("web", ["shop.example.com:8443"])
     var listener = IngressListener()
@@ -201,7 +202,7 @@ import TransportSecurity
 
   /// As after the restore of an archive: releases make the id of different options.
   @Test func whatIsKeptUnderAnotherIDSignsUntilItsRootIsReplaced() async throws {
-    let server = try await Self.server("127.85.40.10")
+    let server = try await Self.server()
     let root = try #require(try await server.roots().roots.first?.value)
     try await server.moveProviderState(to: "aa:bb")
     let leaves = LeafCertificates(backend: server.backend, on: server.loop)
@@ -224,7 +225,7 @@ import TransportSecurity
   }
 
   @Test func unknownProvidersAndOptionsChangeNothing() async throws {
-    let server = try await Self.server("127.85.40.5")
+    let server = try await Self.server()
     let before = try await server.query(ConnectCAConfigurationGet()).value
     var wanted = CAConfiguration()
     wanted.provider = "unknown"
@@ -245,7 +246,7 @@ import TransportSecurity
   }
 
   @Test func moreRequestsThanAllowedAreRefused() async throws {
-    let server = try await Self.server("127.85.40.6")
+    let server = try await Self.server()
     var wanted = CAConfiguration()
     wanted.provider = "consul"
     wanted.config["CSRMaxPerSecond"] = .double(0.001)
@@ -260,9 +261,10 @@ import TransportSecurity
   // MARK: auto_encrypt
 
   @Test func anAgentGetsItsCertificateAndThenSpeaksWithIt() async throws {
+    let absent = Loopback.address()
     let files = try TLSFiles()
     try files.make("server", dnsNames: ["server.dc1.consul"])
-    let host = "127.85.40.7"
+    let host = Loopback.address()
     let security = try files.security("server")
     let server = try await TestServer(1, of: [host], security: security, authority: AuthoritySettings())
     let trusted = ServerCredentials(
@@ -288,7 +290,7 @@ import TransportSecurity
     var wanted = AutoEncryption.Settings(names) {
       AgentCertificate(try await call.autoEncrypt(signingRequest: $0, datacenter: "dc1", token: $2, at: $1))
     }
-    wanted.candidates = { [address = server.address] in ["127.85.40.8:1", address] }
+    wanted.candidates = { [address = server.address] in ["\(absent):1", address] }
     wanted.retryMin = .milliseconds(20)
     let encryption = AutoEncryption(
       wanted, backend: backend, security: own, on: server.loop, logger: .silent)
@@ -306,7 +308,7 @@ import TransportSecurity
   @Test func strangersMayAskForNothingElse() async throws {
     let files = try TLSFiles()
     try files.make("server", dnsNames: ["server.dc1.consul"])
-    let host = "127.85.40.9"
+    let host = Loopback.address()
     let server = try await TestServer(
       1, of: [host], security: try files.security("server"), authority: AuthoritySettings())
     while try await server.roots().activeID.isEmpty { await Task.yield() }

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulCertificates
 import Testing
 
@@ -10,7 +11,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// Authorities of other datacenters that want to be certified.
-@Suite struct IntermediateSigningRequestTests {
+@Suite(.exclusive) struct IntermediateSigningRequestTests {
   private static let domain = "b9b509cf-b043-97cc-0211-375a93c46b4a.consul"
 
   private static func request(_ names: AlternativeNames) throws -> String {
@@ -60,7 +61,7 @@ import Testing
   }
 
   @Test func aServerCertifiesIt() async throws {
-    let server = try await TestServer(1, of: ["127.85.45.1"], authority: AuthoritySettings())
+    let server = try await TestServer(authority: AuthoritySettings())
     var roots = CARoots()
     while roots.activeID.isEmpty {
       await Task.yield()

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOPosix
 import ProconsulCertificates
 import ProconsulStore
@@ -12,7 +13,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// A restore replaces the certificate authority by one with the same indexes.
-@Suite struct RestoredAuthorityTests {
+@Suite(.exclusive) struct RestoredAuthorityTests {
   /// An authority whose commands are applied at once.
   private final class Authority: Sendable {
     let store = StateStore()

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulCertificates
 import Testing
 
@@ -9,7 +10,7 @@ import Testing
 @testable import ProconsulStore
 
 /// The certificate authority of a datacenter whose roots are those of another one.
-@Suite struct SecondaryAuthorityTests {
+@Suite(.exclusive) struct SecondaryAuthorityTests {
   /// The certificate of a service, signed by a server, with the chain that comes with it.
   private static func leaf(of service: String, from server: TestServer, _ datacenter: String) async throws
     -> [SignedCertificate]
@@ -30,7 +31,7 @@ import Testing
   private static func active(_ server: TestServer) -> CARoot? { server.node.store.current.activeCARoot }
 
   @Test func leavesAreSignedBelowTheRootOfThePrimary() async throws {
-    let pair = try await Federation(70, hasMesh: true)
+    let pair = try await Federation(hasMesh: true)
     try await eventually { Self.active(pair.second) != nil }
     let root = try #require(Self.active(pair.first))
     let here = try await pair.second.read(ConnectCARoots())
@@ -51,7 +52,7 @@ import Testing
   }
 
   @Test func anotherRootOfThePrimaryIsFollowed() async throws {
-    let pair = try await Federation(71, hasMesh: true)
+    let pair = try await Federation(hasMesh: true)
     try await eventually { Self.active(pair.second) != nil }
     let old = try #require(Self.active(pair.first))
     var wanted = CAConfiguration()

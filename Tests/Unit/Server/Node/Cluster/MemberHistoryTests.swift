@@ -1,4 +1,5 @@
 import Basics
+import ProconsulTestIsolation
 import Model
 import ProconsulSubjectTestSupport
 import Testing
@@ -215,7 +216,7 @@ private struct History {
   }
 }
 
-@Suite("Whatever happens to agents, the catalog tells who lives")
+@Suite("Whatever happens to agents, the catalog tells who lives", .exclusive)
 struct MemberHistoryTests {
   @Test(arguments: 0..<8)
   func whoLivesIsPassingWhoIsDeadIsCriticalAndWhoLeftIsGone(round: Int) {

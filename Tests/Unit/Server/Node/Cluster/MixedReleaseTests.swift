@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Model
 import ProconsulRaft
 import ProconsulSnapshotArchive
@@ -13,13 +14,13 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// Servers that run this release, one of which tells the others of an older one.
-@Suite(.serialized) struct MixedReleaseTests {
+@Suite(.exclusive) struct MixedReleaseTests {
   private struct Cluster: Sendable {
     let hosts: [String]
     let servers: [TestServer]
 
-    init(_ net: Int) async throws {
-      hosts = (1...3).map { "127.90.\(net).\($0)" }
+    init() async throws {
+      hosts = Loopback.addresses(3)
       var started: [TestServer] = []
       for number in 1...3 { started.append(try await TestServer(number, of: hosts)) }
       servers = started
@@ -59,7 +60,7 @@ import Testing
   }
 
   @Test func whatAnOlderServerDoesNotKnowIsRefusedUntilItIsReplaced() async throws {
-    let cluster = try await Cluster(1)
+    let cluster = try await Cluster()
     cluster.tell(3, runs: "1.8.7:abcdef01")
     let reason = "a config entry of kind service-intentions needs every server to run 1.9.0 or newer; s3 runs 1.8.7"
     for server in cluster.servers {
@@ -89,7 +90,7 @@ import Testing
   }
 
   @Test func anOlderServerGetsASnapshotThatItCanRestore() async throws {
-    let cluster = try await Cluster(2)
+    let cluster = try await Cluster()
     let leader = try await cluster.leader()
     let older = try #require(cluster.servers.firstIndex { $0.id != leader.id })
     cluster.tell(older + 1, runs: "1.8.7:abcdef01")
@@ -110,11 +111,11 @@ import Testing
 
   @Test func anOlderServerStaysOutWhereItCouldNotReadTheLog() async throws {
     let log = LogLines()
-    let server = try await TestServer(1, of: ["127.90.3.1"], log: log)
+    let server = try await TestServer(log: log)
     try await eventually { server.node.isLeader }
     #expect(await Self.problem(Self.denial, at: server) == "")
     func participants() -> [String] { server.node.raft.configuration.servers.servers.map(\.id) }
-    var newcomer = TestServer.member(2, "127.90.3.2")
+    var newcomer = TestServer.member(2, Loopback.address())
     newcomer.tags["build"] = "1.8.7:abcdef01"
     server.node.members.put(newcomer)
     try await eventually { log.lines.contains { $0.contains("a server cannot take part in consensus") } }
@@ -128,7 +129,7 @@ import Testing
   }
 
   @Test func anOlderServerIsSparedWhatWasLoggedBeforeItCame() async throws {
-    let hosts = ["127.90.4.1", "127.90.4.2"]
+    let hosts = Loopback.addresses(2)
     let log = LogLines()
     let first = try await TestServer(1, of: [hosts[0]], log: log)
     try await eventually { first.node.isLeader }

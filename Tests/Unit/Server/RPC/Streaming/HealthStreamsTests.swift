@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulGRPC
 import ProconsulSubjectTestSupport
@@ -11,7 +12,7 @@ import Testing
 @testable import ProconsulStore
 
 /// An agent without a server, with a server's streams.
-@Suite struct HealthStreamsTests {
+@Suite(.exclusive) struct HealthStreamsTests {
   /// An agent that asks the servers.
   final class Client: Sendable {
     let client: RPCClient
@@ -56,7 +57,7 @@ import Testing
   }
 
   @Test func readersOfAServiceShareOneStreamAndAllWakeWithAChange() async throws {
-    let server = try await TestServer(1, of: ["127.89.1.1"])
+    let server = try await TestServer()
     try await server.register(.instance("web", node: "a"))
     let client = Client([server])
     let first = try await client.health("web")
@@ -78,7 +79,7 @@ import Testing
   }
 
   @Test func whatSelectsInstancesDoesSoInTheAgent() async throws {
-    let server = try await TestServer(1, of: ["127.89.2.1"])
+    let server = try await TestServer()
     try await server.register(.instance("web", node: "a", tags: ["V1"]))
     var other = RegisterRequest.instance("web", node: "b", status: "warning", tags: ["v2"])
     other.nodeMeta = ["rack": "r1"]
@@ -96,7 +97,7 @@ import Testing
   }
 
   @Test func serversWithoutStreamsAreAskedInTheOtherWay() async throws {
-    let server = try await TestServer(1, of: ["127.89.3.1"], streams: false)
+    let server = try await TestServer(streams: false)
     try await server.register(.instance("web", node: "a"))
     let client = Client([server])
     let answer = try await client.health("web")
@@ -109,7 +110,7 @@ import Testing
 
   /// Releases without gRPC close such a connection as soon as its first byte says what it is.
   @Test func serversThatDoNotKnowGRPCAreAskedInTheOtherWay() async throws {
-    let server = try await TestServer(1, of: ["127.89.7.1"], speaksGRPC: false)
+    let server = try await TestServer(speaksGRPC: false)
     try await server.register(.instance("web", node: "a"))
     let client = Client([server])
     let answer = try await client.health("web")
@@ -128,7 +129,7 @@ import Testing
   }
 
   @Test func whenAServerEndsAnotherOneGoesOnWhereItStopped() async throws {
-    let hosts = ["127.89.4.1", "127.89.4.2"]
+    let hosts = Loopback.addresses(2)
     let first = try await TestServer(1, of: [hosts[0]])
     let second = try await TestServer(1, of: [hosts[1]])
     // Two clusters of one server each that hold the same.
@@ -153,7 +154,7 @@ import Testing
 
   @Test(.timeLimit(.minutes(1))) func anAgentWithAStreamOpensASpareConnectionAndMovesThere() async throws {
     var servers: [TestServer] = []
-    for number in 1...4 { servers.append(try await TestServer(1, of: ["127.89.9.\(number)"])) }
+    for _ in 1...4 { servers.append(try await TestServer()) }
     let client = Client(servers, standbyDelay: .milliseconds(200))
     client.servers.includesConsul = false
     _ = try await client.health("web")
@@ -169,7 +170,7 @@ import Testing
   }
 
   @Test func withoutAnyServerTheFirstReaderIsToldWhy() async throws {
-    let server = try await TestServer(1, of: ["127.89.5.1"])
+    let server = try await TestServer()
     let client = Client([server])
     client.servers.update([])
     await #expect(throws: ServerError.noServers) { try await client.health("web") }
@@ -181,7 +182,7 @@ import Testing
   }
 
   @Test func theFirstReaderIsHeldUntilThereIsALeader() async throws {
-    let hosts = ["127.89.8.1", "127.89.8.2"]
+    let hosts = Loopback.addresses(2)
     let first = try await TestServer(1, of: hosts, holdTimeout: .seconds(60))
     let client = Client([first])
     async let answer = client.health("web")
@@ -196,7 +197,7 @@ import Testing
   }
 
   @Test func aServiceThatNobodyAsksForIsNotFollowedAnyMore() async throws {
-    let server = try await TestServer(1, of: ["127.89.6.1"])
+    let server = try await TestServer()
     let client = Client([server])
     #expect(try await client.health("web").isStreamed)
     let entry = try #require(client.cache.entries.first)

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import NIOHPACK
 import ProconsulAuthorization
@@ -129,9 +130,9 @@ extension TestServer {
 }
 
 /// Subscriptions at the port of a server.
-@Suite struct SubscriptionTests {
+@Suite(.exclusive) struct SubscriptionTests {
   @Test func aSubscriberGetsEverythingAndThenEveryChange() async throws {
-    let server = try await TestServer(1, of: ["127.88.1.1"])
+    let server = try await TestServer()
     try await server.register(.instance("web", node: "a"))
     try await server.register(.instance("web", node: "b"))
     let (told, _) = try await server.subscribe("web")
@@ -152,7 +153,7 @@ extension TestServer {
   @Test(arguments: [true, false]) func onlyASubscriberWithoutAUserAgentGetsThePortsOfRelease03(isFormer: Bool)
     async throws
   {
-    let server = try await TestServer(1, of: [isFormer ? "127.88.41.1" : "127.88.42.1"])
+    let server = try await TestServer()
     var request = RegisterRequest.instance("web", node: "a")
     request.service?.port = 0
     request.service?.ports = [ServicePort(name: "a", port: 7, isDefault: true)]
@@ -169,7 +170,7 @@ extension TestServer {
   }
 
   @Test func aServiceWithoutInstancesIsAnEmptySnapshot() async throws {
-    let server = try await TestServer(1, of: ["127.88.2.1"])
+    let server = try await TestServer()
     try await server.register(.instance("db", node: "a"))
     let (told, _) = try await server.subscribe("web")
     await told.wait(1)
@@ -179,7 +180,7 @@ extension TestServer {
   }
 
   @Test func namesOfServicesCanBeFollowed() async throws {
-    let server = try await TestServer(1, of: ["127.88.3.1"])
+    let server = try await TestServer()
     try await server.register(.instance("web", node: "a"))
     let (told, _) = try await server.subscribe("") {
       ($0.topic, $0.namedSubject, $0.wildcardSubject) = (StreamTopic.serviceList.rawValue, nil, true)
@@ -194,7 +195,7 @@ extension TestServer {
   }
 
   @Test func whoComesBackIsToldWhatItMissed() async throws {
-    let server = try await TestServer(1, of: ["127.88.4.1"])
+    let server = try await TestServer()
     try await server.register(.instance("web", node: "a"))
     let (first, call) = try await server.subscribe("web")
     await first.wait(2)
@@ -211,7 +212,7 @@ extension TestServer {
   }
 
   @Test func topicsThatAreNotOfferedAndUnknownServicesAreRefused() async throws {
-    let server = try await TestServer(1, of: ["127.88.5.1"])
+    let server = try await TestServer()
     let (told, _) = try await server.subscribe("web") { $0.topic = StreamTopic.ingressGateway.rawValue }
     #expect(await told.end()?.code == .unimplemented)
     let (far, _) = try await server.subscribe("web") { $0.datacenter = "dc9" }
@@ -227,12 +228,12 @@ extension TestServer {
   }
 
   @Test func whatIsAskedOfAnotherDatacenterIsAnsweredThere() async throws {
-    let hosts = ["127.88.10.1", "127.88.10.2"]
+    let hosts = Loopback.addresses(2)
     let near = try await TestServer(1, of: [hosts[0]])
     let far = try await TestServer(1, of: [hosts[1]], datacenter: "dc2")
     near.node.members.put(TestServer.member(1, hosts[1], datacenter: "dc2").named("s1.dc2"), in: .wan)
     // One that does not answer.
-    near.node.members.put(TestServer.member(2, "127.88.10.3", datacenter: "dc2").named("s2.dc2"), in: .wan)
+    near.node.members.put(TestServer.member(2, Loopback.address(), datacenter: "dc2").named("s2.dc2"), in: .wan)
     try await far.register(.instance("web", node: "a"))
     let (told, call) = try await near.subscribe("web") { $0.datacenter = "dc2" }
     await told.wait(2)
@@ -248,14 +249,14 @@ extension TestServer {
   }
 
   @Test func aServerWithoutStreamsSaysSo() async throws {
-    let server = try await TestServer(1, of: ["127.88.6.1"], streams: false)
+    let server = try await TestServer(streams: false)
     let (told, _) = try await server.subscribe("web")
     #expect(await told.end() == GRPCStatus(.unimplemented, "unknown service subscribe.StateChangeSubscription"))
     await server.stop()
   }
 
   @Test func aRestoredStateEndsTheStream() async throws {
-    let server = try await TestServer(1, of: ["127.88.7.1"])
+    let server = try await TestServer()
     try await server.register(.instance("web", node: "a"))
     let archive = try await server.archive()
     let (told, _) = try await server.subscribe("web")
@@ -284,7 +285,7 @@ extension TestServer {
   @Test func aTokenSeesWhatItMaySeeAndResubscribesWhenThatChanges() async throws {
     var settings = AccessControlSettings(nodeName: "s1")
     settings.fallback = .deny
-    let server = try await TestServer(1, of: ["127.88.8.1"], accessControl: settings)
+    let server = try await TestServer(accessControl: settings)
     // The leader makes this token; what comes before it is no sign that somebody has made one.
     while server.node.store.current.aclToken(accessor: ACLToken.anonymousAccessor).value == nil { await Task.yield() }
     for node in ["a", "b"] { server.apply(.register(.instance("web", node: node))) }
@@ -311,7 +312,7 @@ extension TestServer {
   // MARK: Slow subscribers
 
   @Test func whoTakesNothingIsEndedAndCostsNobodyElseAnything() async throws {
-    let server = try await TestServer(1, of: ["127.88.9.1"])
+    let server = try await TestServer()
     try await server.register(.instance("web", node: "a"))
     let (slow, call) = try await server.subscribe("web")
     let (quick, _) = try await server.subscribe("web")

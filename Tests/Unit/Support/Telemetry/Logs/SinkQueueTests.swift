@@ -1,11 +1,12 @@
 import Dispatch
+import ProconsulTestIsolation
 import Model
 import Synchronization
 import Testing
 
 @testable import ProconsulTelemetry
 
-struct SinkQueueTests {
+@Suite(.exclusive) struct SinkQueueTests {
   private func record(_ message: String, value: String = "") -> LogRecord {
     LogRecord(level: .info, name: "agent", message: message, fields: [("name", value)], time: 1)
   }

@@ -1,4 +1,5 @@
 import CoreMetrics
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulSystem
@@ -100,31 +101,34 @@ private struct Missing: Error {}
     packer.packets.map { String(decoding: $0, as: UTF8.self) } == ["aaaa\nbbbb\n", "cc\n", "longer than the limit\n"])
 }
 
-@Test func datagramsArriveWhereTheAddressSays() throws {
-  let receiver = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
-  defer { close(receiver) }
-  var address = sockaddr_in()
-  address.sin_family = sa_family_t(AF_INET)
-  address.sin_addr.s_addr = inet_addr("127.41.1.1")
-  var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-  let bound = withUnsafeMutablePointer(to: &address) { pointer in
-    pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-      bind(receiver, $0, length) == 0 && getsockname(receiver, $0, &length) == 0
+@Suite(.exclusive) struct MetricsConnectionTests {
+  @Test func datagramsArriveWhereTheAddressSays() throws {
+    let host = Loopback.address()
+    let receiver = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
+    defer { close(receiver) }
+    var address = sockaddr_in()
+    address.sin_family = sa_family_t(AF_INET)
+    address.sin_addr.s_addr = inet_addr(host)
+    var length = socklen_t(MemoryLayout<sockaddr_in>.size)
+    let bound = withUnsafeMutablePointer(to: &address) { pointer in
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        bind(receiver, $0, length) == 0 && getsockname(receiver, $0, &length) == 0
+      }
     }
+    #expect(bound)
+    let connection = MetricsConnection(
+      try MetricsAddress("\(host):\(UInt16(bigEndian: address.sin_port))", usual: .datagram))
+    #expect(connection.send([Array("consul.a:1.000000|c\n".utf8)]))
+    var buffer = [UInt8](repeating: 0, count: 100)
+    let count = recv(receiver, &buffer, buffer.count, 0)
+    #expect(String(decoding: buffer.prefix(max(count, 0)), as: UTF8.self) == "consul.a:1.000000|c\n")
   }
-  #expect(bound)
-  let connection = MetricsConnection(
-    try MetricsAddress("127.41.1.1:\(UInt16(bigEndian: address.sin_port))", usual: .datagram))
-  #expect(connection.send([Array("consul.a:1.000000|c\n".utf8)]))
-  var buffer = [UInt8](repeating: 0, count: 100)
-  let count = recv(receiver, &buffer, buffer.count, 0)
-  #expect(String(decoding: buffer.prefix(max(count, 0)), as: UTF8.self) == "consul.a:1.000000|c\n")
-}
 
-@Test func unreachableServersAreNoError() throws {
-  let connection = MetricsConnection(try MetricsAddress("127.41.1.2:1", usual: .stream))
-  #expect(!connection.send([[1]]))
-  #expect(connection.problem == "Connection refused")
+  @Test func unreachableServersAreNoError() throws {
+    let connection = MetricsConnection(try MetricsAddress("\(Loopback.address()):1", usual: .stream))
+    #expect(!connection.send([[1]]))
+    #expect(connection.problem == "Connection refused")
+  }
 }
 
 @Test func swiftMetricsCountIntoTheRegistry() {

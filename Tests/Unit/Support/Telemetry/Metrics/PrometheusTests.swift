@@ -1,4 +1,5 @@
 import Foundation
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulTelemetry
@@ -109,27 +110,29 @@ private let promtool = ["/usr/bin/promtool", "/usr/local/bin/promtool"].first {
   FileManager.default.isExecutableFile(atPath: $0)
 }
 
-@Test(.enabled(if: promtool != nil, "promtool is not installed"))
-func promtoolCanReadAllMetrics() throws {
-  let registry = MetricsRegistry(now: 1000)
-  registry.detail.set(.quantiles)
-  registry.declare(MetricDefinition.all)
-  registry.sample("api.http", [MetricLabel("method", "GET"), MetricLabel("path", "v1_kv_")]).record(1)
-  registry.counter("catalog.service.query", [MetricLabel("service", "we\"b")]).increment()
-  registry.gauge("state.nodes", [MetricLabel("datacenter", "dc1")]).set(3)
-  let process = Process()
-  process.executableURL = URL(fileURLWithPath: try #require(promtool))
-  process.arguments = ["check", "metrics"]
-  let (input, output) = (Pipe(), Pipe())
-  process.standardInput = input
-  process.standardError = output
-  process.standardOutput = output
-  try process.run()
-  try input.fileHandleForWriting.write(contentsOf: Data(registry.prometheusText(settings(), now: 1001).utf8))
-  try input.fileHandleForWriting.close()
-  let complaints = String(decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-  process.waitUntilExit()
-  // 3: opinions about names, which are Consul's; 1: not understood.
-  #expect(process.terminationStatus == 0 || process.terminationStatus == 3, "\(complaints)")
-  #expect(!complaints.contains("error while linting"), "\(complaints)")
+@Suite(.exclusive) struct PromtoolTests {
+  @Test(.enabled(if: promtool != nil, "promtool is not installed"))
+  func promtoolCanReadAllMetrics() throws {
+    let registry = MetricsRegistry(now: 1000)
+    registry.detail.set(.quantiles)
+    registry.declare(MetricDefinition.all)
+    registry.sample("api.http", [MetricLabel("method", "GET"), MetricLabel("path", "v1_kv_")]).record(1)
+    registry.counter("catalog.service.query", [MetricLabel("service", "we\"b")]).increment()
+    registry.gauge("state.nodes", [MetricLabel("datacenter", "dc1")]).set(3)
+    let process = Process()
+    process.executableURL = URL(fileURLWithPath: try #require(promtool))
+    process.arguments = ["check", "metrics"]
+    let (input, output) = (Pipe(), Pipe())
+    process.standardInput = input
+    process.standardError = output
+    process.standardOutput = output
+    try process.run()
+    try input.fileHandleForWriting.write(contentsOf: Data(registry.prometheusText(settings(), now: 1001).utf8))
+    try input.fileHandleForWriting.close()
+    let complaints = String(decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
+    process.waitUntilExit()
+    // 3: opinions about names, which are Consul's; 1: not understood.
+    #expect(process.terminationStatus == 0 || process.terminationStatus == 3, "\(complaints)")
+    #expect(!complaints.contains("error while linting"), "\(complaints)")
+  }
 }

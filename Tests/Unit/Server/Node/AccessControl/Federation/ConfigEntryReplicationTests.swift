@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import ProconsulSubjectTestSupport
 import Testing
 
@@ -10,7 +11,7 @@ import Testing
 @testable import ProconsulTestSupport
 
 /// Config entries of a datacenter that takes them over from another one.
-@Suite struct ConfigEntryReplicationTests {
+@Suite(.exclusive) struct ConfigEntryReplicationTests {
   private static func defaults(_ name: String, _ transport: String = "") -> ConfigEntry {
     var defaults = ServiceDefaults(name: name)
     defaults.protocol = transport
@@ -57,7 +58,7 @@ import Testing
   }
 
   @Test func entriesFollowThePrimaryAndAreWrittenThere() async throws {
-    let pair = try await Federation(41)
+    let pair = try await Federation()
     try await pair.first.manage(ConfigEntryApply(Self.defaults("api", "http")))
     try await pair.first.manage(ConfigEntryApply(Self.defaults("web", "http")))
     // Written in the second, stored in the first, from where it comes back.
@@ -76,10 +77,10 @@ import Testing
   }
 
   /// What a token may not read, or nobody without one, must not look like what was deleted.
-  @Test(arguments: [(42, true), (43, false)])
-  func whoMayNotReadEverythingDeletesNothing(_ net: Int, hasToken: Bool) async throws {
+  @Test(arguments: [true, false])
+  func whoMayNotReadEverythingDeletesNothing(hasToken: Bool) async throws {
     let log = LogLines()
-    let pair = try await Federation(net, log: log)
+    let pair = try await Federation(log: log)
     try await pair.first.manage(ConfigEntryApply(Self.defaults("web", "http")))
     func hasEntry() -> Bool { pair.second.node.store.current.configEntry(.serviceDefaults, "web").value != nil }
     try await eventually { hasEntry() }

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import Testing
@@ -19,16 +20,15 @@ struct Federation {
   let second: TestServer
 
   /// - Parameters:
-  ///   - net: of the addresses, which no other test has.
   ///   - replicatesTokens: whether the second keeps global tokens.
   ///   - hasMesh: whether there is a certificate authority.
   ///   - log: gets what the second logs.
   ///   - change: of what the second is told about the first.
   init(
-    _ net: Int, replicatesTokens: Bool = true, hasMesh: Bool = false, log: LogLines? = nil,
+    replicatesTokens: Bool = true, hasMesh: Bool = false, log: LogLines? = nil,
     change: (inout PrimaryDatacenter) -> Void = { _ in }
   ) async throws {
-    let hosts = ["127.142.\(net).1", "127.142.\(net).2"]
+    let hosts = Loopback.addresses(2)
     var settings = AccessControlSettings(nodeName: "s1")
     settings.initialManagement = Secret(Self.management)
     var authority = hasMesh ? AuthoritySettings() : nil

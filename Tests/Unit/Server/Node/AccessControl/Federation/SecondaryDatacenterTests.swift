@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import ProconsulSubjectTestSupport
@@ -14,7 +15,7 @@ import Testing
 @testable import ProconsulStore
 
 /// Access control of a datacenter that takes it over from another one.
-@Suite struct SecondaryDatacenterTests {
+@Suite(.exclusive) struct SecondaryDatacenterTests {
   private static func policy(_ name: String, _ rules: String = "", id: String = "") -> PolicySet {
     var policy = ACLPolicy()
     (policy.id, policy.name, policy.rules) = (id, name, rules)
@@ -40,7 +41,7 @@ import Testing
   // MARK: replication
 
   @Test func policiesRolesAndGlobalTokensFollowThePrimary() async throws {
-    let pair = try await Federation(1)
+    let pair = try await Federation()
     let policy = try await pair.first.manage(Self.policy("p", "key \"a\" { policy = \"read\" }"))
     var role = ACLRole()
     (role.name, role.policies) = ("r", [ACLLink(id: policy.id)])
@@ -68,7 +69,7 @@ import Testing
   }
 
   @Test func theStatusTellsHowFarItGot() async throws {
-    let pair = try await Federation(2)
+    let pair = try await Federation()
     try await pair.first.manage(Self.policy("p"))
     try await eventually { pair.isEqual }
     func status(_ datacenter: String) async throws -> ACLReplicationStatus {
@@ -97,7 +98,7 @@ import Testing
   }
 
   @Test func aTokenThatMayNotReadSecretsReplicatesNone() async throws {
-    let pair = try await Federation(3) { $0.replicationToken = Secret() }
+    let pair = try await Federation { $0.replicationToken = Secret() }
     let reader = try await pair.token("acl = \"read\"")
     pair.second.node.setReplicationToken(reader.secretID)
     try await eventually { pair.second.node.replicationStatus.lastErrorMessage.contains("acl:write") }
@@ -109,7 +110,7 @@ import Testing
   }
 
   @Test func replicationRestartsAfterARestore() async throws {
-    let pair = try await Federation(4)
+    let pair = try await Federation()
     try await eventually { pair.isEqual }
     let archive = try await pair.second.archive(token: Federation.management)
     try await pair.first.manage(Self.policy("later"))
@@ -122,7 +123,7 @@ import Testing
   // MARK: writes
 
   @Test func whatAllDatacentersShareIsWrittenInThePrimary() async throws {
-    let pair = try await Federation(5)
+    let pair = try await Federation()
     try await eventually { pair.isEqual }
     let policy = try await pair.second.manage(Self.policy("p"))
     #expect(pair.first.node.store.current.aclPolicy(id: policy.id).value != nil)
@@ -147,7 +148,7 @@ import Testing
   }
 
   @Test func tokensOfOneDatacenterStayThere() async throws {
-    let pair = try await Federation(6)
+    let pair = try await Federation()
     try await eventually { pair.isEqual }
     var token = try await pair.second.manage(Self.token("local", local: true))
     #expect(pair.first.node.store.current.aclToken(accessor: token.accessorID).value == nil)
@@ -163,7 +164,7 @@ import Testing
   }
 
   @Test func clientsOfASecondaryAreServedTheSame() async throws {
-    let pair = try await Federation(7)
+    let pair = try await Federation()
     try await eventually { pair.isEqual }
     // What a client agent of the second datacenter sends to its server.
     func call<Reply: FieldValue>(_ method: String, _ body: [UInt8], _ type: Reply.Type) async throws -> Reply {
@@ -189,7 +190,7 @@ import Testing
   }
 
   @Test func thePrimaryAloneIsBootstrapped() async throws {
-    let pair = try await Federation(8)
+    let pair = try await Federation()
     let said = await Self.refusal { try await pair.second.manage(ACLBootstrap(secret: Secret())) }
     #expect(said.contains("ACL support disabled") && said.contains("\"dc1\""))
     await pair.stop()
@@ -198,7 +199,7 @@ import Testing
   // MARK: without replication of tokens
 
   @Test func withoutReplicationThereAreNoTokensOfTheSecondaryAlone() async throws {
-    let pair = try await Federation(9, replicatesTokens: false)
+    let pair = try await Federation(replicatesTokens: false)
     let refused = await Self.refusal { try await pair.second.manage(Self.token(local: true)) }
     #expect(refused == "this datacenter has no local tokens: set acl.enable_token_replication on its servers")
     let needed = "Token replication is required for auth methods to function"
@@ -214,7 +215,7 @@ import Testing
   }
 
   @Test func withoutReplicationThePrimarySaysWhatTokensMayDo() async throws {
-    let pair = try await Federation(10, replicatesTokens: false)
+    let pair = try await Federation(replicatesTokens: false)
     let rules = "key_prefix \"\" { policy = \"read\" }"
     let reader = try await pair.token(rules)
     let here = try await pair.token(rules, datacenters: ["dc2"])
@@ -243,7 +244,7 @@ import Testing
 
   @Test func whatIsKnownOutlivesThePrimary() async throws {
     for replicates in [true, false] {
-      let pair = try await Federation(replicates ? 11 : 12, replicatesTokens: replicates) {
+      let pair = try await Federation(replicatesTokens: replicates) {
         // Asked again at every request.
         $0.tokenTTL = .zero
         // Where tokens are replicated, nobody profits from the primary's absence.
@@ -266,7 +267,7 @@ import Testing
   // MARK: between datacenters
 
   @Test func aTokenOfOneDatacenterIsNotShownToAnother() async throws {
-    let pair = try await Federation(13)
+    let pair = try await Federation()
     try await eventually { pair.isEqual }
     var local = ACLToken()
     local.local = true
@@ -289,7 +290,7 @@ import Testing
   }
 
   @Test func anotherDatacenterIsAskedWhatATokenMayDoThere() async throws {
-    let pair = try await Federation(14)
+    let pair = try await Federation()
     let token = try await pair.token("key \"a\" { policy = \"read\" }", datacenters: ["dc2"])
     try await eventually { pair.isEqual }
     var question = ACLAuthorizationRequest()
