@@ -39,10 +39,10 @@ final class AnswerArchive: Sendable {
   ///   - label: supplies the answer's confirmation time and rank.
   /// - Returns: the answer's size in bytes.
   @discardableResult
-  func put(_ content: StoredAnswer?, to question: [UInt8], token: String, label: SealedAnswer) -> Int {
+  func put(_ content: StoredAnswer?, to storedName: [UInt8], token: String, label: SealedAnswer) -> Int {
     let seal = seal(of: token)
     var sealed = label
-    sealed.name = seal.name(of: question)
+    sealed.name = seal.name(of: storedName)
     sealed.tokenName = seal.tokenName
     sealed.content = content.flatMap { seal.seal($0.messagePack, named: sealed.name) } ?? Bytes()
     state.withLock { state in
@@ -59,9 +59,9 @@ final class AnswerArchive: Sendable {
     return sealed.size
   }
 
-  func find(_ question: [UInt8], token: String) -> (content: StoredAnswer, confirmedAt: Int)? {
+  func find(_ storedName: [UInt8], token: String) -> (content: StoredAnswer, confirmedAt: Int)? {
     let seal = seal(of: token)
-    let name = seal.name(of: question)
+    let name = seal.name(of: storedName)
     guard let sealed = withTable({ $0.answers[name] }), let bytes = seal.open(sealed.content, named: name) else {
       return nil
     }
@@ -160,14 +160,14 @@ extension CacheEntry {
   /// The name under which the answer is stored. It includes the answer's origin, which is "" for the default namespace
   /// of the agent's own datacenter.
   var storedName: [UInt8] {
-    let (method, arguments) = question.storedName
+    let (method, arguments) = query.storedName
     return [method, options.datacenter + (options.scope.isDefault ? "" : "/\(options.scope)")].packed + arguments
   }
 
   func stored(_ result: UntypedResult) -> StoredAnswer? {
     switch result {
     case .success(let answer):
-      question.stored(answer).map { StoredAnswer(reply: Bytes($0), index: answer.index, isFiltered: answer.isFiltered) }
+      query.stored(answer).map { StoredAnswer(reply: Bytes($0), index: answer.index, isFiltered: answer.isFiltered) }
     case .failure(.permissionDenied(let text)): StoredAnswer(denial: text)
     case .failure: StoredAnswer(denial: "")
     }
@@ -175,7 +175,7 @@ extension CacheEntry {
 
   func result(of stored: StoredAnswer) -> UntypedResult? {
     if let denial = stored.denial { return .failure(.permissionDenied(denial)) }
-    guard var answer = question.answer(stored: stored.reply.bytes, index: stored.index) else { return nil }
+    guard var answer = query.answer(stored: stored.reply.bytes, index: stored.index) else { return nil }
     answer.isFiltered = stored.isFiltered
     return .success(answer)
   }

@@ -17,7 +17,7 @@ struct AnswerFile: Record {
   var cluster = KnownCluster()
   /// The number of times that the agent has started with this file.
   var restarts: UInt64 = 0
-  var tokens: [KeptToken] = []
+  var tokens: [ArchivedToken] = []
   var answers: [SealedAnswer] = []
 
   init() {}
@@ -89,7 +89,7 @@ struct KnownCluster: Sendable, Equatable {
 }
 
 /// A token that the servers have confirmed.
-struct KeptToken: Record {
+struct ArchivedToken: Record {
   /// `AnswerSeal.tokenName`.
   var name = Bytes()
   var expiration: Timestamp?
@@ -98,7 +98,7 @@ struct KeptToken: Record {
 
   init() {}
 
-  static let schema = Schema<KeptToken>("KeptToken") {
+  static let schema = Schema<ArchivedToken>("ArchivedToken") {
     $0.field("Name", \.name)
     $0.field("Expiration", \.expiration)
     $0.field("UnconfirmedMinutes", \.unconfirmedMinutes)

@@ -11,7 +11,7 @@ extension AnswerKeeper: LastGoodAnswers {
   /// The maximum number of tokens that are confirmed with the servers per minute.
   private static let confirmationsMax = 1024
   private static let raisedIndexSuffix = Array("raised index".utf8)
-  /// The margin for index raises that an earlier process may have shown to clients, but not written before it crashed.
+  /// The margin for index raises that an earlier process may have reported to clients, but not written before it crashed.
   private static let unwrittenRaisesMax: UInt64 = 32
 
   private var archive: AnswerArchive { writer.archive }
@@ -21,31 +21,31 @@ extension AnswerKeeper: LastGoodAnswers {
     currentSettings.withLock { $0.fallback(for: category, options) }
   }
 
-  package func mayServe(_ kept: KeptResult, to token: String) -> Bool {
-    archive.mayServe(confirmedAt: kept.confirmedAt, to: token, now: time())
+  package func mayServe(_ cached: CachedResult, to token: String) -> Bool {
+    archive.mayServe(confirmedAt: cached.confirmedAt, to: token, now: time())
   }
 
-  package func save(_ kept: KeptResult, of entry: CacheEntry, change: KeptResult.Change) {
+  package func save(_ cached: CachedResult, of entry: CacheEntry, change: CachedResult.Change) {
     let settings = settings
     guard settings.isEnabled else { return }
     // Empty results rank lowest: anybody can query names that do not exist, and these must not evict real answers.
-    var rank: SealedAnswer.Rank = entry.isListed ? .listed : kept.isEmpty ? .empty : .ordinary
-    switch entry.question.category(for: entry.options.token) {
+    var rank: SealedAnswer.Rank = entry.isListed ? .listed : cached.isEmpty ? .empty : .ordinary
+    switch entry.query.category(for: entry.options.token) {
     case .keys(let key) where !settings.lists(key: key): rank = .inMemory
-    case .ownToken where kept.isEmpty:
+    case .ownToken where cached.isEmpty:
       if entry.options.datacenter.isEmpty { forget(token: entry.options.token) }
       return
     default: break
     }
     admit(entry.options.token)
-    writer.add(kept.result, of: entry, label: SealedAnswer(confirmedAt: kept.confirmedAt, rank: rank.rawValue))
+    writer.add(cached.result, of: entry, label: SealedAnswer(confirmedAt: cached.confirmedAt, rank: rank.rawValue))
     if change != .time, rank != .inMemory { writer.setNeedsWriting(isUrgent: change == .lostPermission) }
     if change == .missingPermission || change == .lostPermission { refreshPermissions(of: entry.options.token) }
   }
 
-  package func savedResult(of entry: CacheEntry) -> KeptResult? {
+  package func savedResult(of entry: CacheEntry) -> CachedResult? {
     guard let (content, confirmedAt) = archive.find(entry.storedName, token: entry.options.token) else { return nil }
-    return entry.result(of: content).map { KeptResult($0, confirmedAt: confirmedAt) }
+    return entry.result(of: content).map { CachedResult($0, confirmedAt: confirmedAt) }
   }
 
   package func save(raisedIndex: UInt64, of entry: CacheEntry) {
@@ -56,17 +56,17 @@ extension AnswerKeeper: LastGoodAnswers {
   }
 
   package func savedRaisedIndex(of entry: CacheEntry) -> UInt64? {
-    guard entry.question.category(for: entry.options.token) == .discovery else { return nil }
+    guard entry.query.category(for: entry.options.token) == .discovery else { return nil }
     let saved = archive.find(entry.storedName + Self.raisedIndexSuffix, token: entry.options.token)?.content
     guard let saved, let restarts = try? UInt64(packed: saved.reply.bytes) else { return nil }
     return saved.index &+ Self.unwrittenRaisesMax &* (writer.restarts &- restarts)
   }
 
-  package func keep(_ bytes: [UInt8]?, named name: String, token: String) {
+  package func save(data bytes: [UInt8]?, named name: String, token: String) {
     put(bytes.map { StoredAnswer(reply: Bytes($0)) }, named: Array(name.utf8), token: token)
   }
 
-  package func kept(named name: String, token: String) -> [UInt8]? {
+  package func savedData(named name: String, token: String) -> [UInt8]? {
     guard let (content, confirmedAt) = archive.find(Array(name.utf8), token: token) else { return nil }
     return archive.mayServe(confirmedAt: confirmedAt, to: token, now: time()) ? content.reply.bytes : nil
   }
@@ -131,15 +131,15 @@ extension AnswerKeeper: LastGoodAnswers {
         "the listed services are kept",
         metadata: ["services": "\(settings.services.count)", "key_prefixes": "\(settings.keyPrefixes.count)"])
     }
-    let questions: [(any CacheQuestion, Scope)] =
+    let queries: [(any CacheQuery, Scope)] =
       settings.services.map { (HealthServiceNodes(service: $0.name), $0.scope) }
       + settings.keyPrefixes.map { (KVList(prefix: $0), settings.partition) }
     for entry in old.entries { entry.setListed(false) }
     let listed = (settings.isEnabled ? tokens : []).flatMap { token in
-      questions.map { question, scope in
+      queries.map { query, scope in
         var options = QueryOptions(in: scope)
         options.token = token
-        let entry = environment.cache.entry(for: question, options, on: loop)
+        let entry = environment.cache.entry(for: query, options, on: loop)
         entry.setListed(true)
         return entry
       }
@@ -151,7 +151,7 @@ extension AnswerKeeper: LastGoodAnswers {
   }
 }
 
-extension KeptResult {
+extension CachedResult {
   fileprivate var isEmpty: Bool {
     guard case .success(let answer) = result else { return true }
     if case Optional<Any>.none = answer.value as Any { return true }

@@ -11,13 +11,13 @@ package protocol KeeperEnvironment: AnyObject, Sendable {
   var nodeCount: Int { get }
   /// The gossip addresses of the servers that have not left.
   var serverAddresses: [String] { get }
-  /// See `FirstHand.members`.
+  /// See `LocalKnowledge.members`.
   var memberStates: [String: Bool] { get }
   /// A number that changes whenever one of the agent's own services or checks changes.
   var localRevision: Int { get }
   var isSynced: Bool { get }
   /// The agent's own node, services and checks.
-  var registrations: FirstHand { get }
+  var registrations: LocalKnowledge { get }
   /// The tokens for which the listed services and keys are kept.
   var listingTokens: Set<String> { get }
   /// The tokens with which the agent registers its services.
@@ -39,9 +39,9 @@ package final class AnswerKeeper: Sendable {
     weak var environment: (any KeeperEnvironment)?
     var reachability = Reachability()
     var afterSurvey: [@Sendable () -> Void] = []
-    var firstHand: (facts: FirstHand, revision: Int)?
+    var localKnowledge: (knowledge: LocalKnowledge, revision: Int)?
     var members: [String: Bool] = [:]
-    var factsVersion = 0
+    var knowledgeVersion = 0
     /// `localRevision` at the last tick.
     var revision = 0
     var listing: (tokens: Set<String>, entries: [CacheEntry], isComplete: Bool) = ([], [], true)
@@ -113,7 +113,7 @@ package final class AnswerKeeper: Sendable {
       // The list of prefixes decides which keys are in the file.
       for entry in entries {
         if !newValue.isEnabled { entry.forgetLast() }
-        if case .keys = entry.question.category(for: entry.options.token), let last = entry.last {
+        if case .keys = entry.query.category(for: entry.options.token), let last = entry.last {
           save(last, of: entry, change: .index)
         }
       }
@@ -215,7 +215,7 @@ package final class AnswerKeeper: Sendable {
     let members = new.isLost ? environment?.memberStates ?? [:] : [:]
     let hasChanged = state.withLock { state in
       guard exchange(&state.members, with: members) != members || new != old else { return false }
-      state.firstHand = nil
+      state.localKnowledge = nil
       return true
     }
     guard hasChanged else { return }
@@ -235,24 +235,24 @@ package final class AnswerKeeper: Sendable {
     for entry in entries { entry.wakeReads() }
   }
 
-  package func firstHand(for options: QueryOptions) -> FirstHand {
-    guard let environment else { return FirstHand() }
+  package func localKnowledge(for options: QueryOptions) -> LocalKnowledge {
+    guard let environment else { return LocalKnowledge() }
     let revision = environment.localRevision
-    var facts: FirstHand
-    if let known = state.withLock({ $0.firstHand }), known.revision == revision {
-      facts = known.facts
+    var knowledge: LocalKnowledge
+    if let known = state.withLock({ $0.localKnowledge }), known.revision == revision {
+      knowledge = known.knowledge
     } else {
-      facts = environment.registrations
+      knowledge = environment.registrations
       state.withLock { state in
-        state.factsVersion += 1
-        facts.version = state.factsVersion
-        facts.members = state.members
-        state.firstHand = (facts, revision)
+        state.knowledgeVersion += 1
+        knowledge.version = state.knowledgeVersion
+        knowledge.members = state.members
+        state.localKnowledge = (knowledge, revision)
       }
     }
-    facts.scope = options.scope
-    facts.reader = { environment.knownReader(token: options.token, in: options.scope) }
-    return facts
+    knowledge.scope = options.scope
+    knowledge.reader = { environment.knownReader(token: options.token, in: options.scope) }
+    return knowledge
   }
 
   package var lastContactTime: Int? {
@@ -290,7 +290,7 @@ package final class AnswerKeeper: Sendable {
     if settings.isEnabled, !contact.isLost, !addresses.isEmpty, silence == nil { prepareIfDue(at: ticks, environment) }
     if ticks.isMultiple(of: Self.ticksPerMinute) { onMinute(ticks / Self.ticksPerMinute) }
     // This way, the size limit for sealed answers also bounds the decoded answers in the cache.
-    if writer.hasSealed(moreThan: settings.sizeMax) { environment.cache.removeKeptEntries() }
+    if writer.hasSealed(moreThan: settings.sizeMax) { environment.cache.removeDormantEntries() }
     writer.proceed(settings)
   }
 

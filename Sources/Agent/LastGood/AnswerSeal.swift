@@ -21,8 +21,8 @@ struct AnswerSeal: Sendable {
     contentKey = key(for: "content")
   }
 
-  func name(of question: [UInt8]) -> Bytes {
-    Bytes(Array(HMAC<SHA256>.authenticationCode(for: question, using: nameKey)))
+  func name(of storedName: [UInt8]) -> Bytes {
+    Bytes(Array(HMAC<SHA256>.authenticationCode(for: storedName, using: nameKey)))
   }
 
   func seal(_ content: [UInt8], named name: Bytes) -> Bytes? {

@@ -11,7 +11,7 @@ struct AnswerTable: Sendable {
   private var ageMax = 0
   private var sizeMax = 0
   private(set) var answers: [Bytes: SealedAnswer] = [:]
-  private(set) var tokens: [Bytes: KeptToken] = [:]
+  private(set) var tokens: [Bytes: ArchivedToken] = [:]
   /// In bytes.
   private(set) var size = 0
   private(set) var latestConfirmation: Int?
@@ -71,7 +71,7 @@ struct AnswerTable: Sendable {
   // MARK: Tokens
 
   mutating func confirm(_ name: Bytes, expiration: Timestamp?) -> Bool {
-    var token = KeptToken()
+    var token = ArchivedToken()
     token.name = name
     token.expiration = expiration
     return tokens.updateValue(token, forKey: name) == nil

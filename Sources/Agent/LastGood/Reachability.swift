@@ -17,7 +17,7 @@ struct Reachability: Sendable {
   /// The longest that recovery can last, because some agents' registrations never stop changing or are never accepted.
   private static let recoveryMax = TimeAmount.minutes(2)
 
-  /// The cluster that the kept answers are from; "" if it is not known.
+  /// The cluster that the archived answers are from; "" if it is not known.
   var clusterID = ""
   var isSuspected = false
   /// When the servers became unreachable; nil while they respond.

@@ -87,7 +87,7 @@ final class TypedReplyBox<Reply: Sendable>: ReplyBox, @unchecked Sendable {
 
   @inline(never)
   private func cast<Value>() -> Value {
-    guard let value = stored as? Value else { preconditionFailure("an answer to another question") }
+    guard let value = stored as? Value else { preconditionFailure("a result of another query") }
     return value
   }
 }

@@ -31,8 +31,8 @@ package struct QueryOptions: Sendable, Equatable {
   /// Whether a read in the default consistency mode accepts the last good answer during an outage. Stale reads always
   /// accept it.
   package var acceptsLastGood = false
-  /// The reply that the caller already holds. The agent's cache sets it.
-  package var held: HeldReply?
+  /// The reply that the caller already has, which a server need not send again. The agent's cache sets it.
+  package var lastReply: LastReply?
 
   package init(in scope: Scope) { self.scope = scope }
 }

@@ -7,12 +7,8 @@ import ProconsulTelemetry
 /// A read of the replicated state, with the name and fields of Consul's RPC method.
 ///
 /// A server executes it with `evaluate`. Over RPC, the query is sent as `request` and its result returned as `Response`
-/// (see `Calls/`).
-package protocol ReadQuery: EvaluatedQuery, AuthorizedQuery, ScopedQuery, AdmittedQuery, ReusedQuery, TransportedQuery {
-}
-
-/// The requirements that every query implements. The other query protocols have default implementations.
-package protocol QueryDefinition: Sendable {
+/// (see `Calls/`). Every requirement after the first section has a default implementation.
+package protocol ReadQuery: Sendable {
   associatedtype Reply: Sendable
   associatedtype Request: RPCReadRequest
   associatedtype Response: FieldValue
@@ -26,10 +22,9 @@ package protocol QueryDefinition: Sendable {
   /// The RPC response, without query metadata.
   static func response(_ reply: Reply) throws(ServerError) -> Response
   static func reply(_ response: Response) -> Reply
-}
 
-/// The hooks that a server calls before and after it evaluates a query.
-package protocol EvaluatedQuery: QueryDefinition {
+  // MARK: Evaluation on a server
+
   /// Evaluates, filters and counts a read that does not block. No query implements this itself: it is a protocol
   /// requirement so that it is specialised for each query.
   func immediateAnswer(_ state: StateSnapshot, in scope: Scope, for reader: Reader?) throws(ServerError) -> Answer<
@@ -47,10 +42,9 @@ package protocol EvaluatedQuery: QueryDefinition {
   static var duration: MetricSample? { get }
   /// Updates the query's counters, once per read.
   func count(_ answer: Reply)
-}
 
-/// What a token may see of the result.
-package protocol AuthorizedQuery: QueryDefinition {
+  // MARK: What a token may see
+
   /// Whether anyone may run the query, even with an unknown token.
   var isOpen: Bool { get }
   /// The permission that the whole query requires; nil if results are only filtered, or not restricted at all.
@@ -64,10 +58,9 @@ package protocol AuthorizedQuery: QueryDefinition {
   func evaluate(_ state: StateSnapshot, for reader: Reader) throws(ServerError) -> LimitedResult<Reply>
   /// Whether the response includes query metadata. One for a request that was rejected as malformed does not.
   func includesMetadata(_ reply: Reply) -> Bool
-}
 
-/// How a read relates to namespaces and partitions.
-package protocol ScopedQuery: QueryDefinition {
+  // MARK: Namespaces and partitions
+
   /// Whether it is a `NamespacedQuery`. Other queries are rejected outside the default namespace.
   static var isNamespaced: Bool { get }
   /// Whether it is a `PartitionedQuery`.
@@ -84,10 +77,9 @@ package protocol ScopedQuery: QueryDefinition {
   static func joined(_ parts: [Reply]) -> Reply?
   /// The query without the part that reads nodes, so that a result for all namespaces contains each node only once.
   var withoutNodes: Self { get }
-}
 
-/// Which servers execute a read.
-package protocol AdmittedQuery: Sendable {
+  // MARK: Which servers execute it
+
   /// Why a server with these settings does not answer the query; nil if it does.
   func refusal(by server: ServerContext) -> ServerError?
   /// Whether the query is rejected if the service mesh is disabled (`connect.enabled`).
@@ -96,13 +88,12 @@ package protocol AdmittedQuery: Sendable {
   static var needsLocalTokens: Bool { get }
   /// In a secondary datacenter, the query to send to the primary instead; nil if it is executed locally.
   func forPrimary(_ here: ForwardingContext) -> Self?
-}
 
-/// How agents avoid repeating the work for a result.
-package protocol ReusedQuery: QueryDefinition {
-  /// The query itself if it is a `KeptQuery`. Reading this property is cheaper than a cast.
-  var cacheQuestion: (any CacheQuestion)? { get }
-  /// Whether both queries have the same request. Always false unless the query is a `KeptQuery`.
+  // MARK: Reuse of results
+
+  /// The query itself if it is a `LastGoodQuery`. Reading this property is cheaper than a cast.
+  var cacheQuery: (any CacheQuery)? { get }
+  /// Whether both queries have the same request. Always false unless the query is a `LastGoodQuery`.
   func isKnownToEqual(_ other: Self) -> Bool
   /// Whether the result is expensive to encode.
   static func isLong(_ reply: Reply) -> Bool
@@ -110,10 +101,9 @@ package protocol ReusedQuery: QueryDefinition {
   static func key(of reply: Reply) -> RecentResults.Key?
   /// A received result, made of the rows that the agent already holds wherever those are equal.
   static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply
-}
 
-/// What a call carries besides the query and its result.
-package protocol TransportedQuery: QueryDefinition {
+  // MARK: What a call carries besides the query and its result
+
   /// Whether this is a `GRPCQuery`. Reading this property is cheaper than a cast.
   static var usesGRPC: Bool { get }
   /// The result that servers report with this error message; nil for real errors.
@@ -154,7 +144,7 @@ extension ReadQuery {
   package static func meta(of response: Response) -> RPCQueryMeta? { nil }
   package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
   package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}
-  package var cacheQuestion: (any CacheQuestion)? { nil }
+  package var cacheQuery: (any CacheQuery)? { nil }
   package func isKnownToEqual(_ other: Self) -> Bool { false }
   package static func key(of reply: Reply) -> RecentResults.Key? { nil }
   package static func sharingRows(_ reply: Reply, in pool: RowPool, on loop: any EventLoop) -> Reply { reply }

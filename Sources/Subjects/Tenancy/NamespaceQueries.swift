@@ -39,7 +39,7 @@ struct NamespaceRead: DescribedQuery, IndexedQuery {
 }
 
 /// The namespaces in which the token has any permission, ordered by name.
-struct NamespaceList: DescribedQuery, IndexedQuery, KeptQuery {
+struct NamespaceList: DescribedQuery, IndexedQuery, LastGoodQuery {
   typealias Reply = [Namespace]
   static let method = "Namespace.List"
   static var isReplicated: Bool { true }

@@ -48,7 +48,7 @@ private final class CacheBench {
 
   @discardableResult
   func read(
-    _ mode: CacheMode, _ question: String = "q", index: UInt64 = 0, wait: Int = 60, token: String = "",
+    _ mode: CacheMode, _ query: String = "q", index: UInt64 = 0, wait: Int = 60, token: String = "",
     _ change: (inout CacheFreshness) -> Void = { _ in }
   ) -> Reading {
     var options = QueryOptions(in: .default)
@@ -62,8 +62,8 @@ private final class CacheBench {
     let done: ScriptedServers.Completion = { result in reading.result.withLock { $0 = result } }
     let pending =
       switch mode {
-      case .followed: cache.read(ScriptedQuestion<Bool>(name: question, servers: servers), options, on: loop, done)
-      case .fetched: cache.read(ScriptedQuestion<Never>(name: question, servers: servers), options, on: loop, done)
+      case .followed: cache.read(ScriptedQuery<Bool>(name: query, servers: servers), options, on: loop, done)
+      case .fetched: cache.read(ScriptedQuery<Never>(name: query, servers: servers), options, on: loop, done)
       }
     reading.pending.withLock { $0 = pending }
     return reading
@@ -72,7 +72,7 @@ private final class CacheBench {
 
 private enum CacheMode { case followed, fetched }
 
-private struct ScriptedQuestion<Blocking>: CacheQuestion {
+private struct ScriptedQuery<Blocking>: CacheQuery {
   static var canBlock: Bool { Blocking.self != Never.self }
   let name: String
   let servers: ScriptedServers

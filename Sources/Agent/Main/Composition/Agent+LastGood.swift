@@ -76,20 +76,20 @@ extension Agent: KeeperEnvironment {
     Dictionary(members.members().map { ($0.name.folded, $0.status == .alive) }) { $0 || $1 }
   }
 
-  package var registrations: FirstHand {
-    var facts = FirstHand()
-    facts.node = Row(local.catalogNode)
+  package var registrations: LocalKnowledge {
+    var knowledge = LocalKnowledge()
+    knowledge.node = Row(local.catalogNode)
     for agent in local.inAllNamespaces {
       for (token, registrations) in Dictionary(grouping: agent.registrations, by: \.token) {
         let reader = knownReader(token: token, in: agent.scope)
         for service in registrations.map(\.service) {
           let names = [service.service, service.connectDestination ?? service.service]
-          facts.add(service, isPermitted: names.allSatisfy { reader?.allows(.serviceWrite($0)) == true })
+          knowledge.add(service, isPermitted: names.allSatisfy { reader?.allows(.serviceWrite($0)) == true })
         }
       }
-      for check in agent.checks() { facts.add(check) }
+      for check in agent.checks() { knowledge.add(check) }
     }
-    return facts
+    return knowledge
   }
 
   package func knownReader(token: String, in scope: Scope) -> Reader? {

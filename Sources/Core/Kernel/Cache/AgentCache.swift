@@ -4,7 +4,7 @@ import NIOCore
 import ProconsulTelemetry
 import Synchronization
 
-/// The agent's one cache, with an entry for each question and token. It is the backend of the HTTP API, of DNS and of the proxies.
+/// The agent's one cache, with an entry for each query and token. It is the backend of the HTTP API, of DNS and of the proxies.
 ///
 ///     CacheRead ──▶ CacheEntry ◀── a call, a blocking query or a stream ── servers
 ///                       ▲▼
@@ -52,19 +52,19 @@ package final class AgentCache: Sendable {
   /// - Parameter isCached: whether to serve the cached entry, as `?cached` does. If false, the result is as fresh as a
   ///   server's.
   @discardableResult
-  package func read<Question: CacheQuestion>(
-    _ question: Question, _ options: QueryOptions, isCached: Bool = true, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<Answer<Question.Reply>, ServerError>) -> Void
+  package func read<Query: CacheQuery>(
+    _ query: Query, _ options: QueryOptions, isCached: Bool = true, on loop: any EventLoop,
+    _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
     var options = options
     if isCached { options.consistency = .stale }
-    let fallback = fallback(for: question, options) ?? .never
-    return begin(question, options, isCached: isCached, fallback, on: loop, Self.typed(completion))
+    let fallback = fallback(for: query, options) ?? .never
+    return begin(query, options, isCached: isCached, fallback, on: loop, Self.typed(completion))
   }
 
   /// When the read falls back to the last good answer; nil if the read gains nothing from a cache entry.
-  private func fallback(for question: any CacheQuestion, _ options: QueryOptions) -> ReadFallback? {
-    guard let category = question.category(for: options.token) else { return nil }
+  private func fallback(for query: any CacheQuery, _ options: QueryOptions) -> ReadFallback? {
+    guard let category = query.category(for: options.token) else { return nil }
     if let fallback = context.lastGood?.fallback(for: category, options) { return fallback }
     return if case .discovery = category { .never } else { nil }
   }
@@ -81,23 +81,24 @@ package final class AgentCache: Sendable {
   }
 
   private func begin(
-    _ question: any CacheQuestion, _ options: QueryOptions, isCached: Bool, _ fallback: ReadFallback,
+    _ query: any CacheQuery, _ options: QueryOptions, isCached: Bool, _ fallback: ReadFallback,
     on loop: any EventLoop, _ completion: @escaping CacheRead.Completion
   ) -> (any PendingQuery)? {
     let isBlocking = options.minIndex > 0 || options.heldAccessIndex != nil
     // A stream may come from any server, and covers only one namespace.
     var mayStream =
       (isBlocking || options.consistency == .stale) && options.consistency != .consistent && options.mayStream
-      && !options.scope.isAllNamespaces && question.streamedService != nil && context.streams?.isSupported == true
-    var policy: ReadState.Policy = isCached ? .cache : mayStream && isBlocking ? .stream : .ask
+      && !options.scope.isAllNamespaces && query.streamedService != nil && context.streams?.isSupported == true
+    var policy = isCached ? ReadState.Policy.cache : .ask
+    if policy == .ask, mayStream, isBlocking { policy = .stream }
     if policy == .ask, mayStream, isBusy(with: options, now: loop.now) { policy = .askUnlessStreamed }
-    let entry = entry(for: question, options, on: loop)
-    let wider = mayStream && policy != .ask ? question.wider(keyPrefixes: []) : nil
+    let entry = entry(for: query, options, on: loop)
+    let wider = mayStream && policy != .ask ? query.wider(keyPrefixes: []) : nil
     let source = wider.map { self.entry(for: $0, options, on: loop) } ?? entry
     if policy == .askUnlessStreamed { mayStream = context.streams?.openCount ?? 0 < Self.staleStreamsMax }
-    let position = question.canBlock ? options.position : .start
+    let position = query.canBlock ? options.position : .start
     let state = ReadState(
-      policy: policy, fallback: fallback, mayStream: mayStream, heldIndex: position.index, position: position,
+      policy: policy, fallback: fallback, mayStream: mayStream, minIndex: position.index, position: position,
       maxStale: options.maxStale, freshness: options.cache)
     let read = CacheRead(state, options, entry: entry, source: source, in: self, on: loop, completion)
     if loop.inEventLoop { read.take(.changed) } else { loop.execute { read.take(.changed) } }
@@ -124,41 +125,42 @@ package final class AgentCache: Sendable {
 
   package var entries: [CacheEntry] { table.entries }
 
-  package func entry(for question: any CacheQuestion, _ options: QueryOptions, on loop: any EventLoop) -> CacheEntry {
-    let key = CacheKey(query: question, options, ownDatacenter: datacenter)
-    return table.entry(key, on: loop) { CacheEntry(question, key, context, on: loop) }
+  package func entry(for query: any CacheQuery, _ options: QueryOptions, on loop: any EventLoop) -> CacheEntry {
+    let key = CacheKey(query: query, options, ownDatacenter: datacenter)
+    return table.entry(key, on: loop) { CacheEntry(query, key, context, on: loop) }
   }
 
-  /// The last result that the token got for this question or a wider one. If there is none, the answer may be built
+  /// The last result that the token got for this query or a wider one. If there is none, the answer may be built
   /// from the agent's own registrations.
-  package func lastGood(of entry: CacheEntry, on loop: any EventLoop) -> KeptResult? {
+  package func lastGood(of entry: CacheEntry, on loop: any EventLoop) -> CachedResult? {
     guard let archive = context.lastGood else { return nil }
-    let question = entry.question
+    let query = entry.query
     var best = entry.last { archive.savedResult(of: entry) }
-    if let wider = question.wider(keyPrefixes: archive.keyPrefixes).map({ self.entry(for: $0, entry.options, on: loop) }
-    ),
-      let kept = wider.last(orElse: { archive.savedResult(of: wider) }), kept.supersedes(best), let all = kept.answer,
-      let part = question.narrowed(
-        answer: all, isPermitted: { archive.firstHand(for: entry.options).reader()?.allows($0) == true })
+    let wider = query.wider(keyPrefixes: archive.keyPrefixes).map { self.entry(for: $0, entry.options, on: loop) }
+    if let wider, let cached = wider.last(orElse: { archive.savedResult(of: wider) }), cached.supersedes(best),
+      let all = cached.answer,
+      let part = query.narrowed(
+        answer: all, isPermitted: { archive.localKnowledge(for: entry.options).reader()?.allows($0) == true })
     {
-      best = KeptResult(.success(part), confirmedAt: kept.confirmedAt)
+      best = CachedResult(.success(part), confirmedAt: cached.confirmedAt)
     }
-    if best == nil, archive.contact.isLost, entry.options.datacenter.isEmpty, let blank = question.blankAnswer,
+    if best == nil, archive.contact.isLost, entry.options.datacenter.isEmpty, let blank = query.blankAnswer,
       let time = archive.lastContactTime,
-      question.corrected(answer: blank, by: archive.firstHand(for: entry.options)) != nil
+      query.corrected(answer: blank, by: archive.localKnowledge(for: entry.options)) != nil
     {
       // Store the empty answer, so that watchers are also notified when the last instance is removed.
-      best = entry.last { KeptResult(.success(blank), confirmedAt: time) }
+      best = entry.last { CachedResult(.success(blank), confirmedAt: time) }
       if let best { archive.save(best, of: entry, change: .index) }
     }
     guard let best, archive.mayServe(best, to: entry.options.token) else { return nil }
-    return best.answer.map { question.isSafeWhenStale($0) } == false ? nil : best
+    if let answer = best.answer, !query.isSafeWhenStale(answer) { return nil }
+    return best
   }
 
-  /// Frees the decoded answers that only an outage would need.
-  package func removeKeptEntries() {
-    for entry in entries where entry.isOnlyKept {
-      table.remove(entry, for: CacheKey(query: entry.question, entry.options))
+  /// Frees the decoded results that only an outage would need.
+  package func removeDormantEntries() {
+    for entry in entries where entry.isDormant {
+      table.remove(entry, for: CacheKey(query: entry.query, entry.options))
       entry.end()
     }
   }
@@ -181,16 +183,16 @@ extension AgentCache: Backend {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    guard isRemote(options), let question = query.cacheQuestion, let fallback = fallback(for: question, options) else {
+    guard isRemote(options), let query = query.cacheQuery, let fallback = fallback(for: query, options) else {
       guard context.lastGood != nil else { return context.servers.query(query, options, on: loop, completion) }
       return context.servers.query(query, options, on: loop) {
         [context, token = options.token, datacenter = options.datacenter] result in
-        let error: ServerError? = if case .failure(let error) = result { error } else { nil }
+        let error = result.error
         guard context.learns(from: error) else { return completion(result) }
         context.learn(from: error, token: token, in: datacenter) { loop.execute { completion(result) } }
       }
     }
-    return begin(question, options, isCached: false, fallback, on: loop, Self.typed(completion))
+    return begin(query, options, isCached: false, fallback, on: loop, Self.typed(completion))
   }
 
   package func write<Request: WriteRequest>(

@@ -45,7 +45,7 @@ final class CacheContext: Sendable {
   /// - Parameter error: nil if the call succeeded.
   func learns(from error: ServerError?) -> Bool {
     guard let lastGood else { return false }
-    return error.map { $0 == .tokenNotFound } ?? lastGood.contact.isLost
+    return error == nil ? lastGood.contact.isLost : error == .tokenNotFound
   }
 
   /// Ends the outage before the first success is delivered, so that a caller who has seen a success never gets an older
@@ -93,17 +93,18 @@ package struct FetchRate: Sendable {
 
 enum CacheMetrics {
   static let count = MetricLevel("cache.entries_count")
-  static let hit = MetricsRegistry.shared.counter("cache.hit", isHot: true)
+  private static let hit = MetricsRegistry.shared.counter("cache.hit", isHot: true)
   static let staleHit = MetricsRegistry.shared.counter("cache.stale_hit", isHot: true)
-  static let miss = MetricsRegistry.shared.counter("cache.miss")
+  private static let miss = MetricsRegistry.shared.counter("cache.miss")
   static let expired = MetricsRegistry.shared.counter("cache.evict_expired")
   static let failed = MetricsRegistry.shared.counter("cache.fetch_error")
   static let servedLastGood = MetricsRegistry.shared.counter("last_good.served")
   static let missedLastGood = MetricsRegistry.shared.counter("last_good.missed")
-  private static let news = MetricsRegistry.shared.counter(
+  private static let modified = MetricsRegistry.shared.counter(
     "cache.fetch_success", [MetricLabel("result_not_modified", "false")])
-  private static let nothingNew = MetricsRegistry.shared.counter(
+  private static let notModified = MetricsRegistry.shared.counter(
     "cache.fetch_success", [MetricLabel("result_not_modified", "true")])
 
-  static func fetched(changed: Bool) -> MetricCounter { changed ? news : nothingNew }
+  static func lookup(isHit: Bool) -> MetricCounter { isHit ? hit : miss }
+  static func fetched(changed: Bool) -> MetricCounter { changed ? modified : notModified }
 }

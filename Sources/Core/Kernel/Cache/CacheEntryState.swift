@@ -2,7 +2,7 @@ import Basics
 import Model
 import NIOCore
 
-/// Decides whether an entry is fresh enough for a read, how it is kept current, and what happens without servers. It
+/// Decides whether an entry is fresh enough for a read, how it is updated, and what happens without servers. It
 /// performs no I/O.
 struct CacheEntryState: Sendable {
   /// How the entry is refreshed, apart from the results of its reads.
@@ -19,12 +19,12 @@ struct CacheEntryState: Sendable {
   private static let streamRefusalTime = TimeAmount.minutes(1)
 
   let canBlock: Bool
-  /// Whether the operator wants the entry kept current, even if nobody reads it.
+  /// Whether the operator wants the entry to be updated, even if nobody reads it.
   var isListed = false
   var raisedIndex = RaisedIndex()
   /// The latest result from any source.
-  var last: KeptResult?
-  /// The updater's latest answer. The results of reads do not replace it: the updater may lag behind them, and its
+  var last: CachedResult?
+  /// The updater's latest result. The results of reads do not replace it: the updater may lag behind them, and its
   /// readers must never see the state go backwards.
   private(set) var latestUpdate: UntypedAnswer?
   private(set) var updater = UpdaterKind.none
@@ -33,6 +33,7 @@ struct CacheEntryState: Sendable {
   private(set) var isUpdating = false
   /// The time since which `latestUpdate` may be out of date; nil while a server keeps it current.
   private var unconfirmedSince: NIODeadline?
+  /// False if `latestUpdate` is valid only for the reads that were waiting for it.
   private var isReusable = true
   private var failures = 0
   private var noStreamUntil = NIODeadline.distantPast
@@ -61,9 +62,10 @@ struct CacheEntryState: Sendable {
       read.call += 1
     case .answerFromEntry, .answerFromServer, .answerLastGood: read.phase = .over
     }
-    // If there is no answer at all, the read starts the updater without waiting for the back-off to end.
+    // If there is no result at all, the read starts the updater without waiting for the back-off to end.
     let isNeeded = read.phase == .waitingForEntry && (latestUpdate == nil || updater == .onDemand)
-    return (step, !isUpdating && !conditions.contact.isLost && (isNeeded || (!hadUpdater && updater != .none)))
+    let isNew = !hadUpdater && updater != .none
+    return (step, (isNeeded || isNew) && !isUpdating && !conditions.contact.isLost)
   }
 
   private mutating func step(_ read: inout ReadState, _ conditions: ReadConditions) -> ReadState.Step {
@@ -74,13 +76,14 @@ struct CacheEntryState: Sendable {
       read.hasTimedOut = false
     }
     if let result = read.result {
+      // `stale-if-error` may allow the entry's result instead of a failure.
       guard case .failure = result, updater == .onDemand, isReusable, let answer = aged(conditions),
         read.freshness?.acceptsAfterError(age: answer.cacheAge ?? 0) == true
       else { return .answerFromServer(result) }
       return .answerFromEntry(answer)
     }
     if read.phase == .waitingForServer {
-      let givesUp = read.hasTimedOut && read.heldIndex == 0 && conditions.contact.isLost
+      let givesUp = read.hasTimedOut && read.minIndex == 0 && conditions.contact.isLost
       return givesUp ? .answerFromServer(.failure(.noServers)) : .keepWaiting
     }
     if read.policy == .ask { return .askServer }
@@ -94,18 +97,18 @@ struct CacheEntryState: Sendable {
       return .answerFromEntry(answer)
     }
     guard var answer = aged(conditions) else { return read.hasTimedOut ? .askServer : .waitForEntry }
-    let isFresh =
-      updater == .onDemand
-      ? isReusable && read.freshness?.accepts(age: answer.cacheAge ?? 0) != false
-      : read.position.isBehind(answer.position)
+    let isYoungEnough = read.freshness?.accepts(age: answer.cacheAge ?? 0) ?? true
+    let isFresh = updater == .onDemand ? isReusable && isYoungEnough : read.position.isBehind(answer.position)
     guard isFresh || read.isSatisfied else { return .waitForEntry }
     if read.maxStale > .zero, answer.isOlder(than: read.maxStale) { return .askLeader }
-    if read.phase != .deciding { answer.cacheAge = nil }
+    if read.phase != .deciding { answer.cacheAge = nil }  // A read that had to wait is a miss.
     return .answerFromEntry(answer)
   }
 
   mutating func chooseUpdater(for policy: ReadState.Policy, mayStream: Bool, now: NIODeadline) {
-    guard updater == .none, policy != .askUnlessStreamed || exchange(&wasAskedWhileBusy, with: true) else { return }
+    guard updater == .none else { return }
+    // A busy agent opens a stream only for a query that is read a second time.
+    if policy == .askUnlessStreamed, !exchange(&wasAskedWhileBusy, with: true) { return }
     if mayStream, now >= noStreamUntil {
       updater = .stream
     } else if policy == .cache {
@@ -113,7 +116,7 @@ struct CacheEntryState: Sendable {
     }
   }
 
-  /// The answer of the updater, with the time for which it may have been out of date.
+  /// The updater's result, with the time for which it may have been out of date.
   private func aged(_ conditions: ReadConditions) -> UntypedAnswer? {
     guard var answer = latestUpdate else { return nil }
     let silence = UInt64(clamping: (conditions.leaderSilence?.nanoseconds ?? 0) / 1_000_000)
@@ -130,16 +133,16 @@ struct CacheEntryState: Sendable {
   ///
   /// - Parameter time: seconds since 1970.
   mutating func record(_ result: UntypedResult, at time: Int, onlyIfNewer: Bool = false) {
-    var kept = KeptResult(result, confirmedAt: time)
+    var cached = CachedResult(result, confirmedAt: time)
     switch result {
-    case .success(let answer): kept.confirmedAt -= Int(clamping: answer.lastContactMilliseconds / 1000)
+    case .success(let answer): cached.confirmedAt -= Int(clamping: answer.lastContactMilliseconds / 1000)
     case .failure(.permissionDenied), .failure(.denied): break
     case .failure: return
     }
-    if !onlyIfNewer || kept.supersedes(last) { last = kept }
+    if !onlyIfNewer || cached.supersedes(last) { last = cached }
   }
 
-  /// Records that the updater's unchanged answer was still current at `time`.
+  /// Records that the updater's unchanged result was still current at `time`.
   mutating func confirm(at time: Int) {
     if let latestUpdate, unconfirmedSince == nil { record(.success(latestUpdate), at: time, onlyIfNewer: true) }
   }
@@ -154,10 +157,10 @@ struct CacheEntryState: Sendable {
     return updater == .onDemand ? .start : latestUpdate?.position ?? .start
   }
 
-  /// - Parameter isReusable: false if the answer is valid only for the reads that are waiting for it.
+  /// - Parameter isReusable: false if the result is valid only for the reads that are waiting for it.
   /// - Returns: the event for those reads, and the pause before the next attempt; nil if there is no next attempt.
   mutating func take(_ event: CacheUpdate, isReusable: Bool, at time: Int, now: NIODeadline) -> (
-    news: ReadState.Event, pause: TimeAmount?
+    event: ReadState.Event, pause: TimeAmount?
   ) {
     assert(isUpdating)
     assert(updater != .none, "only an updater has attempts in progress")
@@ -182,9 +185,9 @@ struct CacheEntryState: Sendable {
       let retry = pause ?? TimeAmount(Self.backoff.delay(after: failures))
       if latestUpdate != nil, isFollowed { return (.changed, retry) }
       // Waiting reads fall back to a query, which, unlike a stream, waits out an election and tries other servers.
-      let news: ReadState.Event = updater == .stream && !error.isRefusal ? .streamFailed : .entryFailed(error)
+      let failure: ReadState.Event = updater == .stream && !error.isRefusal ? .streamFailed : .entryFailed(error)
       if !isListed, latestUpdate == nil { updater = .none }
-      return (news, isListed ? retry : nil)
+      return (failure, isListed ? retry : nil)
     case .unsupported:
       stopUpdater()
       noStreamUntil = now + Self.streamRefusalTime

@@ -23,6 +23,6 @@ package enum CacheUpdate: Sendable {
   case answer(UntypedAnswer, isReplacement: Bool = false)
   /// A stream chooses the pause before its next attempt.
   case failed(ServerError, retryIn: TimeAmount? = nil)
-  /// The servers have no stream for this question and token.
+  /// The servers have no stream for this query and token.
   case unsupported
 }

@@ -16,8 +16,8 @@ package enum ServerContact: UInt8, Sendable {
 /// When a read falls back to the last good answer.
 package enum ReadFallback: Sendable { case never, inOutage, whenInterrupted }
 
-/// The servers' last response to a question: an answer or a denial. Proxies need denials as much as answers.
-package struct KeptResult: Sendable {
+/// The servers' last response to a query. Denials count too, since proxies need them.
+package struct CachedResult: Sendable {
   /// How a result differs from the previously saved one. This decides how soon it is written to disk.
   package enum Change: Sendable {
     case time, index
@@ -37,11 +37,12 @@ package struct KeptResult: Sendable {
   }
 
   var answer: UntypedAnswer? { if case .success(let answer) = result { answer } else { nil } }
-  var isWhole: Bool { answer?.isFiltered == false }
+  /// Whether the result is neither denied nor filtered by ACLs.
+  var isComplete: Bool { answer?.isFiltered == false }
 
   /// Whether this result is newer than `other`. The index decides only between results at most 2 seconds apart, since a
   /// restore may lower it.
-  func supersedes(_ other: KeptResult?) -> Bool {
+  func supersedes(_ other: CachedResult?) -> Bool {
     guard let other else { return true }
     guard let own = answer?.index, let theirs = other.answer?.index, own != theirs,
       abs(confirmedAt - other.confirmedAt) <= 2
@@ -62,25 +63,25 @@ package protocol LastGoodAnswers: AnyObject, Sendable {
   func afterSurvey(_ body: @escaping @Sendable () -> Void)
   /// Notes that a read has started or was answered. Reads that stay unanswered trigger a survey.
   func noteRead(isAnswered: Bool)
-  func firstHand(for options: QueryOptions) -> FirstHand
+  func localKnowledge(for options: QueryOptions) -> LocalKnowledge
   /// When the agent's cluster last answered, in seconds since 1970; nil if it never has, or if another cluster answers.
   var lastContactTime: Int? { get }
 
-  /// When the read falls back to the last good answer; nil if its answer is not kept.
+  /// When the read falls back to the last good answer; nil if its result is not archived.
   func fallback(for category: AnswerCategory, _ options: QueryOptions) -> ReadFallback?
   var keyPrefixes: [String] { get }
-  func mayServe(_ kept: KeptResult, to token: String) -> Bool
+  func mayServe(_ cached: CachedResult, to token: String) -> Bool
   /// Forgets the answers for a token that the servers do not know.
   func forget(token: String)
 
-  func save(_ kept: KeptResult, of entry: CacheEntry, change: KeptResult.Change)
-  func savedResult(of entry: CacheEntry) -> KeptResult?
+  func save(_ cached: CachedResult, of entry: CacheEntry, change: CachedResult.Change)
+  func savedResult(of entry: CacheEntry) -> CachedResult?
   /// See `RaisedIndex`.
   func save(raisedIndex: UInt64, of entry: CacheEntry)
   func savedRaisedIndex(of entry: CacheEntry) -> UInt64?
   /// Stores data other than an answer that the servers issued to a token. Nil removes the data.
-  func keep(_ bytes: [UInt8]?, named name: String, token: String)
-  func kept(named name: String, token: String) -> [UInt8]?
+  func save(data bytes: [UInt8]?, named name: String, token: String)
+  func savedData(named name: String, token: String) -> [UInt8]?
 }
 
 package enum LastGood {
@@ -115,7 +116,7 @@ package struct ClusterIdentity: Sendable, Equatable {
 }
 
 /// What an agent knows without its servers.
-package struct FirstHand: Sendable {
+package struct LocalKnowledge: Sendable {
   package typealias Registration = (service: Row<NodeService>, isPermitted: Bool)
 
   /// Changes whenever the registrations or the members do.

@@ -9,7 +9,7 @@ struct ReadState: Sendable {
     case askUnlessStreamed
     /// A stream answers if one is available. Used for blocking queries and proxies.
     case stream
-    /// The entry answers, and is kept current in whichever way its question allows.
+    /// The entry answers, and is updated in whichever way its query allows.
     case cache
   }
 
@@ -18,7 +18,7 @@ struct ReadState: Sendable {
   enum Event {
     /// The entry, the contact with the servers or the agent's own registrations may have changed.
     case changed
-    /// The entry has an answer that satisfies the read, whatever its index or age.
+    /// The entry has a result that satisfies the read, whatever its index or age.
     case replaced
     case streamFailed
     case entryFailed(ServerError)
@@ -39,8 +39,8 @@ struct ReadState: Sendable {
   var policy: Policy
   let fallback: ReadFallback
   let mayStream: Bool
-  /// The index that the caller holds; 0 if the read does not block.
-  let heldIndex: UInt64
+  /// The caller's `?index`; 0 if the read does not block.
+  let minIndex: UInt64
   /// The position that the result has to pass, in the servers' indexes rather than raised ones.
   var position: ReadPosition
   let maxStale: GoDuration
@@ -49,6 +49,7 @@ struct ReadState: Sendable {
   /// Counts the calls to the servers. Only the last one completes the read.
   var call = 0
   var result: UntypedResult?
+  /// Whether the entry's result was replaced while the read waited.
   var isSatisfied = false
   var hasTimedOut = false
   var repeats = 0
@@ -66,10 +67,10 @@ struct ReadState: Sendable {
     }
   }
 
-  /// Translates the caller's index into the servers' index, for an answer that is served with a raised index.
-  mutating func align(shown: UInt64, original: UInt64) {
-    guard position.index > 0, result == nil, shown >= heldIndex else { return }
-    position.index = shown == heldIndex ? original : 0
+  /// Translates the caller's index into the servers' index, for a result that is served with a raised index.
+  mutating func align(raised: UInt64, original: UInt64) {
+    guard position.index > 0, result == nil, raised >= minIndex else { return }
+    position.index = raised == minIndex ? original : 0
     if position.index == 0, phase == .waitingForServer { phase = .deciding }
   }
 
@@ -102,41 +103,41 @@ struct ReadState: Sendable {
 
   /// The next step of a read that has a last good answer. A blocking read waits until the answer changes or the servers
   /// return, and never gets an older index than its caller has seen.
-  func step(withLastGood kept: UntypedResult, _ contact: ServerContact) -> Step {
+  func step(withLastGood cached: UntypedResult, _ contact: ServerContact) -> Step {
     if fallback == .inOutage, contact != .outage { return .waitOutOutage }
-    guard case .success(let answer) = kept, answer.index <= heldIndex else { return .answerLastGood(kept) }
+    guard case .success(let answer) = cached, answer.index <= minIndex else { return .answerLastGood(cached) }
     if contact.isLost, !hasTimedOut { return .waitOutOutage }
-    return answer.index == heldIndex ? .answerLastGood(kept) : .answerFromServer(.failure(.noServers))
+    return answer.index == minIndex ? .answerLastGood(cached) : .answerFromServer(.failure(.noServers))
   }
 }
 
-/// The index that an entry reports once the agent has corrected its answer. Watchers ignore an answer whose index they
+/// The index that an entry reports once the agent has corrected its result. Watchers ignore a result whose index they
 /// have already seen, so each change of content increments the index, until the servers' own index overtakes it.
 struct RaisedIndex: Sendable {
-  /// Answers of the same origin have the same content.
+  /// Results of the same origin have the same content.
   struct Origin: Equatable {
     var position: ReadPosition
     var isFiltered: Bool
-    /// `FirstHand.version`; nil if the answer was not corrected.
-    var facts: Int?
+    /// `LocalKnowledge.version`; nil if the result was not corrected.
+    var knowledgeVersion: Int?
   }
 
   /// The raised index; 0 while the entry reports the servers' index.
   var value: UInt64 = 0
-  private var shown: (origin: Origin, contentHash: Int)?
+  private var reported: (origin: Origin, contentHash: Int)?
 
   /// - Parameter highest: the highest server index that the entry may have reported.
   mutating func index(of origin: Origin, highest: UInt64, contentHash: () -> Int) -> UInt64 {
-    if origin.facts == nil, origin.position.index > value {
+    if origin.knowledgeVersion == nil, origin.position.index > value {
       self = RaisedIndex()
       return origin.position.index
     }
-    let hash = shown.flatMap { $0.origin == origin ? $0.contentHash : nil } ?? contentHash()
-    if hash != shown?.contentHash || origin.position.index > value {
+    let hash = reported.flatMap { $0.origin == origin ? $0.contentHash : nil } ?? contentHash()
+    if hash != reported?.contentHash || origin.position.index > value {
       value = min(max(value, highest, origin.position.index), .max - 1) + 1
     }
     assert(value >= origin.position.index, "a raised index is never below the servers' index")
-    shown = (origin, hash)
+    reported = (origin, hash)
     return value
   }
 }

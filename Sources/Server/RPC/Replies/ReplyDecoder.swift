@@ -8,12 +8,12 @@ struct ReplyDecoder: Sendable {
   /// What a request tells the server about the reply that this agent holds. The offer retains that reply until the
   /// response arrives, even if another call replaces it meanwhile.
   struct Offer: Sendable {
-    fileprivate let slot: HeldReply
-    let held: HeldReply.Content?
+    fileprivate let slot: LastReply
+    let content: LastReply.Content?
 
-    init(_ slot: HeldReply) {
+    init(_ slot: LastReply) {
       self.slot = slot
-      held = slot.content
+      content = slot.content
     }
   }
 
@@ -31,10 +31,10 @@ struct ReplyDecoder: Sendable {
     }
     guard let meta = Query.meta(of: response) else { return .success(Answer(value: Query.reply(response), index: 1)) }
     if meta.notModified {
-      guard let held = offer?.held?.answer.typed(as: Query.Reply.self) else {
+      guard let last = offer?.content?.answer.typed(as: Query.Reply.self) else {
         return .failure(ServerError(RPCError.malformed("the server confirmed a result that this agent does not hold")))
       }
-      return .success(held.with(meta: meta))
+      return .success(last.with(meta: meta))
     }
     let answer = Answer(value: Query.sharingRows(Query.reply(response), in: rows, on: loop), index: 1)
     if !meta.digest.isEmptyValue { offer?.slot.content = (meta.digest, answer.untyped) }

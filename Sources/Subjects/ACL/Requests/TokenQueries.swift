@@ -5,7 +5,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// One token, by its accessor or by its secret.
-package struct TokenRead: KeptQuery, NamespacedQuery {
+package struct TokenRead: LastGoodQuery, NamespacedQuery {
   package typealias Reply = Found?
   package static let method = "ACL.TokenRead"
 

@@ -3,7 +3,7 @@ package import NIOCore
 package import ProconsulKernel
 
 /// The names of all datacenters, as a query to the agent's cache.
-package struct DatacenterList: CacheQuestion {
+package struct DatacenterList: CacheQuery {
   package static var canBlock: Bool { false }
   /// The list needs no token, so all callers share one entry.
   package static var options: QueryOptions { QueryOptions(in: .default) }
@@ -30,7 +30,7 @@ package struct DatacenterList: CacheQuestion {
   package static func reply(stored bytes: [UInt8]) -> [String]? { try? [String](packed: bytes) }
   package var blankReply: [String]? { [] }
 
-  package func corrected(_ reply: [String], by facts: FirstHand) -> [String]? {
-    reply.isEmpty ? [facts.node.value.datacenter] : nil
+  package func corrected(_ reply: [String], by knowledge: LocalKnowledge) -> [String]? {
+    reply.isEmpty ? [knowledge.node.value.datacenter] : nil
   }
 }

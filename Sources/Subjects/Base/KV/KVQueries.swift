@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// One key.
-package struct KVGet: KeptQuery, DescribedQuery, NamespacedQuery {
+package struct KVGet: LastGoodQuery, DescribedQuery, NamespacedQuery {
   package typealias Reply = Row<KVEntry>?
   package static let method = "KVS.Get"
   package var key = ""
@@ -23,7 +23,7 @@ package struct KVGet: KeptQuery, DescribedQuery, NamespacedQuery {
 }
 
 /// All keys under a prefix, with their values.
-package struct KVList: KeptQuery, DescribedQuery, NamespacedQuery {
+package struct KVList: LastGoodQuery, DescribedQuery, NamespacedQuery {
   package typealias Reply = Listing<Row<KVEntry>>
   package static let method = "KVS.List"
   package var prefix = ""
@@ -56,7 +56,7 @@ package struct KVList: KeptQuery, DescribedQuery, NamespacedQuery {
 }
 
 /// The key names under a prefix, truncated after the first separator that follows it.
-package struct KVKeys: KeptQuery, DescribedQuery, NamespacedQuery {
+package struct KVKeys: LastGoodQuery, DescribedQuery, NamespacedQuery {
   package typealias Reply = Listing<String>
   package static let method = "KVS.ListKeys"
   package var prefix = ""

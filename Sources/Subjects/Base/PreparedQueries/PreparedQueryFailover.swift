@@ -71,13 +71,15 @@ extension PreparedQueryExecute {
 
   /// The agent does not know the query's definition. It therefore adds only instances that resemble one of its own
   /// instances in the result, and ignores the checks that were already critical in the result.
-  package func corrected(_ reply: Result<PreparedQueryResult, PreparedQueryError>, by facts: FirstHand) -> Result<
-    PreparedQueryResult, PreparedQueryError
-  >? {
+  package func corrected(_ reply: Result<PreparedQueryResult, PreparedQueryError>, by knowledge: LocalKnowledge)
+    -> Result<
+      PreparedQueryResult, PreparedQueryError
+    >?
+  {
     guard case .success(var result) = reply, result.failovers == 0 else { return nil }
-    let own = result.instances.filter { facts.isOwn($0.node.value) }.map(\.service.value)
+    let own = result.instances.filter { knowledge.isOwn($0.node.value) }.map(\.service.value)
     let ignored = Set(result.instances.flatMap(\.checks).map(\.value).filter { $0.health == .critical }.map(\.checkID))
-    let corrected = facts.correct(result.instances) { instance in
+    let corrected = knowledge.correct(result.instances) { instance in
       let new = instance.service.value
       return own.contains {
         $0.service == new.service && ($0.id == new.id || ($0.tags == new.tags && $0.meta == new.meta))

@@ -5,7 +5,7 @@ import ProconsulMeshRules
 package import ProconsulStore
 
 /// The virtual IP of a mesh service; nil if it has none.
-package struct VirtualIPForService: KeptQuery, NamespacedQuery {
+package struct VirtualIPForService: LastGoodQuery, NamespacedQuery {
   package typealias Reply = String?
   package static let method = "Catalog.VirtualIPForService"
   package var service: String

@@ -149,13 +149,15 @@ package final class LeafCertificates: Sendable {
   fileprivate func forget(_ entry: LeafEntry) { table.remove(entry, for: entry.key) }
 
   fileprivate func keep(_ certificate: IssuedCertificate?, for key: Key) {
-    lastGood?.keep(certificate?.messagePack, named: key.name, token: key.token)
+    lastGood?.save(data: certificate?.messagePack, named: key.name, token: key.token)
   }
 
   /// The last certificate that the servers issued, perhaps to an earlier process, if it is still valid.
-  fileprivate func keptCertificate(for key: Key) -> IssuedCertificate? {
-    let kept = lastGood?.kept(named: key.name, token: key.token).flatMap { try? IssuedCertificate(messagePack: $0) }
-    return kept.flatMap { $0.validBefore > WallClock.now() ? $0 : nil }
+  fileprivate func savedCertificate(for key: Key) -> IssuedCertificate? {
+    let saved = lastGood?.savedData(named: key.name, token: key.token).flatMap {
+      try? IssuedCertificate(messagePack: $0)
+    }
+    return saved.flatMap { $0.validBefore > WallClock.now() ? $0 : nil }
   }
 
   fileprivate func warn(ofPremature certificate: IssuedCertificate) {
@@ -262,7 +264,7 @@ private final class LeafEntry: SweptEntry, Sendable {
     var isIssuing = false
     /// Whether `issued` comes from the last good answers. If so, its root is unknown and a new certificate is being
     /// requested.
-    var isKept = false
+    var isFromArchive = false
     var renewal: Scheduled<Void>?
   }
 
@@ -283,7 +285,9 @@ private final class LeafEntry: SweptEntry, Sendable {
 
   private var isValid: Bool { confined.issued.map { $0.validBefore > WallClock.now() } ?? false }
   /// Whether the root that signed the certificate has been rotated out.
-  private var isOutdated: Bool { confined.issued != nil && !confined.isKept && owner?.activeRootID != confined.rootID }
+  private var isOutdated: Bool {
+    confined.issued != nil && !confined.isFromArchive && owner?.activeRootID != confined.rootID
+  }
 
   func read(_ waiter: LeafWaiter, wait: TimeAmount) {
     guard let owner else { return waiter.finish(.failure(.shuttingDown)) }
@@ -311,22 +315,23 @@ private final class LeafEntry: SweptEntry, Sendable {
     guard let owner, !confined.isIssuing else { return }
     confined.isIssuing = true
     if confined.issued == nil {
-      confined.renewal = owner.timers.scheduleTask(in: LastGood.patience) { [weak self] in self?.takeKeptCertificate() }
+      confined.renewal = owner.timers.scheduleTask(in: LastGood.patience) { [weak self] in self?.takeSavedCertificate()
+      }
     }
     owner.issue(key) { [weak self] result in self?.issueEnded(result) }
   }
 
   /// Skips a certificate that came from the last good answers, because no server has confirmed it since.
   func keepCertificate() {
-    if isValid, !confined.isKept { owner?.keep(confined.issued, for: key) }
+    if isValid, !confined.isFromArchive { owner?.keep(confined.issued, for: key) }
   }
 
-  private func takeKeptCertificate() {
-    guard confined.issued == nil, let kept = owner?.keptCertificate(for: key) else { return }
-    confined.issued = kept
-    confined.isKept = true
-    condition.withLock { $0 = LeafCertificates.Condition(expiry: kept.validBefore.unixSeconds) }
-    for waiter in takeWaiters() { waiter.finish(kept) }
+  private func takeSavedCertificate() {
+    guard confined.issued == nil, let saved = owner?.savedCertificate(for: key) else { return }
+    confined.issued = saved
+    confined.isFromArchive = true
+    condition.withLock { $0 = LeafCertificates.Condition(expiry: saved.validBefore.unixSeconds) }
+    for waiter in takeWaiters() { waiter.finish(saved) }
   }
 
   private func issueEnded(_ result: Result<(IssuedCertificate, rootID: String), ServerError>) {
@@ -339,14 +344,14 @@ private final class LeafEntry: SweptEntry, Sendable {
       if certificate.isPremature() { owner.warn(ofPremature: certificate) }
       confined.issued = certificate
       confined.rootID = root
-      confined.isKept = false
+      confined.isFromArchive = false
       owner.keep(certificate, for: key)
       // The root may have changed in the meantime.
       schedule(in: isOutdated ? owner.afterRootChange : certificate.untilRenewal())
       for waiter in takeWaiters() { waiter.finish(certificate) }
     case .failure(let error):
       if confined.issued != nil { MetricsRegistry.shared.counter("leaf-certs.cert_renewal_failed").increment() }
-      if error.isRefusal { owner.keep(nil, for: key) } else { takeKeptCertificate() }
+      if error.isRefusal { owner.keep(nil, for: key) } else { takeSavedCertificate() }
       condition.withLock { $0?.renewalFails = true }
       // If the token has lost its permission, the existing certificate is dropped, too.
       if let issued = confined.issued, isValid, !error.isRefusal {

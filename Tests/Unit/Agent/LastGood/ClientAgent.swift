@@ -110,7 +110,7 @@ final class ClientAgent: KeeperEnvironment {
   var catalog: [ServiceInstance] { servers.backend.content.withLock { $0 } }
   var localRevision: Int { local.withLock { $0.revision } }
   var isSynced: Bool { Array(catalog.dropFirst()) == own }
-  var registrations: FirstHand { FirstHand(own) }
+  var registrations: LocalKnowledge { LocalKnowledge(own) }
 
   func knownReader(token: String, in scope: Scope) -> Reader? { registrations.reader() }
   func findServers(at addresses: [String]) {}

@@ -31,8 +31,8 @@ extension [ServiceInstance] {
   var healthy: [String] { filter { $0.checks.areHealthy(onlyPassing: false) }.map(\.service.value.id) }
 }
 
-extension FirstHand {
-  /// The facts of the node `here`, for a reader that may see everything.
+extension LocalKnowledge {
+  /// The knowledge of the node `here`, for a reader that may see everything.
   init(_ own: [ServiceInstance], isPermitted: Bool = true) {
     self.init()
     node = instance("", on: "here").node

@@ -67,7 +67,7 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
     let includesConsul = backend.servers.includesConsul
     // Consul's servers receive every field that they know, and no others.
     let isForProconsul = backend.isOwn(options.datacenter) && !includesConsul
-    offer = isForProconsul ? options.held.map { ReplyDecoder.Offer($0) } : nil
+    offer = isForProconsul ? options.lastReply.map { ReplyDecoder.Offer($0) } : nil
     var sent = RPCQueryOptions(options)
     sent.maxTime = requirements.remainingWait ?? options.maxTime
     sent.wantsDigest = offer != nil
@@ -76,25 +76,25 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
       sent.heldAccessIndex = held
     }
     sent.knowsNamespaces = backend.hasTenancy && !includesConsul
-    if let digest = offer?.held?.digest {
+    if let digest = offer?.content?.digest {
       sent.heldDigest = digest
       // Only client agents reuse the request: whether a server sends the token on to another datacenter depends on its
       // state.
-      if let held = options.held, options.minIndex == 0, backend.server == nil {
-        return repeatedRequest(with: sent, in: held).in(options.scope)
+      if let lastReply = options.lastReply, options.minIndex == 0, backend.server == nil {
+        return repeatedRequest(with: sent, in: lastReply).in(options.scope)
       }
     }
     return encodeRequest(with: sent, isForProconsul: isForProconsul).in(options.scope)
   }
 
-  /// A request to confirm a held reply has the same bytes until the result changes, so its encoding is reused.
+  /// A request to confirm the last reply has the same bytes until the result changes, so its encoding is reused.
   @inline(never)
-  private func repeatedRequest(with sent: RPCQueryOptions, in held: HeldReply) -> RPCArgument {
-    if let last = held.lastRequest as? EncodedRequest, last.options == sent, last.query.isKnownToEqual(query) {
+  private func repeatedRequest(with sent: RPCQueryOptions, in lastReply: LastReply) -> RPCArgument {
+    if let last = lastReply.request as? EncodedRequest, last.options == sent, last.query.isKnownToEqual(query) {
       return last.argument
     }
     let argument = encodeRequest(with: sent, isForProconsul: true)
-    held.lastRequest = EncodedRequest(query, sent, argument)
+    lastReply.request = EncodedRequest(query, sent, argument)
     return argument
   }
 

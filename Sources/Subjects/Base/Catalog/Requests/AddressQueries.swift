@@ -3,7 +3,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// Finds the node or the services with an IP address.
-package struct CatalogByAddress: KeptQuery, PartitionedQuery {
+package struct CatalogByAddress: LastGoodQuery, PartitionedQuery {
   package typealias Reply = AddressOwners
   package static let method = "Internal.CatalogByAddress"
   package var address: String

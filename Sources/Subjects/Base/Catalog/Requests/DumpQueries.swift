@@ -4,7 +4,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// All nodes with their services and checks: the local ones, then those of each peer.
-package struct NodeDetailsList: KeptQuery, PlainQuery, NamespacedQuery {
+package struct NodeDetailsList: LastGoodQuery, PlainQuery, NamespacedQuery {
   package typealias Reply = [NodeDetails]
   package static let method = "Internal.NodeDump"
   /// Whether to list the nodes on which the namespace has no instance.
@@ -63,7 +63,7 @@ package struct NodeDetailsList: KeptQuery, PlainQuery, NamespacedQuery {
 }
 
 /// One node with its services and checks.
-package struct NodeDetailsQuery: KeptQuery, NodeQuery, NamespacedQuery {
+package struct NodeDetailsQuery: LastGoodQuery, NodeQuery, NamespacedQuery {
   package typealias Reply = NodeDetails?
   package static let method = "Internal.NodeInfo"
   package var node: String

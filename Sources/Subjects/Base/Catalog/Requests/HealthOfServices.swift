@@ -3,7 +3,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// The instances of many services with their nodes and checks, ordered by service.
-package struct HealthOfServices: KeptQuery, DescribedQuery, NamespacedQuery {
+package struct HealthOfServices: LastGoodQuery, DescribedQuery, NamespacedQuery {
   package typealias Reply = [ServiceInstance]
   package static let method = "Health.ManyServices"
   /// The maximum number of service names in a query. Each name needs its own watch.

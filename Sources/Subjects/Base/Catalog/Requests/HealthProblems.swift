@@ -5,7 +5,7 @@ package import ProconsulStore
 
 /// The local checks that do not pass, each with the instances that it affects. The cost grows with their number, not with
 /// the size of the catalog.
-package struct HealthProblems: KeptQuery, PlainQuery, IndexedQuery, NamespacedQuery {
+package struct HealthProblems: LastGoodQuery, PlainQuery, IndexedQuery, NamespacedQuery {
   package typealias Reply = [HealthProblem]
   package static let method = "Health.Problems"
 

@@ -147,7 +147,7 @@ package enum HealthFilter: Int, Sendable {
 }
 
 /// The checks of all instances of a service.
-package struct HealthServiceChecks: KeptQuery, NamespacedQuery {
+package struct HealthServiceChecks: LastGoodQuery, NamespacedQuery {
   package typealias Reply = [Row<HealthCheck>]
   package static let method = "Health.ServiceChecks"
   package var service: String
@@ -180,7 +180,7 @@ package struct HealthServiceChecks: KeptQuery, NamespacedQuery {
 }
 
 /// The checks of a node and of all its services.
-package struct HealthNodeChecks: KeptQuery, NodeQuery, NamespacedQuery {
+package struct HealthNodeChecks: LastGoodQuery, NodeQuery, NamespacedQuery {
   package typealias Reply = [Row<HealthCheck>]
   package static let method = "Health.NodeChecks"
   package var node: String
@@ -204,7 +204,7 @@ package struct HealthNodeChecks: KeptQuery, NodeQuery, NamespacedQuery {
 }
 
 /// All checks in one status, or in `any`.
-package struct HealthChecksInState: KeptQuery, NamespacedQuery {
+package struct HealthChecksInState: LastGoodQuery, NamespacedQuery {
   package typealias Reply = [Row<HealthCheck>]
   package static let method = "Health.ChecksInState"
   package var status: String

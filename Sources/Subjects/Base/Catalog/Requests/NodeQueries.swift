@@ -3,7 +3,7 @@ package import ProconsulKernel
 package import ProconsulStore
 
 /// All nodes.
-package struct CatalogNodes: KeptQuery, PartitionedQuery {
+package struct CatalogNodes: LastGoodQuery, PartitionedQuery {
   package typealias Reply = [Row<Node>]
   package static let method = "Catalog.ListNodes"
   package var selection: NodeSelection
@@ -135,7 +135,7 @@ package struct NodeServicesByID: Record {
 }
 
 /// A node and the list of its services, as anti-entropy requests them.
-package struct CatalogNodeServiceList: KeptQuery, NodeServicesQuery {
+package struct CatalogNodeServiceList: LastGoodQuery, NodeServicesQuery {
   package static let method = "Catalog.NodeServiceList"
   package var node: String
   package var mergesConfiguration = false

@@ -2,45 +2,45 @@ import Model
 import NIOCore
 import ProconsulAuthorization
 
-/// A query whose result the agent's cache can hold. Equal questions have equal answers.
-package protocol CacheQuestion: Hashable, Sendable {
+/// A query whose result the agent's cache can store. Equal queries have equal results.
+package protocol CacheQuery: Hashable, Sendable {
   associatedtype Reply: Sendable
-  /// Whether a blocking query can keep the answer current. If not, the answer is fetched again when it is too old for a
+  /// Whether a blocking query can keep the result current. If not, the result is fetched again when it is too old for a
   /// reader.
   static var canBlock: Bool { get }
-  /// Queries the servers. Some questions need more than one call.
+  /// Queries the servers. Some queries need more than one call.
   func fetch(
     from backend: any Backend, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)?
-  /// The event stream that carries the answer, or the answer to the wider question if there is one.
+  /// The event stream that carries the result, or the result of the wider query if there is one.
   var streamedService: StreamedService? { get }
-  /// A question whose answer contains this one's, such as all instances of a service or all keys under a listed prefix.
-  func wider(keyPrefixes: [String]) -> (any CacheQuestion)?
-  /// Extracts this question's reply from the reply to the wider question; nil if the wider reply does not determine it.
+  /// A query whose result contains this one's, such as all instances of a service or all keys under a listed prefix.
+  func wider(keyPrefixes: [String]) -> (any CacheQuery)?
+  /// Extracts this query's reply from the reply to the wider query; nil if the wider reply does not determine it.
   func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Reply?
 
   // MARK: Outages
 
   func category(for token: String) -> AnswerCategory?
-  /// Identifies the question across restarts and releases. Omits the arguments that affect only the order of the
+  /// Identifies the query across restarts and releases. Omits the arguments that affect only the order of the
   /// result.
   var storedName: (method: String, arguments: [UInt8]) { get }
   /// Encodes the reply for the archive; nil for a result that servers send as an error, such as an unknown prepared
   /// query.
   static func stored(_ reply: Reply) -> [UInt8]?
   static func reply(stored bytes: [UInt8]) -> Reply?
-  /// A hash of what the reply means. It stands in for the index of a question that cannot block.
+  /// A hash of what the reply means. It stands in for the index of a query that cannot block.
   static func fingerprint(_ reply: Reply) -> Int
   /// False if the reply could do harm once it is out of date.
   static func isSafeWhenStale(_ reply: Reply) -> Bool
   /// The reply corrected with the agent's local knowledge; nil if it needs no correction.
-  func corrected(_ reply: Reply, by facts: FirstHand) -> Reply?
-  /// An empty reply, if the agent's own registrations alone make a useful answer.
+  func corrected(_ reply: Reply, by knowledge: LocalKnowledge) -> Reply?
+  /// An empty reply, if the agent's own registrations alone make a useful result.
   var blankReply: Reply? { get }
 }
 
-/// Selects the settings that decide whether an answer is kept for an outage.
+/// Selects the settings that decide whether a result is archived for an outage.
 package enum AnswerCategory: Sendable, Equatable {
   case discovery
   /// A key, or the keys under a prefix.
@@ -49,15 +49,15 @@ package enum AnswerCategory: Sendable, Equatable {
   case ownToken
 }
 
-extension CacheQuestion {
+extension CacheQuery {
   package static var canBlock: Bool { true }
   package var streamedService: StreamedService? { nil }
-  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? { nil }
+  package func wider(keyPrefixes: [String]) -> (any CacheQuery)? { nil }
   package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Reply? { nil }
   package func category(for token: String) -> AnswerCategory? { .discovery }
   package static func fingerprint(_ reply: Reply) -> Int { stored(reply).hashValue }
   package static func isSafeWhenStale(_ reply: Reply) -> Bool { true }
-  package func corrected(_ reply: Reply, by facts: FirstHand) -> Reply? { nil }
+  package func corrected(_ reply: Reply, by knowledge: LocalKnowledge) -> Reply? { nil }
   package var blankReply: Reply? { nil }
 }
 
@@ -68,14 +68,14 @@ package typealias UntypedResult = Result<UntypedAnswer, ServerError>
 extension UntypedAnswer {
   @inline(__always)
   func typed<Value>() -> Answer<Value> {
-    guard let answer = typed(as: Value.self) else { preconditionFailure("an answer to another question") }
+    guard let answer = typed(as: Value.self) else { preconditionFailure("a result of another query") }
     return answer
   }
 
   func reply<Value: Sendable>() -> Value { typed().value }
 }
 
-extension CacheQuestion {
+extension CacheQuery {
   var canBlock: Bool { Self.canBlock }
   package func stored(_ answer: UntypedAnswer) -> [UInt8]? { Self.stored(answer.reply()) }
   package func answer(stored bytes: [UInt8], index: UInt64) -> UntypedAnswer? {
@@ -85,8 +85,8 @@ extension CacheQuestion {
   func isSafeWhenStale(_ answer: UntypedAnswer) -> Bool { Self.isSafeWhenStale(answer.reply()) }
   var blankAnswer: UntypedAnswer? { blankReply.map { Answer(value: $0, index: 1).untyped } }
 
-  func corrected(answer: UntypedAnswer, by facts: FirstHand) -> UntypedAnswer? {
-    corrected(answer.reply(), by: facts).map { answer.with($0).untyped }
+  func corrected(answer: UntypedAnswer, by knowledge: LocalKnowledge) -> UntypedAnswer? {
+    corrected(answer.reply(), by: knowledge).map { answer.with($0).untyped }
   }
 
   func narrowed(answer: UntypedAnswer, isPermitted: (Permission) -> Bool) -> UntypedAnswer? {
@@ -106,15 +106,15 @@ extension CacheQuestion {
   }
 }
 
-/// A query whose answers pass through a client agent's cache, which keeps them for an outage. A conforming type has to
+/// A query whose results pass through a client agent's cache, which archives them for an outage. A conforming type has to
 /// declare its `Reply`, because the compiler does not infer it reliably across two protocols.
-package protocol KeptQuery: ReadQuery, CacheQuestion {}
+package protocol LastGoodQuery: ReadQuery, CacheQuery {}
 
-/// A kept query that is also available to `?cached` reads and to proxies.
-package protocol CacheableQuery: KeptQuery {}
+/// A `LastGoodQuery` that is also available to `?cached` reads and to proxies.
+package protocol CacheableQuery: LastGoodQuery {}
 
-extension KeptQuery {
-  package var cacheQuestion: (any CacheQuestion)? { self }
+extension LastGoodQuery {
+  package var cacheQuery: (any CacheQuery)? { self }
   package func isKnownToEqual(_ other: Self) -> Bool { self == other }
 
   package func fetch(
@@ -129,7 +129,7 @@ extension KeptQuery {
   }
 }
 
-extension KeptQuery where Self: GRPCQuery {
+extension LastGoodQuery where Self: GRPCQuery {
   package var storedName: (method: String, arguments: [UInt8]) { (Self.method, protobuf()) }
   package static func stored(_ reply: Reply) -> [UInt8]? { reply.protobuf() }
   package static func reply(stored bytes: [UInt8]) -> Reply? { try? Reply(protobuf: bytes) }

@@ -3,15 +3,15 @@ import ProconsulBaseSubjects
 import ProconsulKernel
 import Testing
 
-@Suite struct FirstHandTests {
+@Suite struct LocalKnowledgeTests {
   private let own = instance("own", on: "here")
   private let web = HealthServiceNodes(service: "web")
-  private var kept: [ServiceInstance] { [own, instance("a", on: "A"), instance("b", on: "b")] }
+  private var cached: [ServiceInstance] { [own, instance("a", on: "A"), instance("b", on: "b")] }
 
-  private func healthy(_ own: [ServiceInstance], _ change: (inout FirstHand) -> Void = { _ in }) -> [String]? {
-    var facts = FirstHand(own)
-    change(&facts)
-    return web.corrected(kept, by: facts)?.healthy
+  private func healthy(_ own: [ServiceInstance], _ change: (inout LocalKnowledge) -> Void = { _ in }) -> [String]? {
+    var knowledge = LocalKnowledge(own)
+    change(&knowledge)
+    return web.corrected(cached, by: knowledge)?.healthy
   }
 
   @Test func nothingIsCorrectedWhileAllAgrees() { #expect(healthy([own]) { $0.members = ["a": true] } == nil) }
@@ -28,14 +28,14 @@ import Testing
   }
 
   @Test func centralMaintenanceStaysAndCoversANewInstanceOfTheNode() {
-    var kept = kept
-    kept[0].checks.append(Row(check(CheckID.centralMaintenance(of: ""), on: "here", .critical)))
-    #expect(web.corrected(kept, by: FirstHand([own])) == nil)
-    #expect(web.corrected(kept, by: FirstHand([instance("new", on: "here")]))?.healthy == ["a", "b"])
+    var cached = cached
+    cached[0].checks.append(Row(check(CheckID.centralMaintenance(of: ""), on: "here", .critical)))
+    #expect(web.corrected(cached, by: LocalKnowledge([own])) == nil)
+    #expect(web.corrected(cached, by: LocalKnowledge([instance("new", on: "here")]))?.healthy == ["a", "b"])
   }
 
   @Test(arguments: ["own", "new"]) func anInstanceThatIsDeployedAgainHasItsNewPort(id: String) {
-    let corrected = web.corrected([own], by: FirstHand([instance(id, on: "here", port: 81)]))
+    let corrected = web.corrected([own], by: LocalKnowledge([instance(id, on: "here", port: 81)]))
     #expect(corrected?.map(\.service.value.port) == [81] && corrected?.healthy == [id])
   }
 
@@ -43,11 +43,11 @@ import Testing
     let both = [own, instance("new", on: "here")]
     #expect(healthy(both) == ["own", "a", "b", "new"])
     #expect(healthy(both) { $0.reader = { nil } } == nil)
-    #expect(web.corrected(kept, by: FirstHand(both, isPermitted: false)) == nil)
+    #expect(web.corrected(cached, by: LocalKnowledge(both, isPermitted: false)) == nil)
   }
 
   @Test func anInstanceAppearsOnlyWhereTheQuerySelectsIt() {
-    let green = FirstHand([instance("own", on: "here", tags: ["green"])])
+    let green = LocalKnowledge([instance("own", on: "here", tags: ["green"])])
     let blue = HealthServiceNodes(service: "web", tags: ["blue"])
     #expect(blue.corrected([instance("own", on: "here", tags: ["blue"])], by: green) == [])
     var imported = web
@@ -60,11 +60,11 @@ import Testing
   }
 
   @Test func aCheckMovesToTheListOfItsNewStatus() {
-    let facts = FirstHand([instance("own", on: "here", .critical)])
+    let knowledge = LocalKnowledge([instance("own", on: "here", .critical)])
     #expect(
-      HealthChecksInState(status: "passing").corrected(own.checks, by: facts)?.map(\.value.checkID) == [
+      HealthChecksInState(status: "passing").corrected(own.checks, by: knowledge)?.map(\.value.checkID) == [
         CheckID.serfHealth
       ])
-    #expect(HealthChecksInState(status: "critical").corrected([], by: facts)?.map(\.value.checkID) == ["c"])
+    #expect(HealthChecksInState(status: "critical").corrected([], by: knowledge)?.map(\.value.checkID) == ["c"])
   }
 }

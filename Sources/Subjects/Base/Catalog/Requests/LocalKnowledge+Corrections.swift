@@ -3,18 +3,18 @@ package import ProconsulKernel
 
 /// Corrects the servers' last response with the agent's own registrations and with gossip. Each function returns nil if
 /// nothing changes.
-extension FirstHand {
+extension LocalKnowledge {
   /// - Parameter matches: whether the query selects an instance. An instance that the query found in another way, such
   ///   as a gateway, is kept.
-  func correct(_ kept: [ServiceInstance], hasChecks: Bool = true, matches: (ServiceInstance) -> Bool)
+  func correct(_ cached: [ServiceInstance], hasChecks: Bool = true, matches: (ServiceInstance) -> Bool)
     -> [ServiceInstance]?
   {
-    let local = kept.filter { isOwn($0.node.value) }
-    var instances = kept.compactMap { old -> ServiceInstance? in
+    let local = cached.filter { isOwn($0.node.value) }
+    var instances = cached.compactMap { old -> ServiceInstance? in
       guard isOwn(old.node.value) else { return old }
       guard let service = current(old.service) else { return nil }
       let new = ServiceInstance(
-        node: old.node, service: service, checks: hasChecks ? checks(of: service, kept: old.checks) : [])
+        node: old.node, service: service, checks: hasChecks ? checks(of: service, cached: old.checks) : [])
       return matches(new) || !matches(old) ? new : nil
     }
     let node = local.first?.node ?? node
@@ -24,7 +24,7 @@ extension FirstHand {
     }
     if !added.isEmpty, isVisible(node.value) {
       instances += added.map {
-        ServiceInstance(node: node, service: $0, checks: hasChecks ? checks(of: $0, kept: nodeChecks) : [])
+        ServiceInstance(node: node, service: $0, checks: hasChecks ? checks(of: $0, cached: nodeChecks) : [])
       }
     }
     // An isolated agent sees all other agents as failed, so gossip is never allowed to remove the last healthy instance
@@ -34,11 +34,11 @@ extension FirstHand {
     }
     let served = Set(gossiped.filter { $0.checks.areHealthy(onlyPassing: false) }.map(\.service.value.service))
     instances = zip(instances, gossiped).map { served.contains($0.service.value.service) ? $1 : $0 }
-    return instances == kept ? nil : instances
+    return instances == cached ? nil : instances
   }
 
-  func correct(_ kept: [Row<HealthCheck>], matches: (HealthCheck) -> Bool) -> [Row<HealthCheck>]? {
-    let updated = kept.compactMap(current)
+  func correct(_ cached: [Row<HealthCheck>], matches: (HealthCheck) -> Bool) -> [Row<HealthCheck>]? {
+    let updated = cached.compactMap(current)
     let known = Set(updated.map(\.value).filter(isOwn).map { ServiceName($0.checkID, in: $0.scope) })
     let permitted = checks.filter {
       $0.key.name.isEmpty || (isRead($0.key.scope) && services[$0.key]?.isPermitted == true)
@@ -48,14 +48,15 @@ extension FirstHand {
         && isVisible($0.value, in: $0.value.scope)
     }
     let corrected = updated.map(correct(byGossip:)).filter { matches($0.value) } + added
-    return corrected == kept ? nil : corrected
+    return corrected == cached ? nil : corrected
   }
 
-  /// - Parameter kept: the agent's own node; nil if the catalog was not queried for the node, or does not have it.
-  func correct(own kept: NodeServices?) -> NodeServices? {
-    guard kept != nil || isVisible(node.value) else { return nil }
-    let services = (kept?.services ?? []).compactMap(current) + newServices(besides: kept?.services ?? []) { _ in true }
-    return services == kept?.services ? nil : NodeServices(node: kept?.node ?? node, services: services)
+  /// - Parameter cached: the agent's own node; nil if the catalog was not queried for the node, or does not have it.
+  func correct(own cached: NodeServices?) -> NodeServices? {
+    guard cached != nil || isVisible(node.value) else { return nil }
+    let services =
+      (cached?.services ?? []).compactMap(current) + newServices(besides: cached?.services ?? []) { _ in true }
+    return services == cached?.services ? nil : NodeServices(node: cached?.node ?? node, services: services)
   }
 
   /// The agent's services that the response lacks, limited to those that the tokens of the registration and of the read
@@ -100,34 +101,35 @@ extension FirstHand {
   }
 
   /// The agent's current version of a service; nil if the agent no longer has it under this name.
-  private func current(_ kept: Row<NodeService>) -> Row<NodeService>? {
-    guard let own = services[kept.value.foldedID] else { return nil }
+  private func current(_ cached: Row<NodeService>) -> Row<NodeService>? {
+    guard let own = services[cached.value.foldedID] else { return nil }
     var service = own.service.value
-    if service.enableTagOverride { service.tags = kept.value.tags }
-    if service.agrees(with: kept.value) { return kept }
-    guard service.service == kept.value.service || (own.isPermitted && isVisible(service)) else { return nil }
-    service.taggedAddresses.merge(kept.value.taggedAddresses.filter { $0.key.hasPrefix(NodeService.virtualAddressTag) })
-    { $1 }
-    return own.isPermitted ? Row(service) : kept
+    if service.enableTagOverride { service.tags = cached.value.tags }
+    if service.agrees(with: cached.value) { return cached }
+    guard service.service == cached.value.service || (own.isPermitted && isVisible(service)) else { return nil }
+    service.taggedAddresses.merge(
+      cached.value.taggedAddresses.filter { $0.key.hasPrefix(NodeService.virtualAddressTag) }
+    ) { $1 }
+    return own.isPermitted ? Row(service) : cached
   }
 
-  private func checks(of service: Row<NodeService>, kept: [Row<HealthCheck>]) -> [Row<HealthCheck>] {
-    let updated = kept.compactMap(current)
+  private func checks(of service: Row<NodeService>, cached: [Row<HealthCheck>]) -> [Row<HealthCheck>] {
+    let updated = cached.compactMap(current)
     let own = (checks[ServiceName("")] ?? []) + (checks[service.value.foldedID] ?? [])
     return updated + own.filter { check in !updated.contains { $0.value.checkID == check.value.checkID } }
   }
 
   /// The agent's current version of a check; nil if the agent no longer has it.
-  private func current(_ kept: Row<HealthCheck>) -> Row<HealthCheck>? {
-    guard isOwn(kept.value), !kept.value.belongsToServers else { return kept }
-    let own = checks[kept.value.owner]?.first { $0.value.checkID == kept.value.checkID }
-    if let own, let registration = services[kept.value.owner], registration.isPermitted,
-      own.value.serviceName == kept.value.serviceName,
-      own.value.serviceTags != kept.value.serviceTags, own.value.serviceTags == registration.service.value.tags
+  private func current(_ cached: Row<HealthCheck>) -> Row<HealthCheck>? {
+    guard isOwn(cached.value), !cached.value.belongsToServers else { return cached }
+    let own = checks[cached.value.owner]?.first { $0.value.checkID == cached.value.checkID }
+    if let own, let registration = services[cached.value.owner], registration.isPermitted,
+      own.value.serviceName == cached.value.serviceName,
+      own.value.serviceTags != cached.value.serviceTags, own.value.serviceTags == registration.service.value.tags
     {
       return own
     }
-    return own.map { kept.with(status: $0.value.status, output: $0.value.output) }
+    return own.map { cached.with(status: $0.value.status, output: $0.value.output) }
   }
 
   private func correct(byGossip row: Row<HealthCheck>) -> Row<HealthCheck> {
@@ -140,7 +142,7 @@ extension FirstHand {
   }
 }
 
-extension FirstHand {
+extension LocalKnowledge {
   package mutating func add(_ service: NodeService, isPermitted: Bool) {
     var service = service
     service.weights = service.weights?.orDefault ?? Weights()

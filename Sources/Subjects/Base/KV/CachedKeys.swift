@@ -31,7 +31,7 @@ extension KVGet {
   package static func == (a: KVGet, b: KVGet) -> Bool { a.key.utf8.elementsEqual(b.key.utf8) }
   package func category(for token: String) -> AnswerCategory? { .keys(key) }
   package static func isSafeWhenStale(_ reply: Row<KVEntry>?) -> Bool { reply?.value.showsLock != true }
-  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? { listing(of: key, among: keyPrefixes) }
+  package func wider(keyPrefixes: [String]) -> (any CacheQuery)? { listing(of: key, among: keyPrefixes) }
 
   /// A key that is missing from the list may exist, but be hidden from the token.
   package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Row<KVEntry>?? {
@@ -46,7 +46,7 @@ extension KVList {
   package static func isSafeWhenStale(_ reply: Listing<Row<KVEntry>>) -> Bool {
     !reply.contains(where: \.value.showsLock)
   }
-  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? { listing(of: prefix, among: keyPrefixes) }
+  package func wider(keyPrefixes: [String]) -> (any CacheQuery)? { listing(of: prefix, among: keyPrefixes) }
 
   package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Listing<Row<KVEntry>>? {
     entries(of: wide, under: prefix).map { Listing($0) }
@@ -58,7 +58,7 @@ extension KVKeys {
     a.prefix.utf8.elementsEqual(b.prefix.utf8) && a.separator.utf8.elementsEqual(b.separator.utf8)
   }
   package func category(for token: String) -> AnswerCategory? { .keys(prefix) }
-  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? { listing(of: prefix, among: keyPrefixes) }
+  package func wider(keyPrefixes: [String]) -> (any CacheQuery)? { listing(of: prefix, among: keyPrefixes) }
 
   package func narrowed(_ wide: any Sendable, isPermitted: (Permission) -> Bool) -> Listing<String>? {
     var names: [[UInt8]] = []

@@ -22,7 +22,7 @@ extension HealthServiceNodes {
     return (Self.method, query.request.messagePack)
   }
 
-  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? {
+  package func wider(keyPrefixes: [String]) -> (any CacheQuery)? {
     let name = service.folded
     if name == service, tags.isEmpty, health == .all, selection == NodeSelection() { return nil }
     var all = self
@@ -47,8 +47,8 @@ extension HealthServiceNodes {
       && selects(instance) && (portName.isEmpty || instance.service.value.port(named: portName) != nil)
   }
 
-  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
-    facts.correct(reply, matches: matches(own:))
+  package func corrected(_ reply: [ServiceInstance], by knowledge: LocalKnowledge) -> [ServiceInstance]? {
+    knowledge.correct(reply, matches: matches(own:))
   }
 }
 
@@ -62,7 +62,7 @@ extension CatalogServiceNodes {
 
   package var blankReply: [ServiceInstance]? { [] }
 
-  package func wider(keyPrefixes: [String]) -> (any CacheQuestion)? {
+  package func wider(keyPrefixes: [String]) -> (any CacheQuery)? {
     address.isEmpty ? withChecks.wider(keyPrefixes: []) ?? withChecks : nil
   }
 
@@ -72,15 +72,15 @@ extension CatalogServiceNodes {
     }
   }
 
-  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
-    facts.correct(reply, hasChecks: false, matches: withChecks.matches(own:))
+  package func corrected(_ reply: [ServiceInstance], by knowledge: LocalKnowledge) -> [ServiceInstance]? {
+    knowledge.correct(reply, hasChecks: false, matches: withChecks.matches(own:))
   }
 }
 
 extension HealthOfServices {
-  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
+  package func corrected(_ reply: [ServiceInstance], by knowledge: LocalKnowledge) -> [ServiceInstance]? {
     let names = Set(names.map(\.folded))
-    let corrected = facts.correct(reply) {
+    let corrected = knowledge.correct(reply) {
       peer.isEmpty && (names.isEmpty || names.contains($0.service.value.service.folded))
     }
     return corrected?.sorted { $0.service.value.service.folded < $1.service.value.service.folded }
@@ -88,30 +88,31 @@ extension HealthOfServices {
 }
 
 extension ServiceDump {
-  package func corrected(_ reply: [ServiceInstance], by facts: FirstHand) -> [ServiceInstance]? {
-    facts.correct(reply) { peer.isEmpty && importer == nil && (kind == nil || kind == $0.service.value.kind) }
+  package func corrected(_ reply: [ServiceInstance], by knowledge: LocalKnowledge) -> [ServiceInstance]? {
+    knowledge.correct(reply) { peer.isEmpty && importer == nil && (kind == nil || kind == $0.service.value.kind) }
   }
 }
 
 extension CatalogServices {
   /// Names and tags are only added, never removed, since other nodes may still have those that this agent has dropped.
-  package func corrected(_ reply: [ServiceSummary], by facts: FirstHand) -> [ServiceSummary]? {
-    guard peer.isEmpty, filter.isEmpty, facts.node.value.meta.contains(all: nodeMeta) else { return nil }
-    let kept = Dictionary(reply.map { ($0.name, $0.tags) }) { $1 }
-    var tags = kept
-    for service in facts.newServices(besides: [], where: { _ in true }).map(\.value) {
+  package func corrected(_ reply: [ServiceSummary], by knowledge: LocalKnowledge) -> [ServiceSummary]? {
+    guard peer.isEmpty, filter.isEmpty, knowledge.node.value.meta.contains(all: nodeMeta) else { return nil }
+    let cached = Dictionary(reply.map { ($0.name, $0.tags) }) { $1 }
+    var tags = cached
+    for service in knowledge.newServices(besides: [], where: { _ in true }).map(\.value) {
       let known = tags[service.service] ?? []
       tags[service.service] = known + service.tags.filter { !known.contains($0) }
     }
-    return tags == kept ? nil : tags.sorted { bytewiseLess($0.key, $1.key) }.map { ServiceSummary(name: $0, tags: $1) }
+    return tags == cached
+      ? nil : tags.sorted { bytewiseLess($0.key, $1.key) }.map { ServiceSummary(name: $0, tags: $1) }
   }
 }
 
-extension NodeServicesQuery where Self: KeptQuery {
+extension NodeServicesQuery where Self: LastGoodQuery {
   package var blankReply: NodeServices?? { .some(nil) }
 
-  package func corrected(_ reply: NodeServices?, by facts: FirstHand) -> NodeServices?? {
-    guard facts.isOwn(node: node, peer: peer), let own = facts.correct(own: reply) else { return .none }
+  package func corrected(_ reply: NodeServices?, by knowledge: LocalKnowledge) -> NodeServices?? {
+    guard knowledge.isOwn(node: node, peer: peer), let own = knowledge.correct(own: reply) else { return .none }
     return .some(own)
   }
 }
@@ -119,31 +120,31 @@ extension NodeServicesQuery where Self: KeptQuery {
 extension HealthServiceChecks {
   package var blankReply: [Row<HealthCheck>]? { [] }
 
-  package func corrected(_ reply: [Row<HealthCheck>], by facts: FirstHand) -> [Row<HealthCheck>]? {
-    facts.correct(reply) { $0.serviceName.isSameName(as: service) && selection.admits($0, peer: peer, facts) }
+  package func corrected(_ reply: [Row<HealthCheck>], by knowledge: LocalKnowledge) -> [Row<HealthCheck>]? {
+    knowledge.correct(reply) { $0.serviceName.isSameName(as: service) && selection.admits($0, peer: peer, knowledge) }
   }
 }
 
 extension HealthNodeChecks {
   package var blankReply: [Row<HealthCheck>]? { [] }
 
-  package func corrected(_ reply: [Row<HealthCheck>], by facts: FirstHand) -> [Row<HealthCheck>]? {
-    facts.correct(reply) { $0.node.isSameName(as: node) && $0.peerName.isSameName(as: peer) }
+  package func corrected(_ reply: [Row<HealthCheck>], by knowledge: LocalKnowledge) -> [Row<HealthCheck>]? {
+    knowledge.correct(reply) { $0.node.isSameName(as: node) && $0.peerName.isSameName(as: peer) }
   }
 }
 
 extension HealthChecksInState {
-  package func corrected(_ reply: [Row<HealthCheck>], by facts: FirstHand) -> [Row<HealthCheck>]? {
-    facts.correct(reply) {
-      (status == "any" || $0.status.isSameName(as: status)) && selection.admits($0, peer: peer, facts)
+  package func corrected(_ reply: [Row<HealthCheck>], by knowledge: LocalKnowledge) -> [Row<HealthCheck>]? {
+    knowledge.correct(reply) {
+      (status == "any" || $0.status.isSameName(as: status)) && selection.admits($0, peer: peer, knowledge)
     }
   }
 }
 
 extension NodeSelection {
   /// Filters only this agent's checks; the servers have already filtered the checks of other nodes.
-  fileprivate func admits(_ check: HealthCheck, peer: String, _ facts: FirstHand) -> Bool {
-    !facts.isOwn(node: check.node, peer: check.peerName)
-      || (peer.isEmpty && facts.node.value.meta.contains(all: nodeMeta))
+  fileprivate func admits(_ check: HealthCheck, peer: String, _ knowledge: LocalKnowledge) -> Bool {
+    !knowledge.isOwn(node: check.node, peer: check.peerName)
+      || (peer.isEmpty && knowledge.node.value.meta.contains(all: nodeMeta))
   }
 }

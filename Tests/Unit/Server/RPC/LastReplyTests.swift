@@ -12,7 +12,7 @@ import Testing
 @testable import ProconsulServerTestSupport
 
 /// Results that the caller holds, and that a server sends only when they have changed.
-@Suite(.exclusive) struct HeldReplyTests {
+@Suite(.exclusive) struct LastReplyTests {
   private let query = HealthServiceNodes(service: "web")
 
   private func withServer(_ body: (TestServer, RPCClient) async throws -> Void) async throws {
@@ -91,7 +91,7 @@ import Testing
           #expect(there.index == here.index && there.value.map(\.service) == here.value.map(\.service))
         }
       }
-      #expect(agent.entries.map { $0.held.content == nil } == [includesConsul])
+      #expect(agent.entries.map { $0.lastReply.content == nil } == [includesConsul])
     }
   }
 
@@ -100,16 +100,16 @@ import Testing
       try await register("db", port: 5432, at: server)
       let agent = ClusterBackend(datacenter: "dc1", servers: ServerList([server.address]), client: client)
       agent.servers.includesConsul = false
-      let held = HeldReply()
+      let lastReply = LastReply()
       var options = QueryOptions(in: .default)
-      options.held = held
+      options.lastReply = lastReply
       for _ in 1...2 { _ = try await agent.query(query, options, on: server.loop) }
-      let first = try #require(held.lastRequest)
+      let first = try #require(lastReply.request)
       _ = try await agent.query(query, options, on: server.loop)
-      #expect(held.lastRequest.map { ObjectIdentifier($0) } == ObjectIdentifier(first))
+      #expect(lastReply.request.map { ObjectIdentifier($0) } == ObjectIdentifier(first))
       options.consistency = .consistent
       _ = try await agent.query(query, options, on: server.loop)
-      #expect(held.lastRequest.map { ObjectIdentifier($0) } != ObjectIdentifier(first))
+      #expect(lastReply.request.map { ObjectIdentifier($0) } != ObjectIdentifier(first))
       let other = try await agent.query(HealthServiceNodes(service: "db"), options, on: server.loop)
       #expect(other.value.map(\.service.value.port) == [5432])
       withExtendedLifetime(first) {}
@@ -126,7 +126,7 @@ import Testing
     }
   }
 
-  @Test func `A confirmation of a result that is not held is an error`() {
+  @Test func `A confirmation of a result that is not cached is an error`() {
     var meta = RPCQueryMeta()
     meta.notModified = true
     let answer = ReplyDecoder().answer(
