@@ -9,7 +9,7 @@ import Testing
 @Suite struct GuardTests {
   private func configuration(_ text: String) throws -> RuntimeConfiguration {
     var flags = AgentFlags()
-    flags.fragments = ["data_dir = \"/tmp/x\" bind_addr = \"127.0.0.1\"", text]
+    flags.fragments = ["data_dir = \"/nowhere\" bind_addr = \"127.0.0.1\"", text]
     return try ConfigurationLoader(flags: flags).load().configuration
   }
 

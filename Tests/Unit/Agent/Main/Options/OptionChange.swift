@@ -43,7 +43,7 @@ struct OptionChange {
   static func all(of setting: Setting, _ samples: OptionSamples) throws -> [OptionChange] {
     func load(_ value: Dynamic?) throws -> RuntimeConfiguration {
       var flags = AgentFlags()
-      flags.fragments = ["data_dir = \"/tmp/x\" bind_addr = \"127.0.0.1\"", samples.base]
+      flags.fragments = ["data_dir = \"/nowhere\" bind_addr = \"127.0.0.1\"", samples.base]
       for (path, value) in companions[setting.path] ?? [:] { flags.values[path] = value }
       flags.values[setting.path] = value
       return try ConfigurationLoader(flags: flags).load().configuration
