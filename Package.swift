@@ -674,7 +674,7 @@ let unitTests: [Target] = [
       "ProconsulComparison", "ProconsulEnrollment", "ProconsulFederation", "ProconsulGRPC", "ProconsulKernel",
       "ProconsulMeshRules", "ProconsulOperator", "ProconsulPeering", "ProconsulRPC", "ProconsulRPCFraming",
       "ProconsulRaft", "ProconsulServer", "ProconsulServerTestSupport", "ProconsulStore", "ProconsulSubjectTestSupport",
-      "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity",
+      "ProconsulSubjects", "ProconsulTestSupport", "TransportSecurity", "ProconsulHTTPServer", "ProconsulRoutes",
     ]),
   tests(
     "ProconsulAuthoritiesTests", at: "Tests/Unit/Mesh/Authorities",

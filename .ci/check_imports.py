@@ -34,7 +34,18 @@ IMPORT = re.compile(r"^\s*(?:@\w+ )*(?:package |public )?import (?:(?:struct|cla
 # Members that begin with an underscore may change in any release of a library.
 PRIVATE_MEMBER = re.compile(r"^(?!\s*//)[^\"\n]*(\._[a-z]\w+|Mirror\(reflecting:|@_spi)", re.MULTILINE)
 RAW_MEMORY = re.compile(r"Unsafe|\bunsafe[A-Z]|Unmanaged|\bwith(?:Bytes|UTF8|CString)\b")
-SEARCHED_PHRASE = re.compile(r"\.(?:contains|hasSuffix|firstRange)\((?:of: )?\s*[\"\\(]*MatchedPhrase")
+# A look at an error's text, and the decoders that alone may take one, each for its wire.
+SEARCHED_PHRASE = (re.compile(
+    r"\bErrorChain\(|(?:\.(?:contains|hasPrefix|hasSuffix|firstRange|starts)\((?:\w+: )?\s*|[=!]= )[\"\\(]*MatchedPhrase\.(?!Stored)"
+    r"|(?:\b(?:error|failure|refusal|status)(?:\.(?:description|text|message|reason))|\berror|\\\(error\)\"|describe\(error\))"
+    r"(?:\.(?:contains|hasPrefix|hasSuffix|firstRange)\(| [=!]= \"[^\"])"
+    r"|\.(?:invalid|rejected|interrupted|unexpectedStatus)\([^()\n]*let (\w+)\)+\s+where [^:{]*\b\1\b"), {
+    "RemoteError.swift",  # RPC and gRPC
+    "FailureKind.swift",  # HTTP
+    "Transactions.swift",  # the errors of a transaction's operations
+    "OutboundRaftConnection.swift",  # Raft
+    "ConnectAttempt.swift", "Examination+Consensus.swift",  # TLS, whose library has only texts
+})
 SYSTEM_FOLDER = ROOT / "Sources/System"
 SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl", "System"}
 LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
@@ -123,8 +134,8 @@ def main() -> int:
                 problems.add(f"{target.path} imports {module}, which Package.swift does not declare for it")
             for member in PRIVATE_MEMBER.findall(text) if is_source else []:
                 problems.add(f"{file.relative_to(ROOT)} uses {member}, which is not public API")
-            if is_source and SEARCHED_PHRASE.search(text):
-                problems.add(f"{file.relative_to(ROOT)} searches an error for a phrase: use its type, or ErrorChain")
+            if is_source and file.name not in SEARCHED_PHRASE[1] and SEARCHED_PHRASE[0].search(text):
+                problems.add(f"{file.relative_to(ROOT)} looks at an error's text: use its type, which the decoder of its wire chooses")
             if is_source and not target.is_sanitized and RAW_MEMORY.search(text):
                 problems.add(f"{file.relative_to(ROOT)} handles raw memory: take its module out of `memorySafe` in Package.swift")
     for problem in sorted(problems):

@@ -1,7 +1,7 @@
 /// An error that has arrived as text, such as `rpc error making call: raft apply failed: invalid session "a"`.
 ///
 /// Messages quote keys and names, so a phrase is significant only at the start of the text, or directly after a wrapper
-/// that a caller has added. No other code may search an error for a `MatchedPhrase`; `make lint` checks that.
+/// that a caller has added. Only the decoders of a wire use this, to give an error its type; `make lint` checks that.
 package struct ErrorChain {
   /// The whole text, followed by the text that remains after each wrapper is removed.
   private var causes: [Substring]
@@ -24,8 +24,11 @@ package struct ErrorChain {
   /// Whether a phrase occurs in the leading words of the root cause, before anything that the error may quote.
   package func mentions(_ phrase: String) -> Bool { Self.words(of: root).contains(phrase) }
 
-  /// Whether a server of an earlier release has rejected a field of the request.
-  package func refusesField(_ name: String) -> Bool { has("unknown field \(name.goQuoted)") }
+  /// Whether a phrase occurs anywhere outside of double quotes. Unquoted names can fake it, so it only suits advice.
+  package func says(_ phrase: String) -> Bool {
+    let parts = causes[0].replacing("\\\"", with: "").split(separator: "\"", omittingEmptySubsequences: false)
+    return parts.enumerated().contains { $0.offset.isMultiple(of: 2) && $0.element.contains(phrase) }
+  }
 
   /// The words that identify a wrapper. A wrapper says that a step has failed, and quotes nothing.
   private static let wrapperWords: Set = ["rpc", "error", "failed", "exist", "unauthenticated"]

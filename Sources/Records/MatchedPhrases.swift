@@ -8,6 +8,8 @@ package enum MatchedPhrase {
 
   /// Agents retry the request (docs/internals/wire/rpc.md, section 6). Our CLI matches it too.
   package static let noLeader = "No cluster leader"
+  /// Our CLI matches it.
+  package static let noServers = "No known Consul servers"
   /// Sent by Consul servers that have just lost leadership; our agents retry.
   package static let notLeader = "node is not the leader"
   /// Sent by Consul servers when the leader changed during a chunked write; our agents retry.
@@ -49,11 +51,14 @@ package enum MatchedPhrase {
   /// Our agents match it to tell a cluster without tokens from an unknown token.
   package static let aclNotBootstrapped =
     "ACL system must be bootstrapped before making any requests that require authorization: \(aclNotFound)"
-  /// Our leader matches it in the result of the bootstrap command.
-  package static let bootstrapDone = "ACL bootstrap no longer allowed"
+  /// Our agents map it to HTTP 409.
+  package static let lockout =
+    "no lasting management token would be left, and only a reset of the ACL bootstrap could make one: create another one first"
 
   /// Operators copy the index from this message into the file `acl-bootstrap-reset`.
-  package static func bootstrapDone(resetIndex: UInt64) -> String { "\(bootstrapDone) (reset index: \(resetIndex))" }
+  package static func bootstrapDone(resetIndex: UInt64) -> String {
+    "ACL bootstrap no longer allowed (reset index: \(resetIndex))"
+  }
 
   /// consul-k8s (`server-acl-init`) recognizes an existing policy by this error; the one for roles has the same form.
   ///
@@ -85,6 +90,8 @@ package enum MatchedPhrase {
   package static let queryNotFound = "Query not found"
   /// Agents treat it as an empty result, not as a failure.
   package static let intentionNotFound = "Intention not found"
+  /// Our agents treat it as an empty result, not as a failure.
+  package static let groupNotFound = "there is no such sameness group"
 
   // MARK: Namespaces
 

@@ -54,19 +54,12 @@ extension API {
 }
 
 extension LocalAgentError: HTTPFailure {
-  package var httpError: HTTPError { HTTPError(self) }
-}
-
-extension HTTPError {
-  init(_ error: LocalAgentError) {
-    if case .refusedByNamespace(let text) = error {
-      self.init(ServerError.rejected(text))
-      return
-    }
-    switch error.category {
-    case .invalid: self.init(.badRequest, error.description)
-    case .notFound: self.init(.notFound, error.description)
-    case .refused: self.init(.internalServerError, error.description)
+  package var httpError: HTTPError {
+    if case .refusedByNamespace(let refusal) = self { return HTTPError(refusal) }
+    return switch category {
+    case .invalid: .badRequest(description)
+    case .notFound: .notFound(description)
+    case .refused: .server(description)
     }
   }
 }

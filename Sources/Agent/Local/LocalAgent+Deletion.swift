@@ -61,8 +61,8 @@ extension LocalAgent {
     if known.isEmpty { return learnNamespace(replacing: known, token: token, completion) }
     backend.query(DeletedNamespaces(among: [known]), QueryOptions(in: .default), on: loop) { [self] result in
       switch result {
-      case .failure(let error):
-        completion(error.isRefusal || ErrorChain(error.description).has(MatchedPhrase.unknownMethod))
+      case .failure(.unknownMethod): completion(true)
+      case .failure(let error): completion(error.isRefusal)
       case .success(let answer) where answer.value.isEmpty: learnNamespace(replacing: known, token: token, completion)
       case .success:
         replaceNamespace(known, by: "") { [self] isDone in

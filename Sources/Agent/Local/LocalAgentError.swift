@@ -1,4 +1,5 @@
 import Model
+package import ProconsulKernel
 
 /// Why the agent rejected a request. `description` is the text of the API's response.
 package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -41,8 +42,7 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
   case definition(what: String, reason: String)
   /// The registration could not be written to the data directory.
   case storage(String)
-  /// The description of a `NamespaceRefusal`.
-  case refusedByNamespace(String)
+  case refusedByNamespace(ServerError)
   case tooManyNamespaces(limit: Int)
 
   package var category: Category {
@@ -81,7 +81,7 @@ package enum LocalAgentError: Error, Equatable, Sendable, CustomStringConvertibl
     case .noSidecarPortLeft(let minimum, let maximum):
       "no sidecar port is free in [\(minimum), \(maximum)]: give sidecar_service a port, or raise ports.sidecar_max_port"
     case .definition(let what, let reason): "\(what): \(reason)"
-    case .refusedByNamespace(let text): text
+    case .refusedByNamespace(let error): error.description
     case .tooManyNamespaces(let limit): "an agent can have services in at most \(limit) namespaces"
     case .storage(let reason): "failed persisting registration: \(reason)"
     }

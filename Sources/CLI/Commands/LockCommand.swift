@@ -133,7 +133,7 @@ private struct LockedRun {
     } catch is CancellationError {
       return false
     } catch {
-      throw CommandFailure("Lock acquisition failed: \(describe(error))")
+      throw CommandFailure("Lock acquisition failed", because: error)
     }
   }
 
@@ -168,12 +168,12 @@ private struct LockedRun {
       try await exclusion.release()
     } catch {
       // A lost lock has only its session to release.
-      guard wasLost else { throw CommandFailure("Lock release failed: \(describe(error))") }
+      guard wasLost else { throw CommandFailure("Lock release failed", because: error) }
     }
     do {
       tell(try await exclusion.cleanUp() ? "Cleanup succeeded" : "Cleanup aborted, lock in use")
     } catch {
-      throw CommandFailure("Cleanup failed: \(describe(error))")
+      throw CommandFailure("Cleanup failed", because: error)
     }
   }
 

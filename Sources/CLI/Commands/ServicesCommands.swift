@@ -140,7 +140,11 @@ enum ServicesCommands {
   private static func servicesInFiles(_ invocation: Invocation, _ check: ScopeCheck = .refuses) async throws -> [(
     ServiceDefinition, AgentEndpoint
   )] {
-    let found = try await explaining("Error") { try ConfigurationLoader.services(in: invocation.arguments) }
+    let found = try await explaining("Error") {
+      try ConfigurationLoader.services(in: invocation.arguments)
+    } unless: {
+      CommandFailure(undecodable: "Error: \(describe($0))")
+    }
     let clients = try await invocation.clients(forRecordsIn: found.map { NamedScope(membersOf: $0.block) }, check)
     return zip(found, clients).map { ($0.definition, $1.agent) }
   }

@@ -36,7 +36,7 @@ enum ValidateCommand {
       do {
         unchecked = try Agent.validate(loaded.configuration)
       } catch {
-        throw CommandFailure("Config validation failed: \(describe(error))")
+        throw CommandFailure("Config validation failed", because: error)
       }
       guard !invocation[quiet] else { return 0 }
       for warning in loaded.warnings + unchecked { invocation.console.err(warning) }

@@ -9,65 +9,41 @@ struct Advice {
   /// The names of the flags that were given.
   var flags: Set<String> = []
 
-  private static let fixed: [(phrase: String, advice: String)] = [
-    (
-      "anonymous token lacks",
-      "No token was given: pass -token, or set CONSUL_HTTP_TOKEN. A server that was started with -init keeps "
-        + "a token in the file management-token in its data directory."
-    ),
-    (
-      "No path to datacenter",
-      "The servers know no datacenter of that name: \"consul catalog datacenters\" lists the known datacenters."
-    ),
-    ("No cluster leader", "\"consul operator diagnose\" shows why there is no leader."),
-    (
-      "No known Consul servers",
-      "The agent reaches no server. \"consul members\" shows whether the servers have failed. If it lists no server, "
-        + "start the servers, or check retry_join."
-    ),
-    (
-      "repeats the source",
-      "An intention for this source exists already. To change it, pass -replace to \"consul intention create\"."
-    ),
-    (
-      "are managed as a service-intentions config entry",
-      "\"consul config read -kind=service-intentions -name=NAME\" prints the entry. Add the source, and store it with "
-        + "\"consul config write\"."
-    ),
-    (
-      MatchedPhrase.Recorded.missingNode,
-      "The node is not in the catalog of this partition. Check the node's name and its agent's token, or use an agent of the "
-        + "token's partition."
-    ),
-    ("time: invalid duration", "A duration has a unit, such as \"500ms\", \"10s\" or \"1h30m\"."),
-    ("time: missing unit", "A duration has a unit, such as \"500ms\", \"10s\" or \"1h30m\"."),
-    ("gzip: invalid header", "That file is not an archive from \"consul snapshot save\"."),
-  ]
-
-  /// These apply to the command's own connection. In a response, the phrases speak of a connection of the agent.
-  private static let onConnecting: [(phrase: String, advice: String)] = [
-    (
-      "server gave HTTP response to HTTPS client",
-      "That port has no TLS: use http://, or the agent's HTTPS port, and check CONSUL_HTTP_SSL."
-    ),
-    (
-      "certificate signed by unknown authority",
-      "Name the CA that signed the agent's certificate with -ca-file or CONSUL_CACERT."
-    ),
-  ]
-
-  func after(_ message: String) -> String? {
+  func after(_ failure: CommandFailure) -> String? {
     let damaged = environment.filter { $0.key.hasPrefix("CONSUL_") && $0.value.utf8.last == 13 }.keys.min()
     if let damaged {
       return "\(damaged) ends in a carriage return, as from a file with Windows line ends: remove it with tr -d '\\r'."
     }
-    if message.contains("(ACL not found") || message.contains(": ACL not found") { return unknownToken }
-    if message.hasPrefix("Failed to ask the Envoy") {
-      return "Check that the proxy runs, and name its admin interface with -envoy-admin-endpoint."
+    return failure.kind.flatMap(remedy)
+  }
+
+  private func remedy(for kind: FailureKind) -> String? {
+    switch kind {
+    case .noAgent: noAgent
+    case .plaintextPort: "That port has no TLS: use http://, or the agent's HTTPS port, and check CONSUL_HTTP_SSL."
+    case .unknownAuthority: "Name the CA that signed the agent's certificate with -ca-file or CONSUL_CACERT."
+    case .noLeader: "\"consul operator diagnose\" shows why there is no leader."
+    case .noServers:
+      "The agent reaches no server. \"consul members\" shows whether the servers have failed. If it lists no server, "
+        + "start the servers, or check retry_join."
+    case .unknownDatacenter:
+      "The servers know no datacenter of that name: \"consul catalog datacenters\" lists the known datacenters."
+    case .unknownToken: unknownToken
+    case .anonymousDenied:
+      "No token was given: pass -token, or set CONSUL_HTTP_TOKEN. A server that was started with -init keeps "
+        + "a token in the file management-token in its data directory."
+    case .missingNode:
+      "The node is not in the catalog of this partition. Check the node's name and its agent's token, or use an agent of the "
+        + "token's partition."
+    case .repeatedIntention:
+      "An intention for this source exists already. To change it, pass -replace to \"consul intention create\"."
+    case .intentionInEntry:
+      "\"consul config read -kind=service-intentions -name=NAME\" prints the entry. Add the source, and store it with "
+        + "\"consul config write\"."
+    case .malformedDuration: "A duration has a unit, such as \"500ms\", \"10s\" or \"1h30m\"."
+    case .notAnArchive: "That file is not an archive from \"consul snapshot save\"."
+    case .unknownMethod, .unknownEntryKind, .featureDisabled: nil
     }
-    let isResponse = message.contains("Unexpected response code")
-    if message.contains("\": dial tcp"), !isResponse { return noAgent }
-    return ((isResponse ? [] : Self.onConnecting) + Self.fixed).first { message.contains($0.phrase) }?.advice
   }
 
   private var noAgent: String {

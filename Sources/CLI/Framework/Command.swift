@@ -1,4 +1,5 @@
 import ConsulClient
+import ProconsulSnapshotArchive
 
 /// A command with its help, flags and action.
 struct Command: Sendable {
@@ -24,9 +25,9 @@ struct Command: Sendable {
       return 0
     }
     var advice = Advice(environment: environment.all)
-    func report(_ message: String) {
-      console.err(message)
-      if let remedy = advice.after(message) { console.err(remedy) }
+    func report(_ failure: CommandFailure) {
+      console.err(failure.text)
+      if let remedy = advice.after(failure) { console.err(remedy) }
     }
     do {
       let (values, arguments) = try FlagParser.parse(words, flags: clientFlags + flags)
@@ -49,13 +50,13 @@ struct Command: Sendable {
       console.err(Help.advice(after: error, in: self))
     } catch let failure as CommandFailure {
       if failure.helpOnOutput { console.out(Help.page(of: self)) }
-      report(failure.text)
+      report(failure)
       if failure.showsHelp { console.err("\n" + Help.page(of: self)) }
       return failure.code
     } catch is CancellationError {
       return 1
     } catch {
-      report(describe(error))
+      report(CommandFailure(describe(error)).caused(by: error))
     }
     return 1
   }
@@ -115,12 +116,32 @@ struct CommandFailure: Error {
   var showsHelp = false
   /// Whether to print the command's help to standard output before the message.
   var helpOnOutput = false
+  /// Selects the advice. The text cannot, because it may quote the user's keys and names.
+  private(set) var kind: FailureKind?
 
   init(_ text: String, code: Int32 = 1, showsHelp: Bool = false, helpOnOutput: Bool = false) {
     self.text = text
     self.code = code
     self.showsHelp = showsHelp
     self.helpOnOutput = helpOnOutput
+  }
+
+  init(_ prefix: String, because error: any Error, code: Int32 = 1) {
+    self = CommandFailure("\(prefix): \(describe(error))", code: code).caused(by: error)
+  }
+
+  /// The failure to decode a file, which is worded like an agent's response to the same input.
+  init(undecodable text: String) {
+    self.init(text)
+    if FailureKind(body: text) == .malformedDuration { kind = .malformedDuration }
+  }
+
+  /// The same failure, with the advice for an error.
+  func caused(by error: any Error) -> CommandFailure {
+    var failure = self
+    failure.kind = (error as? CommandFailure)?.kind ?? FailureKind(error)
+    if case SnapshotArchiveError.notCompressed = error { failure.kind = .notAnArchive }
+    return failure
   }
 }
 
@@ -145,6 +166,6 @@ func explaining<Result>(
   } catch let error as CancellationError {
     throw error
   } catch {
-    throw exception(error) ?? CommandFailure("\(prefix): \(describe(error))")
+    throw exception(error) ?? CommandFailure(prefix, because: error)
   }
 }

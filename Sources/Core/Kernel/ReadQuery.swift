@@ -106,8 +106,8 @@ package protocol ReadQuery: Sendable {
 
   /// Whether this is a `GRPCQuery`. Reading this property is cheaper than a cast.
   static var usesGRPC: Bool { get }
-  /// The result that servers report with this error message; nil for real errors.
-  static func reply(error: ErrorChain) -> Reply?
+  /// The result that servers report as `ServerError.objectNotFound`; nil if that is a real error.
+  static var replyIfNotFound: Reply? { get }
   /// The query metadata of a response that has any.
   static func meta(of response: Response) -> RPCQueryMeta?
   static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
@@ -140,7 +140,7 @@ extension ReadQuery {
   package static var isReplicated: Bool { false }
   package func forPrimary(_ here: ForwardingContext) -> Self? { nil }
   package func count(_ answer: Reply) {}
-  package static func reply(error: ErrorChain) -> Reply? { nil }
+  package static var replyIfNotFound: Reply? { nil }
   package static func meta(of response: Response) -> RPCQueryMeta? { nil }
   package static func setMeta(_ meta: RPCQueryMeta, of response: inout Response) {}
   package static func filter(_ response: inout Response, by expression: String) throws(FilterError) {}

@@ -205,6 +205,8 @@ public struct TxnError: Record {
     self.what = what
   }
 
+  package var isDenial: Bool { ErrorChain(what).has(MatchedPhrase.permissionDenied) }
+
   public static let schema = Schema<TxnError>("structs.TxnError") {
     $0.field("OpIndex", \.opIndex)
     $0.field("What", \.what)

@@ -341,7 +341,7 @@ extension ServerNode: Backend {
       completion(.success(reply))
     case .command(let command, let reply):
       let command = command.in(scope)
-      if let refusal = refusal(of: command) { return completion(.failure(.rejected(refusal.description))) }
+      if let refusal = refusal(of: command) { return completion(.failure(refusal.serverError)) }
       let overload = command.body.isEssential ? nil : settings.overload
       let admitted = overload?.admitWrite()
       if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
@@ -389,7 +389,7 @@ extension ServerNode: Backend {
     case .failure(let error): return .failure(ServerError(error))
     case .success(let applied):
       let result = applied.result as? CommandResult ?? .done
-      if case .failed(let text) = result, NamespaceRefusal.isDescription(text) { return .failure(.rejected(text)) }
+      if case .failed(let error) = result, error.isNamespaceRefusal { return .failure(error) }
       do throws(ServerError) {
         return .success(try reply(result))
       } catch {

@@ -1,8 +1,9 @@
 package import Model
+package import ProconsulKernel
 package import ProconsulMeshRules
 
 /// Why a command could not be applied.
-package enum StateError: Error, Equatable, CustomStringConvertible {
+package enum StateError: ServerFailure, Equatable, CustomStringConvertible {
   case missingNode
   case missingCheck(id: String)
   case criticalCheck(id: String)
@@ -62,9 +63,14 @@ package enum StateError: Error, Equatable, CustomStringConvertible {
     }
   }
 
-  /// The description without the prefix of registrations.
-  var reason: String {
-    let prefix = "\(MatchedPhrase.nodeRejected): "
-    return description.hasPrefix(prefix) ? String(description.dropFirst(prefix.count)) : description
+  package var serverError: ServerError {
+    switch self {
+    case .incompleteNode, .nodeNameTaken: .nodeRefused(description)
+    case .unknownService: .unknownService(description)
+    default: .rejected(description)
+    }
   }
+
+  /// The description without the prefix of registrations.
+  var reason: String { String(description.trimmingPrefix("\(MatchedPhrase.nodeRejected): ")) }
 }

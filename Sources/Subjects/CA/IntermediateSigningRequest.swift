@@ -25,7 +25,7 @@ package struct IntermediateSigningRequest: Sendable {
       let identity = SPIFFEIdentity(uri: names.uris[0]), identity.kind == .authority
     else { throw .invalid("CSR of an intermediate authority must name one trust domain, and nothing else") }
     guard identity.trustDomain == trustDomain.lowercased() else {
-      throw .invalid(
+      throw .foreignTrustDomain(
         "the CSR is for a \(MatchedPhrase.differentTrustDomain), \(identity.trustDomain): use \(trustDomain)")
     }
   }

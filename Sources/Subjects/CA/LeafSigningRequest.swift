@@ -85,7 +85,7 @@ package struct LeafSigningRequest: Sendable {
     case .authority: throw .invalid("the CSR names a CA: request a certificate for a service, mesh gateway or agent")
     }
     guard identity.trustDomain == trustDomain || mayNameAnyDomain else {
-      throw .invalid(
+      throw .foreignTrustDomain(
         "the CSR is for a \(MatchedPhrase.differentTrustDomain), \(identity.trustDomain): use \(trustDomain)")
     }
     guard wanted == datacenter else {

@@ -197,7 +197,7 @@ struct ConfigPlan {
   private mutating func note(_ result: CommandResult) {
     switch result {
     case .number(let index): report.index = index
-    case .failed(let reason): report.problems.append(.init(reason))
+    case .failed(let error): report.problems.append(.init(error.description))
     case .bool:
       report = ConfigReport(HistoryRefusal(.conflict, "an entry changed concurrently, so nothing was written"))
     default:

@@ -65,7 +65,7 @@ final class NamespaceReplicator: LeaderTask {
       }
       return Set(answer.value)
     } catch {
-      guard ErrorChain(error.description).has(MatchedPhrase.unknownMethod) else { throw error }
+      guard case .unknownMethod = error else { throw error }
       return []
     }
   }

@@ -21,7 +21,7 @@ struct NamespaceWrite: DescribedWrite {
     let scope = namespace.scope
     if try context.reader()?.in(scope).ownsNamespace == false { try context.require(.operatorWrite) }
     guard context.hasTenancy else {
-      throw .invalid("namespaces are not enabled on the leader: set tenancy.enabled on all servers")
+      throw .featureUnavailable("namespaces are not enabled on the leader: set tenancy.enabled on all servers")
     }
     if let problem = namespace.problem { throw .invalid(problem) }
     let old = context.state.tables.record(of: scope)

@@ -69,7 +69,7 @@ struct PartitionWrite: DescribedWrite {
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Partition> {
     try context.require(.operatorWrite)
     guard context.hasTenancy else {
-      throw .invalid("partitions are not enabled on the leader: set tenancy.enabled on all servers")
+      throw .featureUnavailable("partitions are not enabled on the leader: set tenancy.enabled on all servers")
     }
     if let primary = context.primaryDatacenter {
       throw .invalid("only the primary datacenter, \(primary), has partitions: peer with it instead")

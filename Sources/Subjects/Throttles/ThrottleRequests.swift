@@ -67,7 +67,8 @@ struct ThrottleApply: WriteRequest, RPCWriteRequest {
   private func validate(_ target: Throttle.Target, isNew: Bool, _ context: WriteContext) throws(ServerError) {
     guard throttle.rate >= 1 else { throw .invalid(Self.missingRate) }
     guard context.allServersKnow(Self.enforcement) else {
-      throw .invalid("Not all servers support throttles; each needs \(Release.product) \(Self.enforcement.own)")
+      throw .featureUnavailable(
+        "Not all servers support throttles; each needs \(Release.product) \(Self.enforcement.own)")
     }
     if case .token = target, context.access == nil { throw .invalid("Without ACLs, only an address can be throttled") }
     if isNew, context.state.throttles.value.count >= Throttle.countMax {

@@ -89,9 +89,7 @@ package actor UsageReporter {
           for use in entry.value.flatMap(\.uses) { journal.note(use, in: recording) }
         }
       } catch {
-        if ErrorChain(error.description).has(MatchedPhrase.unknownMethod) {
-          checkRecordingsAt = .now + Self.refusedCheckPause
-        }
+        if case .unknownMethod = error { checkRecordingsAt = .now + Self.refusedCheckPause }
         return logger.debug("cannot query which tokens are being recorded", metadata: ["error": "\(error)"])
       }
     }

@@ -117,7 +117,7 @@ struct JSONTarget: FuzzTarget {
         throw BrokenPromise(what: "a command changes on its way through the log: \(command)")
       }
       let result = store.apply(index: 100, again)
-      if case .failed(let reason) = result { return "failed " + reason.prefix(12) }
+      if case .failed(let reason) = result { return "failed " + reason.description.prefix(12) }
       return "applied"
     }
   }

@@ -102,7 +102,9 @@ struct MessagePackTarget: FuzzTarget {
       }
       let store = try? Fixture.store()
       let result = store?.apply(index: 100, command)
-      if case .failed(let reason) = result { return .accepted("\(command.type) failed \(reason.prefix(12))") }
+      if case .failed(let reason) = result {
+        return .accepted("\(command.type) failed \(reason.description.prefix(12))")
+      }
       return .accepted("\(command.type)")
     } catch let error as BrokenPromise {
       throw error

@@ -90,5 +90,5 @@ private func peer(_ name: String, leads: Bool = false, index: Int) -> String {
   (.unexpectedStatus(code: 403, body: "Permission denied"), false), (.malformedResponse("No cluster leader"), false),
 ])
 func staleHintIsShownOnlyWithoutALeader(_ error: ClientError, _ isOffered: Bool) {
-  #expect(RaftCommands.isWithoutLeader(error) == isOffered)
+  #expect((FailureKind(error) == .noLeader) == isOffered)
 }

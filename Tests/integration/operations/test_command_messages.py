@@ -112,10 +112,16 @@ def test_an_error_says_what_to_type(agent):
         (f"validate {wrong}", ROOT, """'retry_join' (line 1) must be a list, not "x": write ["x"]"""),
         (f"validate {wrong}", ROOT, """(line 5) must be a duration, not 10: write it with a unit, such as "10s\""""),
         (f"config write {entry}", ROOT, "(line 3)"), (f"snapshot restore {entry}", ROOT, "not an archive"),
+        (f"config write {entry}", ROOT, "A duration has a unit"), (f"snapshot inspect {entry}", ROOT, "not an archive"),
         ("acl token update -accessor-id=0 -policy-name=a -append-policy-name=b", ROOT, "pass only one of them"),
     ]:
         result = agent.cli(*command.split(), token=token, check=False)
         assert result.returncode and advice in result.stderr, (command, result.stderr)
+
+
+@pytest.mark.parametrize("key", ["No cluster leader", "a: ACL not found", "No path to datacenter"])
+def test_a_key_that_reads_like_an_error_gets_no_advice(agent, key):
+    assert agent.cli("kv", "get", key, check=False).stderr == f"Error! No key exists at: {key}\n"
 
 
 def test_what_consul_refuses_or_stores_once(agent):

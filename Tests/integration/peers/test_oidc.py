@@ -61,7 +61,7 @@ def test_a_login_through_the_browser_yields_a_token_until_logout(agent):
 def test_nobody_is_sent_elsewhere_or_returns_from_a_login_that_was_not_begun_here(agent):
     begin = {"AuthMethod": "company", "RedirectURI": "http://evil.example/", "ClientNonce": "n"}
     refusal = agent.request("POST", "/v1/acl/oidc/auth-url", begin, token="")
-    assert refusal.status == 500
+    assert refusal.status == 400
     assert "unauthorized redirect_uri" in refusal.text
     url = agent.call("POST", "/v1/acl/oidc/auth-url", {**begin, "RedirectURI": REDIRECT}, token="")["AuthURL"]
     query = urllib.parse.parse_qs(urllib.parse.urlsplit(url).query)
@@ -69,4 +69,4 @@ def test_nobody_is_sent_elsewhere_or_returns_from_a_login_that_was_not_begun_her
     assert query["code_challenge_method"] == ["S256"]
     for change in ({"ClientNonce": "other"}, {"State": "st_other"}):
         back = {"AuthMethod": "company", "State": query["state"][0], "Code": "c", "ClientNonce": "n", **change}
-        assert agent.request("POST", "/v1/acl/oidc/callback", back, token="").status == 500
+        assert agent.request("POST", "/v1/acl/oidc/callback", back, token="").status == 400

@@ -180,9 +180,9 @@ def test_only_so_many_partitions_have_gossip(binary):
         for number in range(250):
             agent.put("/v1/partition", {"Name": f"p{number}"})
         refusal = agent.request("PUT", "/v1/partition", {"Name": "more"})
-        assert refusal.status == 500 and "DisableGossip" in refusal.text
+        assert refusal.status == 400 and "DisableGossip" in refusal.text
         agent.put("/v1/partition", {"Name": "more", "DisableGossip": True})
-        assert status(agent, "PUT /v1/partition/more", {}) == 500
+        assert status(agent, "PUT /v1/partition/more", {}) == 400
         agent.put("/v1/partition/p0", {"Description": "keeps its pool"})
         agent.put("/v1/partition/p0", {"DisableGossip": True})
         agent.put("/v1/partition/more", {})

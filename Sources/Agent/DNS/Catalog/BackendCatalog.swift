@@ -75,7 +75,7 @@ package final class BackendCatalog: DNSCatalog {
         switch compiled {
         case .success(let chain):
           .allVirtualAddresses(service: chain.autoVirtualIPs.addresses ?? [], ports: chain.portVirtualIPs)
-        case .failure(let error): .failed(error.description)
+        case .failure(let error): .failed(.rejected(error.description))
         }
       }
     case .reverse(let address):
@@ -120,9 +120,7 @@ package final class BackendCatalog: DNSCatalog {
   ) {
     let query = CatalogByAddress(address: address.description)
     let whenAnswered: @Sendable (CatalogAnswer) -> Void = { answer in
-      guard case .failed(let reason) = answer, ErrorChain(reason).has(MatchedPhrase.unknownMethod) else {
-        return completion(answer)
-      }
+      guard case .failed(.unknownMethod) = answer else { return completion(answer) }
       let whenSearched: @Sendable (CatalogAnswer) -> Void = { answer in
         guard case .notFound = answer else { return completion(answer) }
         self.ask(CatalogServiceNodes(address: address.description), "", options, loop, completion) { found in
@@ -154,7 +152,7 @@ package final class BackendCatalog: DNSCatalog {
           switch outcome {
           case .success(let found): .preparedQuery(PreparedQueryAnswer(found))
           case .failure(.notFound): .notFound
-          case .failure(.template(let reason)): .failed(reason)
+          case .failure(.template(let reason)): .failed(.invalid(reason))
           }
         })
     }
@@ -219,7 +217,7 @@ package final class BackendCatalog: DNSCatalog {
     case .failure(.permissionDenied), .failure(.denied): return .notFound
     case .failure(let error):
       if error.isRefusal { foundNothing() }
-      return .failed(error.description)
+      return .failed(error)
     }
   }
 

@@ -1,6 +1,7 @@
 package import Model
 package import NIOCore
 package import ProconsulBaseSubjects
+package import ProconsulKernel
 
 /// The data source of the resolver: the local state of a server, or the servers of a client agent.
 package protocol DNSCatalog: Sendable {
@@ -115,7 +116,7 @@ package enum CatalogAnswer: Sendable {
   /// The node, query, peer or datacenter does not exist.
   case notFound
   /// No server was reachable, or the token is invalid.
-  case failed(String)
+  case failed(ServerError)
   /// No server is reachable, so this is the last response that a server gave.
   indirect case lastGood(CatalogAnswer)
 }

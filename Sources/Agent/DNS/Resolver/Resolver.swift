@@ -1,5 +1,6 @@
 import Model
 import ProconsulBaseSubjects
+import ProconsulKernel
 
 /// The result of a resolver run.
 enum Resolution: Equatable {
@@ -260,8 +261,8 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
       draft.isStale = true
       return kept
     }
-    if case .failed(let reason) = answer {
-      failure = failure ?? reason
+    if case .failed(let error) = answer {
+      failure = failure ?? error.description
       return nil
     }
     return answer

@@ -89,7 +89,7 @@ enum AgentChecks {
       registration = try local.registration(definition)
       permissions = try local.permissions(for: registration)
     } catch {
-      throw HTTPError(error)
+      throw error.httpError
     }
     for permission in permissions { try exchange.permissions.require(permission) }
     local.register(registration, token: exchange.token, on: exchange.loop) { exchange.done($0) }
@@ -111,7 +111,7 @@ enum AgentChecks {
   static func update(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let update = try request.decode(CheckUpdate.self)
     guard let status = CheckStatus(rawValue: update.status), status != .maintenance else {
-      throw HTTPError(LocalAgentError.updateStatusInvalid(update.status))
+      throw LocalAgentError.updateStatusInvalid(update.status).httpError
     }
     try set(status.rawValue, output: update.output, api, request, exchange)
   }
@@ -127,7 +127,7 @@ enum AgentChecks {
         exchange.empty()
       }
     } catch {
-      throw HTTPError(error)
+      throw error.httpError
     }
   }
 
@@ -141,7 +141,7 @@ enum AgentChecks {
   private static func requirePermission(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
     let permission: Permission
     do throws(LocalAgentError) { permission = try local(for: id, exchange).permission(forCheck: id) } catch {
-      throw HTTPError(error)
+      throw error.httpError
     }
     try exchange.permissions.require(permission)
   }

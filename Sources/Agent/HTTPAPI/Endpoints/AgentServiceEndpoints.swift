@@ -95,7 +95,7 @@ enum AgentServices {
     do throws(LocalAgentError) {
       registration = try exchange.local.registration(definition)
     } catch {
-      throw HTTPError(error)
+      throw error.httpError
     }
     for permission in exchange.local.permissions(for: registration) { try exchange.permissions.require(permission) }
     let replaces = request.query["replace-existing-checks"].map { $0.isEmpty || GoBool($0)?.isTrue == true } ?? false
@@ -103,7 +103,7 @@ enum AgentServices {
     do throws(LocalAgentError) {
       local = try api.local.registering(in: request.scope)
     } catch {
-      throw HTTPError(error)
+      throw error.httpError
     }
     local.register(registration, token: exchange.token, replacesChecks: replaces, on: exchange.loop) {
       exchange.done($0)
@@ -118,7 +118,7 @@ enum AgentServices {
 
   static func maintenance(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.suffix
-    if id.isEmpty { throw HTTPError(LocalAgentError.serviceIDMissing) }
+    if id.isEmpty { throw LocalAgentError.serviceIDMissing.httpError }
     let enabled = try request.enableParameter()
     try requirePermission(api, id, exchange)
     exchange.local.setServiceMaintenance(
@@ -129,7 +129,7 @@ enum AgentServices {
   private static func requirePermission(_ api: API, _ id: String, _ exchange: Exchange) throws(HTTPError) {
     let permission: Permission
     do throws(LocalAgentError) { permission = try exchange.local.permission(forService: id) } catch {
-      throw HTTPError(error)
+      throw error.httpError
     }
     try exchange.permissions.require(permission)
   }
@@ -149,7 +149,7 @@ extension Exchange {
   func done(_ result: Result<Void, LocalAgentError>) {
     switch result {
     case .success: empty()
-    case .failure(let error): fail(HTTPError(error))
+    case .failure(let error): fail(error.httpError)
     }
   }
 }

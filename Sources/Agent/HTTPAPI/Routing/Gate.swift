@@ -131,7 +131,8 @@ final class Gate: Sendable {
       }
     }
     guard let query = head.hasQuery ? QueryParameters(head.query.bytes(in: memory)) : QueryParameters() else {
-      return .respond(DirectResponse(.server("")))
+      let isAddition = endpoint.route(head.method)?.documentation.isAddition == true
+      return .respond(DirectResponse(isAddition ? .badRequest("The query is not validly encoded") : .server("")))
     }
     guard let route = endpoint.route(head.method) else {
       return .respond(head.method == .options ? allowed(endpoint) : notAllowed(head.method, endpoint))
@@ -242,8 +243,7 @@ final class Gate: Sendable {
       response, resources, api: api, request: admitted.request, token: token, permissions: permissions,
       resolvedToken: resolvedToken,
       permissionsWereChecked: isChecked, serversAuthorize: serversAuthorize,
-      endpoint: router.endpoints[admitted.endpoint],
-      duration: admitted.route.duration, calls: calls[admitted.endpoint])
+      endpoint: router.endpoints[admitted.endpoint], route: admitted.route, calls: calls[admitted.endpoint])
   }
 
   /// Chooses the request's namespace and partition. Each comes from the first source that specifies it: the body, then

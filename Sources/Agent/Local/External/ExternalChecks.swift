@@ -192,11 +192,7 @@ package final class ExternalChecks: Sendable {
       switch $0 {
       case .failure(let error): warn(error.description, check)
       case .success(let outcome):
-        guard let reason = outcome.response.errors.first?.what, ErrorChain(reason).has(MatchedPhrase.permissionDenied)
-        else {
-          return
-        }
-        warn(reason, check)
+        if let error = outcome.response.errors.first, error.isDenial { warn(error.what, check) }
       }
     }
   }

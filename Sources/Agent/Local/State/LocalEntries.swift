@@ -1,6 +1,7 @@
 import Model
 import ProconsulBaseSubjects
 import ProconsulChecks
+import ProconsulKernel
 
 /// A service of this agent.
 struct LocalService: Sendable, Equatable {
@@ -21,7 +22,7 @@ struct LocalService: Sendable, Equatable {
   /// The definition has new or changed tags that are not synced to the catalog yet.
   var hasNewTags = false
   /// The reason why the namespace rejected the last registration; nil if it did not.
-  var refusal: String?
+  var refusal: ServerError?
   /// The hash of `service`, see `ContentHash`.
   var contentHash = ""
   var sync = SyncMark()

@@ -128,7 +128,7 @@ final class AntiEntropy: Sendable {
       case .failure(let error):
         logger.error("failed to sync remote state", metadata: ["error": "\(error)"])
         state.withLock { $0.counters.failures += 1 }
-        if error.isDenial { signal(.denied) }
+        if error.isRefusal { signal(.denied) }
         signal(.finished(success: false))
       }
     }
@@ -140,7 +140,7 @@ final class AntiEntropy: Sendable {
     view { [self] result in
       switch result {
       case .success(let view): host.changeState { $0.adoptCatalogFields(of: view.services) }
-      case .failure(let error) where error.isDenial: break
+      case .failure(let error) where error.isRefusal: break
       case .failure(let error):
         // Do not write: that could overwrite tags that others have changed.
         logger.warning("failed to read tags from the catalog", metadata: ["error": "\(error)"])
@@ -233,7 +233,8 @@ final class AntiEntropy: Sendable {
       isAccepted = true
       logSynced(action)
       if action == .updateNode { accepted() }
-    case .failure(let error) where action == .updateNode && (error.refusesNode || error.isDenial && host.isNodeForeign):
+    case .failure(let error)
+    where action == .updateNode && (error.refusesNode || error.isRefusal && host.isNodeForeign):
       refused(reason: "\(error)")
       return false
     case .failure(.permissionDenied(let reason)):
@@ -242,10 +243,9 @@ final class AntiEntropy: Sendable {
       denied(action, reason: refusal.reason)
     case .failure(.tokenNotFound), .failure(.notBootstrapped):
       denied(action, reason: MatchedPhrase.aclNotFound)
-    case .failure(.rejected(let text))
-    where NamespaceRefusal.isDescription(text) && !text.hasPrefix(MatchedPhrase.overWriteRate):
-      logger.warning("the namespace rejects a change", metadata: ["action": "\(action)", "reason": "\(text)"])
-      if case .registerService(let id, _) = action { host.changeState { $0.withService(id) { $0.refusal = text } } }
+    case .failure(let error) where error.isNamespaceRefusal && !error.isOverWriteRate:
+      logger.warning("the namespace rejects a change", metadata: ["action": "\(action)", "reason": "\(error)"])
+      if case .registerService(let id, _) = action { host.changeState { $0.withService(id) { $0.refusal = error } } }
       signal(.denied)
     case .failure(let error):
       logger.warning("failed to sync changes", metadata: ["action": "\(action)", "error": "\(error)"])
@@ -333,27 +333,17 @@ protocol SyncHost: AnyObject, Sendable {
 }
 
 extension ServerError {
-  /// Whether a permission is missing.
-  fileprivate var isDenial: Bool {
-    switch self {
-    case .permissionDenied, .denied, .tokenNotFound, .notBootstrapped: true
-    default: false
-    }
-  }
-
-  /// Whether the servers rejected the node, as opposed to being unreachable. Errors are transmitted as text.
+  /// Whether the servers rejected the node, as opposed to being unreachable.
   fileprivate var refusesNode: Bool {
     switch self {
-    case .invalid: true
-    case .rejected(let text): ErrorChain(text).has(MatchedPhrase.nodeRejected)
+    case .invalid, .nodeRefused: true
     default: false
     }
   }
 
   /// Whether the fallback may be sent: the token was deleted or lacks a permission, or the service of a check is missing in the
   /// catalog, so that the check would need the permission for the node.
-  fileprivate var leavesFallback: Bool {
-    guard case .rejected(let text) = self else { return isDenial }
-    return ErrorChain(text).has(MatchedPhrase.unknownServiceID) || ErrorChain(text).has(MatchedPhrase.missingService)
-  }
+  fileprivate var leavesFallback: Bool { if case .unknownService = self { true } else { isRefusal } }
+
+  fileprivate var isOverWriteRate: Bool { if case .overWriteRate = self { true } else { false } }
 }

@@ -58,7 +58,7 @@ final class FencedWriter: Sendable {
         }
         self.write(write, in: scope, token: token, attempt: attempt + 1, on: loop, completion)
       // During an upgrade, the server that forwards the write may not know the field.
-      case .failure(.rejected(let text)) where isFenced && ErrorChain(text).refusesField(Fenced<Write>.epochField):
+      case .failure(.unknownField(name: Fenced<Write>.epochField, _)) where isFenced:
         self.write(write, in: scope, token: token, attempt: attempt, isFenced: false, on: loop, completion)
       case .failure(let error):
         if error.leavesWriteUncertain { epoch.withLock { $0 = Epoch(number: 0, version: $0.version + 1) } }
@@ -73,12 +73,11 @@ final class FencedWriter: Sendable {
 }
 
 extension ServerError {
-  /// Whether the write may still be applied. Broken connections and timeouts are also reported as rejections.
+  /// Whether the write may still be applied. Only errors that are known to rule that out say no.
   var leavesWriteUncertain: Bool {
     switch self {
-    case .rejected(let text): !NamespaceRefusal.isDescription(text)
-    case .storage, .shuttingDown: true
-    default: false
+    case .noLeader, .noServers, .invalid, .rateLimited, .overloaded, .throttled, .tooManyCalls: false
+    default: !isRefusal && !isNamespaceRefusal
     }
   }
 }

@@ -35,7 +35,8 @@ enum ConfigEntryFile {
     } catch {
       let lines = error.description.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
       throw CommandFailure(
-        failure + lines.map { $0.hasPrefix("* '") ? document.addingLine(to: $0) : $0 }.joined(separator: "\n"))
+        undecodable: failure
+          + lines.map { $0.hasPrefix("* '") ? document.addingLine(to: $0) : $0 }.joined(separator: "\n"))
     }
   }
 }

@@ -41,7 +41,7 @@ struct ConfigFiles {
       let count = path == "-" ? add(file: path, invocation) : add(path, isNamed: true, invocation)
       if count == 0 { emptyFolders.append(path) }
     }
-    guard problems.isEmpty else { throw CommandFailure(Lines.join(problems)) }
+    guard problems.isEmpty else { throw CommandFailure(undecodable: Lines.join(problems)) }
     if files.isEmpty {
       throw CommandFailure("There is no .hcl or .json file in \(emptyFolders.joined(separator: ", "))")
     }

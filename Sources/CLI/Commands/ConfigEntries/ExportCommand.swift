@@ -41,7 +41,7 @@ enum ExportCommand {
         entry = old.as(ExportedServices.self) ?? entry
       } catch ClientError.unexpectedStatus(404, _) {
       } catch {
-        throw CommandFailure("Error reading config entry exported-services/\(partition): \(describe(error))")
+        throw CommandFailure("Error reading config entry exported-services/\(partition)", because: error)
       }
       if entry.export(service, in: scope, toPeers: peers, partitions: partitions) {
         let written = ConfigEntry(entry)

@@ -32,7 +32,7 @@ struct PlannedChange {
     if try !ReportFormat.isJSON(invocation), !report.text.isEmpty, report.problems.isEmpty {
       invocation.console.out(report.text + "\n")
     }
-    guard report.problems.isEmpty else { throw CommandFailure(Lines.join(lines(report.problems))) }
+    guard report.problems.isEmpty else { throw CommandFailure(undecodable: Lines.join(lines(report.problems))) }
     return report
   }
 
@@ -73,14 +73,15 @@ struct PlannedChange {
     return try await explaining("Error") {
       try ConfigReport(from: try await client.perform(request).json(), DecodingContext(.api))
     } unless: { error in
-      let uncertain = advice.map { CommandFailure("Error: \(describe(error))\n\($0)") }
+      let uncertain = advice.map { CommandFailure("Error: \(describe(error))\n\($0)").caused(by: error) }
       guard case ClientError.unexpectedStatus(let code, let body) = error else { return uncertain }
-      if code == 404 || ErrorChain(body).has(MatchedPhrase.unknownMethod) {
+      if code == 404 || FailureKind(error) == .unknownMethod {
         return CommandFailure(
           "The agent or its servers run an older release, so the change cannot be previewed or made atomically. "
             + "Nothing was written. Upgrade them, or write one entry at a time.")
       }
-      return [400, 409, 410].contains(code) ? CommandFailure("Error: \(body)") : code >= 500 ? uncertain : nil
+      if [400, 409, 410].contains(code) { return CommandFailure("Error: \(body)").caused(by: error) }
+      return code >= 500 ? uncertain : nil
     }
   }
 }

@@ -68,7 +68,7 @@ enum ExposeCommand {
       entry = old.as(IngressGateway.self) ?? entry
     } catch ClientError.unexpectedStatus(404, _) {
     } catch {
-      throw CommandFailure("Error fetching existing ingress configuration: \(describe(error))")
+      throw CommandFailure("Error fetching existing ingress configuration", because: error)
     }
     var exposed = IngressService()
     exposed.name = service.name

@@ -46,7 +46,7 @@ enum IntentionCommands {
         invocation.console.out(isAllowed ? "Allowed" : "Denied")
         return isAllowed ? 0 : 1
       } catch {
-        throw CommandFailure("Error checking the connection: \(describe(error))", code: 2)
+        throw CommandFailure("Error checking the connection", because: error, code: 2)
       }
     }
   }

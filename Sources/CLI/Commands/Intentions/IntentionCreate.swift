@@ -144,7 +144,7 @@ enum IntentionCreate {
         throw CommandFailure(error.description(in: text))
       }
     } catch {
-      throw CommandFailure("Error: \(describe(error))")
+      throw CommandFailure("Error", because: error)
     }
   }
 

@@ -23,7 +23,8 @@ enum RaftCommands {
       let servers = try await explaining(failure) {
         try await client.operator.raftServers(invocation.queryOptions)
       } unless: { error in
-        isWithoutLeader(error) ? CommandFailure("\(failure): \(describe(error))\n\(staleHint)") : nil
+        FailureKind(error) == .noLeader
+          ? CommandFailure("\(failure): \(describe(error))\n\(staleHint)").caused(by: error) : nil
       }
       invocation.console.out(table(of: servers))
       return 0
@@ -32,11 +33,6 @@ enum RaftCommands {
 
   private static let staleHint =
     "With -stale, any server answers from its own state, even without a leader."
-
-  static func isWithoutLeader(_ error: any Error) -> Bool {
-    guard case ClientError.unexpectedStatus(_, let body)? = error as? ClientError else { return false }
-    return ErrorChain(body).has(MatchedPhrase.noLeader)
-  }
 
   /// Unknown values are shown as "-": only the leader knows the log indexes of the other servers.
   static func table(of servers: [OperatorEndpoint.RaftServer]) -> String {
@@ -103,7 +99,7 @@ enum RaftCommands {
       let done = try await explaining("Error transferring leadership") {
         try await client.operator.transferLeadership(to: invocation[targetID])
       } unless: { error in
-        CommandFailure("Error transferring leadership: \(describe(error))")
+        CommandFailure("Error transferring leadership", because: error)
       }
       guard done else { throw CommandFailure("Error transferring leadership") }
       invocation.console.out("Success")

@@ -77,6 +77,6 @@ struct SnapshotFile {
     if let error = error as? FileError, error.operation == "open" {
       return CommandFailure("Error opening snapshot file: \(error)")
     }
-    return CommandFailure("Error reading snapshot: \(describe(error))")
+    return CommandFailure("Error reading snapshot", because: error)
   }
 }

@@ -38,7 +38,9 @@ enum TroubleshootCommands {
 
   private static func report(_ invocation: Invocation) async throws -> any ProxyFacts {
     let address = await adminAddress(invocation)
-    return try await explaining("Failed to ask the Envoy at \(address)") { () -> any ProxyFacts in
+    let failure = "Failed to ask the Envoy at \(address)"
+    let advice = "Check that the proxy runs, and name its admin interface with -envoy-admin-endpoint."
+    return try await explaining(failure) { () -> any ProxyFacts in
       let envoy = try ConsulClient(ClientConfiguration(address: AgentAddress(parsing: address)))
       func ask(_ path: String, _ parameters: KeyValuePairs<String, String> = [:]) async throws -> Dynamic {
         var request = APIRequest("GET", path)
@@ -58,6 +60,8 @@ enum TroubleshootCommands {
         certificates: try await ask("/certs"),
         statistics: try await ask(
           "/stats", ["filter": "update_rejected|upstream_cx_connect_fail", "format": "json"]))
+    } unless: {
+      CommandFailure("\(failure): \(describe($0))\n\(advice)")
     }
   }
 

@@ -65,7 +65,7 @@ package actor LoginSession {
         authMethod: credentials.method, bearerToken: Secret(bearer), meta: credentials.meta)
       return token.secretID.revealed
     } catch ClientError.unexpectedStatus(let code, let body) {
-      throw ClientError.unexpectedStatus(code: code, body: "login with auth method \(credentials.method): \(body)")
+      throw ClientError.unexpectedStatus(code: code, body: "\(FailureKind.loginPrefix)\(credentials.method): \(body)")
     }
   }
 }
@@ -89,7 +89,7 @@ struct LoginTransport: Transport {
     var request = request
     request.headers.append(("X-Consul-Token", token))
     let response = try await inner.send(request)
-    let isTokenUnknown = response.status == 403 && ErrorChain(response.text).has(MatchedPhrase.aclNotFound)
+    let isTokenUnknown = response.status == 403 && FailureKind(body: response.text) == .unknownToken
     if isTokenUnknown { await session.forget(token) }
     return (response, isTokenUnknown)
   }

@@ -35,7 +35,7 @@ final class CacheContext: Sendable {
   func needsSurvey(after error: ServerError?) -> Bool {
     guard let lastGood else { return false }
     switch error {
-    case .noServers, .noLeader, .shuttingDown, .rejected: return !lastGood.contact.isLost
+    case .noServers, .noLeader, .shuttingDown, .interrupted, .rejected: return !lastGood.contact.isLost
     default: return lastGood.needsSurvey
     }
   }

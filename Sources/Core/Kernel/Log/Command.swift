@@ -105,7 +105,7 @@ extension StateTransaction {
         try $0.within(command.scope) { try command.body.apply(to: &$0) }
       }
     } catch {
-      return .failed("\(error)")
+      return .failed(ServerError(any: error))
     }
   }
 }

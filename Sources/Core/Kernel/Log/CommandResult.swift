@@ -7,7 +7,9 @@ package enum CommandResult: Sendable, Equatable {
   /// A result that only the command's subject knows.
   case value(any Equatable & Sendable)
   /// The command was valid, but failed.
-  case failed(String)
+  case failed(ServerError)
+
+  package static func failed(_ reason: String) -> CommandResult { .failed(.rejected(reason)) }
 
   /// The payload of `value`, if it has this type.
   package func `as`<Value>(_ type: Value.Type) -> Value? {
@@ -17,12 +19,13 @@ package enum CommandResult: Sendable, Equatable {
 
   /// Whether the command had its effect.
   ///
-  /// - Throws: `ServerError.rejected` with `prefix` and the reason, if it failed.
+  /// - Throws: its error if it failed. `ServerError.rejected` gets `prefix` before its reason.
   package func success(prefix: String) throws(ServerError) -> Bool {
     switch self {
     case .done, .text, .number, .value: return true
     case .bool(let value): return value
-    case .failed(let reason): throw .rejected(prefix + reason)
+    case .failed(.rejected(let reason)): throw .rejected(prefix + reason)
+    case .failed(let error): throw error
     }
   }
 
@@ -30,7 +33,8 @@ package enum CommandResult: Sendable, Equatable {
     switch (a, b) {
     case (.done, .done): true
     case (.bool(let a), .bool(let b)): a == b
-    case (.text(let a), .text(let b)), (.failed(let a), .failed(let b)): a == b
+    case (.text(let a), .text(let b)): a == b
+    case (.failed(let a), .failed(let b)): a == b
     case (.number(let a), .number(let b)): a == b
     case (.value(let value), _): b.contains(value)
     default: false

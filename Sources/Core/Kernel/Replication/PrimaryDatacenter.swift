@@ -41,7 +41,7 @@ package struct ReplicationPace: Sendable {
 /// Determines whether a secondary datacenter forwards an ACL request to the primary.
 package struct ForwardingContext: Sendable {
   /// Logins create local tokens.
-  package static let needsTokenReplication = ServerError.invalid(
+  package static let needsTokenReplication = ServerError.featureUnavailable(
     "Token replication is required for auth methods to function")
 
   package var allowsLocalTokens: Bool

@@ -68,7 +68,7 @@ package enum Tenant: Sendable, Hashable, CustomStringConvertible {
 }
 
 /// Why a namespace or its partition rejects a write.
-package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
+package enum NamespaceRefusal: ServerFailure, Equatable, CustomStringConvertible {
   case missing(Tenant)
   case beingDeleted(Tenant)
   case overBudget(Tenant, of: String, limit: Int)
@@ -87,15 +87,13 @@ package enum NamespaceRefusal: Error, Equatable, CustomStringConvertible {
     }
   }
 
-  private static let phrases = [
-    MatchedPhrase.unwritableNamespace, MatchedPhrase.overBudget, MatchedPhrase.overWriteRate,
-  ]
-
-  /// Whether the text describes a `NamespaceRefusal`. Commands report their errors as text.
-  package static func isDescription(_ text: String) -> Bool { phrases.contains(where: text.hasPrefix) }
-
-  /// Extracts the description of a refusal from an error that other servers have wrapped; nil if it contains none.
-  package static func description(in error: ErrorChain) -> String? { phrases.lazy.compactMap(error.cause).first }
+  package var serverError: ServerError {
+    switch self {
+    case .missing, .beingDeleted: .unwritableNamespace(description)
+    case .overBudget: .overBudget(description)
+    case .overWriteRate: .overWriteRate(description)
+    }
+  }
 }
 
 extension Tables {

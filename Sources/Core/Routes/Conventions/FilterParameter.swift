@@ -76,7 +76,7 @@ private final class Interest: Sendable {
 
 extension HTTPError {
   package init(_ error: FilterError) {
-    self = error == .tooExpensive ? .badRequest(error.description) : .server(error.description)
+    self = error == .tooExpensive ? .badRequest(error.description) : .mistake(error.description)
     isFromRead = true
   }
 }

@@ -90,15 +90,13 @@ extension Request {
   package var mergesConfiguration: Bool { query.has("merge-central-config") }
 
   /// An unsigned integer parameter; nil if it is absent.
-  ///
-  /// - Throws: 500 for an invalid number, the status that Consul uses.
   package func unsignedParameter(_ name: String) throws(HTTPError) -> UInt64? {
     guard let text = query[name] else { return nil }
     guard !text.isEmpty, text.utf8.allSatisfy({ (0x30...0x39).contains($0) }) else {
-      throw .server("?\(name) \"\(text)\" is not an unsigned integer; use digits only")
+      throw .mistake("?\(name) \"\(text)\" is not an unsigned integer; use digits only")
     }
     guard let value = UInt64(text) else {
-      throw .server("?\(name) \"\(text)\" is too large; it must fit in 64 bits")
+      throw .mistake("?\(name) \"\(text)\" is too large; it must fit in 64 bits")
     }
     return value
   }

@@ -40,6 +40,8 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   let showsMetaOnFailure: Bool
   /// Whether responses name the consistency mode.
   let showsConsistency: Bool
+  /// Whether Consul lacks the route.
+  private let isAddition: Bool
   /// Writes the request to the log, at level debug.
   private let trace: RequestTrace?
   private let start: UInt64
@@ -74,8 +76,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   package init(
     _ response: ResponseWriter, _ resources: LoopResources, api: API, request: borrowing Request, token: String,
     permissions: TokenPermissions, resolvedToken: ResolvedToken?, permissionsWereChecked: Bool, serversAuthorize: Bool,
-    endpoint: Endpoint,
-    duration: MetricSample?, calls: CallCounters?
+    endpoint: Endpoint, route: Route, calls: CallCounters?
   ) {
     self.response = response
     self.resources = resources
@@ -95,7 +96,8 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
     showsMetaOnFailure = endpoint.traits.contains(.metaOnFailure)
     showsConsistency = endpoint.traits.contains(.consistency)
     trace = LogOutput.shared.wants(.debug) ? RequestTrace(request.incoming) : nil
-    self.duration = duration
+    isAddition = route.documentation.isAddition
+    duration = route.duration
     self.calls = calls
     start = MetricClock.now
     calls?.received.increment()
@@ -251,7 +253,7 @@ package final class Exchange: PendingResponse, @unchecked Sendable {
   package func fail(_ error: HTTPError, meta: QueryMeta? = nil) {
     hasFailed = true
     permissionsWereChecked = true
-    var head = ResponseHead(error.status, .text, meta: meta)
+    var head = ResponseHead(error.isMistake && isAddition ? .badRequest : error.status, .text, meta: meta)
     if let denied = error.denied { head.headers.append(("X-Consul-Denied", denied)) }
     if error.status == .tooManyRequests {
       head.headers.append(("Retry-After", "1"))

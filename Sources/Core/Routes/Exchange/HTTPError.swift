@@ -11,31 +11,37 @@ package struct HTTPError: Error, Equatable {
   package var denied: String?
   /// Whether the response carries query metadata headers, as Consul's does for errors that arise during the read.
   package var isFromRead = false
+  /// Whether the client is at fault, although Consul responds with 500. Routes that Consul lacks respond with 400.
+  let isMistake: Bool
 
-  package init(_ status: HTTPStatus, _ text: String, denied: String? = nil) {
+  package init(_ status: HTTPStatus, _ text: String, denied: String? = nil, isMistake: Bool = false) {
     self.status = status
     self.text = text
     self.denied = denied
+    self.isMistake = isMistake
   }
 
   package static func badRequest(_ text: String) -> HTTPError { HTTPError(.badRequest, text) }
   package static func notFound(_ text: String) -> HTTPError { HTTPError(.notFound, text) }
   package static func server(_ text: String) -> HTTPError { HTTPError(.internalServerError, text) }
+  package static func mistake(_ text: String) -> HTTPError { HTTPError(.internalServerError, text, isMistake: true) }
 
   /// Maps a server error to its status and message.
   package init(_ error: ServerError) {
     switch error {
     case .rateLimited(let elsewhere):
       self.init(elsewhere ? .tooManyRequests : .serviceUnavailable, error.description)
-    case .signingLimit, .tooManyCalls, .overloaded, .throttled: self.init(.tooManyRequests, error.description)
+    case .signingLimit, .tooManyCalls, .overloaded, .throttled, .overWriteRate:
+      self.init(.tooManyRequests, error.description)
     case .permissionDenied, .tokenNotFound, .notBootstrapped, .accessObjectNotFound, .peerRefused:
       self.init(.forbidden, error.description)
     case .denied(let refusal): self.init(refusal)
     case .peerUnreachable: self.init(.serviceUnavailable, error.description)
-    case .rejected(let text) where text.hasPrefix(MatchedPhrase.unwritableNamespace): self.init(.badRequest, text)
-    case .rejected(let text) where text.hasPrefix(MatchedPhrase.overBudget): self.init(.insufficientStorage, text)
-    case .rejected(let text) where text.hasPrefix(MatchedPhrase.overWriteRate): self.init(.tooManyRequests, text)
-    case .rejected(let text) where ErrorChain(text).has(MatchedPhrase.unknownMethod):
+    case .invalid(let text): self = .mistake(text)
+    case .unwritableNamespace(let text): self.init(.badRequest, text)
+    case .overBudget(let text): self.init(.insufficientStorage, text)
+    case .lockout: self.init(.conflict, error.description)
+    case .unknownMethod(let text):
       self.init(.internalServerError, "\(text): the server that had to answer runs a release without this feature")
     default: self.init(.internalServerError, error.description)
     }

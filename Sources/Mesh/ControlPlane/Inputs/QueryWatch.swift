@@ -137,7 +137,7 @@ final class QueryWatch<Reply: Sendable>: AnyQueryWatch {
         state.answer = nil
         state.isAnswered = true
         return (isNew ? Array(state.dependents.values) : [], Self.interval)
-      case .failure(let error) where ErrorChain(error.description).has(MatchedPhrase.unknownEntryKind):
+      case .failure(.unknownEntryKind):
         // Servers of an older Consul have no entry of this kind.
         defer { state.isAnswered = true }
         return (state.isAnswered ? [] : Array(state.dependents.values), Self.interval)

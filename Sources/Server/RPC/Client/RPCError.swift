@@ -38,7 +38,8 @@ extension ServerError {
       switch error {
       case .remote(let error): error.meaning
       case .rateLimited: .tooManyCalls
-      default: .rejected(error.description)
+      case .malformed: .rejected(error.description)
+      case .connecting, .broken, .timeout, .shutDown: .interrupted(error.description)
       }
   }
 }

@@ -1,6 +1,7 @@
 import Model
 import ProconsulAuthorization
 import ProconsulKernel
+import ProconsulRaft
 
 /// An error that another server returned. This is the only place that classifies such errors (wire/rpc.md, section 6).
 package struct RemoteError: Sendable, Equatable {
@@ -13,10 +14,11 @@ package struct RemoteError: Sendable, Equatable {
   let coded: CodedError?
   let meaning: ServerError
 
-  init(_ text: String, coded: CodedError? = nil) {
+  /// - Parameter prefix: what Consul's agent would put before the text.
+  init(_ text: String, coded: CodedError? = nil, prefix: String = hopPrefix) {
     self.text = text
     self.coded = coded?.code.isEmpty == false ? coded : nil
-    meaning = self.coded?.meaning ?? Self.meaning(of: ErrorChain(text)) ?? .rejected(Self.hopPrefix + text)
+    meaning = self.coded?.meaning ?? Self.meaning(of: prefix + text)
   }
 
   /// Whether a Consul server lost the leadership before it logged the request.
@@ -29,20 +31,25 @@ package struct RemoteError: Sendable, Equatable {
     coded == nil && ["EOF", "unexpected EOF", "stream closed", "session shutdown"].contains(ErrorChain(text).root)
   }
 
-  private static func meaning(of chain: ErrorChain) -> ServerError? {
+  private static func meaning(of text: String) -> ServerError {
+    let chain = ErrorChain(text)
     if let text = chain.cause(MatchedPhrase.permissionDenied) {
       return AccessRefusal(described: text).map { .denied($0) } ?? .permissionDenied(described: text)
     }
     if let text = chain.cause("\(MatchedPhrase.aclNotFound): ") { return .accessObjectNotFound(described: text) }
     if let error = ServerError.withFixedMessages.first(where: { chain.has($0.description) }) { return error }
     if chain.has(MatchedPhrase.rateLimitExceeded) { return .rateLimited(elsewhere: false) }
-    return NamespaceRefusal.description(in: chain).map { .rejected($0) }
+    if let error = ServerError.byPhrase(text) { return error }
+    if chain.mentions(MatchedPhrase.differentTrustDomain) { return .foreignTrustDomain(text) }
+    return chain.mentions("CSR") ? .invalid(text) : .rejected(text)
   }
 }
 
 /// The body of an error response, which Consul ignores. It describes the error as it arose on the original server.
 struct CodedError: Record {
   var code = ""
+  /// Refines `code`. Earlier releases neither send nor forward it.
+  var kind = ""
   var message = ""
 
   init() {}
@@ -52,10 +59,15 @@ struct CodedError: Record {
     self.message = message
   }
 
-  init(_ error: ServerError) { self.init(code: error.code, message: error.description) }
+  init(_ error: ServerError) {
+    self.init(code: error.code, message: error.description)
+    kind = ServerError.kinds.first { $0.error(message) == error }?.name ?? ""
+  }
 
   /// The error that the code stands for; nil for a code that only a later release knows.
   var meaning: ServerError? {
+    let refined = ServerError.kinds.first { $0.name == kind }?.error(message) ?? .byPhrase(message)
+    if let refined, refined.code == code { return refined }
     let refusal = AccessRefusal(described: message).flatMap { $0.description == message ? $0 : nil }
     let candidates: [ServerError] = [
       refusal.map { .denied($0) } ?? .permissionDenied(described: message), .accessObjectNotFound(described: message),
@@ -66,6 +78,7 @@ struct CodedError: Record {
 
   static let schema = Schema<CodedError>("CodedError") {
     $0.field("Code", \.code)
+    $0.field("Kind", \.kind)
     $0.field("Message", \.message)
   }
 }
@@ -82,8 +95,10 @@ extension ServerError {
     case .tokenNotFound: "unknown-token"
     case .notBootstrapped: "not-bootstrapped"
     case .accessObjectNotFound: "unknown-acl-object"
-    case .invalid: "invalid"
-    case .rejected: "rejected"
+    case .invalid, .objectNotFound, .featureUnavailable, .unknownEntryKind, .foreignTrustDomain, .lockout: "invalid"
+    case .rejected, .interrupted, .unknownMethod, .unknownField, .unwritableNamespace, .overBudget, .overWriteRate,
+      .nodeRefused, .unknownService:
+      "rejected"
     case .storage: "storage"
     case .shuttingDown: "shutting-down"
     case .rateLimited(let elsewhere): elsewhere ? "server-rate" : "leader-rate"
@@ -95,6 +110,41 @@ extension ServerError {
     case .peerRefused: "peer-refused"
     case .peerUnreachable: "peer-unreachable"
     }
+  }
+
+  /// The cases that share their code with others, and the phrases that identify them if they arrive without a kind.
+  fileprivate static let kinds: [(name: String, error: @Sendable (String) -> ServerError, phrases: [String])] = [
+    ("invalid", invalid, []), ("rejected", rejected, []),
+    ("unwritable-namespace", unwritableNamespace, [MatchedPhrase.unwritableNamespace]),
+    ("over-budget", overBudget, [MatchedPhrase.overBudget]),
+    ("over-write-rate", overWriteRate, [MatchedPhrase.overWriteRate]),
+    (
+      "not-found", objectNotFound,
+      [MatchedPhrase.queryNotFound, MatchedPhrase.intentionNotFound, MatchedPhrase.groupNotFound]
+    ),
+    ("no-feature", featureUnavailable, [MatchedPhrase.aclDisabled, "\(ForwardingContext.needsTokenReplication)"]),
+    ("unknown-method", unknownMethod, [MatchedPhrase.unknownMethod]),
+    ("unknown-field", { .unknownField(name: firstQuotation(in: $0), $0) }, ["unknown field \""]),
+    ("unknown-entry-kind", unknownEntryKind, [MatchedPhrase.unknownEntryKind]),
+    ("node-refused", nodeRefused, [MatchedPhrase.nodeRejected]),
+    ("unknown-service", unknownService, [MatchedPhrase.unknownServiceID, MatchedPhrase.missingService]),
+    ("foreign-trust-domain", foreignTrustDomain, ["the CSR is for a \(MatchedPhrase.differentTrustDomain)"]),
+    ("lockout", { _ in .lockout }, [MatchedPhrase.lockout]), ("interrupted", interrupted, outages),
+  ]
+
+  private static let outages = [
+    MatchedPhrase.notLeader, RaftError.leadershipLost.description, RPCError.uncertainWrite,
+    RPCError.connecting("").description, RPCError.timeout.description, RPCError.broken("EOF").description,
+  ]
+
+  /// The case of `kinds` whose phrase begins a text. The refusal of a namespace loses its wrappers.
+  fileprivate static func byPhrase(_ text: String) -> ServerError? {
+    let chain = ErrorChain(text)
+    for (_, error, phrases) in kinds {
+      guard let cause = phrases.lazy.compactMap(chain.cause).first else { continue }
+      return error(error(cause).isNamespaceRefusal ? cause : text)
+    }
+    return nil
   }
 
   fileprivate static let withFixedMessages: [ServerError] = [
@@ -109,6 +159,10 @@ extension ServerError {
 
   fileprivate static func accessObjectNotFound(described text: String) -> ServerError {
     .accessObjectNotFound(detail(of: text, after: MatchedPhrase.aclNotFound))
+  }
+
+  private static func firstQuotation(in text: String) -> String {
+    String(text.drop { $0 != "\"" }.dropFirst().prefix { $0 != "\"" })
   }
 
   private static func detail(of text: String, after phrase: String) -> String {

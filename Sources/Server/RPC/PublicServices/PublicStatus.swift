@@ -1,7 +1,5 @@
-import Model
 import ProconsulGRPC
 import ProconsulKernel
-import ProconsulRaft
 
 extension GRPCStatus {
   /// The status of a public call that the servers did not execute. It is the same whether the error arose here or was
@@ -15,26 +13,12 @@ extension GRPCStatus {
       case .permissionDenied, .denied, .peerRefused: .permissionDenied
       case .accessObjectNotFound: .invalidArgument
       case .rateLimited, .overloaded, .signingLimit, .tooManyCalls, .throttled: .resourceExhausted
-      case .meshDisabled: .failedPrecondition
+      case .meshDisabled, .featureUnavailable: .failedPrecondition
       case .noLeader, .noServers, .noPathToDatacenter, .datacenterUnreachable, .shuttingDown, .storage,
-        .peerUnreachable:
+        .peerUnreachable, .interrupted:
         .unavailable
-      case .invalid(let text), .rejected(let text): Self.code(of: text) ?? invalid
+      default: invalid
       }
     self.init(code, error.description)
   }
-
-  private static func code(of text: String) -> Code? {
-    let chain = ErrorChain(text)
-    if preconditions.contains(where: chain.has) { return .failedPrecondition }
-    return outages.contains(where: chain.has) ? .unavailable : nil
-  }
-
-  private static let preconditions = [MatchedPhrase.aclDisabled, ForwardingContext.needsTokenReplication.description]
-
-  private static let outages = [
-    MatchedPhrase.notLeader, ServerError(RaftError.leadershipLost).description,
-    RPCError.connecting("").description, RPCError.timeout.description, RPCError.uncertainWrite,
-    RPCError.broken("EOF").description,
-  ]
 }

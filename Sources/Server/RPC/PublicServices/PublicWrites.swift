@@ -84,9 +84,9 @@ package struct PublicWrites: Sendable {
     write(ConnectCASign(signingRequest: request.csr), as: "ConnectCAService.Sign", in: "", token: call.token, call) {
       switch $0 {
       case .success(let issued): call.answer(SignResponse(certificate: issued.certPEM))
-      case .failure(let error):
-        call.fail(
-          GRPCStatus(public: error, invalid: error.description.contains("CSR") ? .invalidArgument : .unavailable))
+      case .failure(.invalid(let text)), .failure(.foreignTrustDomain(let text)):
+        call.fail(GRPCStatus(.invalidArgument, text))
+      case .failure(let error): call.fail(GRPCStatus(public: error, invalid: .unavailable))
       }
     }
   }

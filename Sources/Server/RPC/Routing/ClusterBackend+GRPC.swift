@@ -81,14 +81,15 @@ extension ClusterBackend {
     case .success(let response):
       return Result { .success(try decode(response)) }.mapError { .malformed("\($0)") }
     case .failure(let status) where status.code == .unimplemented:
-      return .success(.failure(.invalid("the servers do not support \(method); upgrade them (\(status.message))")))
+      return .success(
+        .failure(.featureUnavailable("the servers do not support \(method); upgrade them (\(status.message))")))
     case .failure(let status) where status.isFromServer:
-      let error = RemoteError(status.message)
-      guard case .rejected = error.meaning else { return .failure(.remote(error)) }
-      return switch status.code {
-      case .permissionDenied: .success(.failure(.peerRefused(status.message)))
-      case .unavailable: .success(.failure(.peerUnreachable(status.message)))
-      default: .success(.failure(.rejected(status.message)))
+      let error = RemoteError(status.message, prefix: "")
+      return switch (error.meaning, status.code) {
+      case (.rejected, .permissionDenied): .success(.failure(.peerRefused(status.message)))
+      case (.rejected, .unavailable), (.interrupted, .unavailable): .success(.failure(.peerUnreachable(status.message)))
+      case (.rejected, _), (.interrupted, _): .success(.failure(error.meaning))
+      default: .failure(.remote(error))
       }
     case .failure(let status):
       return .failure(

@@ -29,6 +29,8 @@ struct RPCFailure: Error, Equatable {
   init(forwarded error: RPCError) {
     self.init(error.description)
     if case .remote(let remote) = error { coded = remote.coded }
+    // The reason may be any text, so the caller could not recognize it.
+    if case .broken = error { coded = CodedError(.interrupted(RemoteError.hopPrefix + text)) }
   }
 
   /// The error as the caller interprets it.

@@ -88,7 +88,7 @@ package struct NoProviders: ProviderTransport {
 
 extension WriteContext {
   func requireLogins() throws(ServerError) -> LoginService {
-    guard let logins else { throw .invalid(MatchedPhrase.aclDisabled) }
+    guard let logins else { throw .featureUnavailable(MatchedPhrase.aclDisabled) }
     if !allowsLocalTokens { throw ForwardingContext.needsTokenReplication }
     return logins
   }
@@ -118,7 +118,9 @@ extension RequestFlow {
 }
 
 extension ServerError {
-  init(_ error: AuthenticationError) { self = .invalid("\(error)") }
+  init(_ error: AuthenticationError) {
+    self = if case .provider = error { .rejected("\(error)") } else { .invalid("\(error)") }
+  }
 }
 
 extension StateSnapshot {

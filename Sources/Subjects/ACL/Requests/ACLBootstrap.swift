@@ -19,7 +19,7 @@ package struct ACLBootstrap: WriteRequest {
 
   package func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ACLToken> {
     if let primary = context.primaryDatacenter {
-      throw .invalid(
+      throw .featureUnavailable(
         "\(MatchedPhrase.aclDisabled) for bootstrapping: it is done in the primary datacenter \(primary.goQuoted)")
     }
     let state = context.state
@@ -38,7 +38,6 @@ package struct ACLBootstrap: WriteRequest {
     let accessor = request.token.accessorID
     let made = request.token
     return .command(Command(AccessControlCommand.bootstrap(request))) { (result) throws(ServerError) in
-      if case .failed(let text) = result, text.hasPrefix(MatchedPhrase.bootstrapDone) { throw .permissionDenied(text) }
       _ = try result.success(prefix: "")
       reset.remove()
       return context.current().aclToken(accessor: accessor).value ?? made

@@ -14,13 +14,6 @@ package protocol LockoutCheckedWrite: WriteRequest {
 /// The name of `keepsManagement` in RPC arguments.
 let keepsManagementField = "KeepsManagement"
 
-extension ServerError {
-  /// Agents recognize this error by its text, also across releases, so the text must not change.
-  package static let lockout = ServerError.invalid(
-    "no lasting management token would be left, and only a reset of the ACL bootstrap could make one: create another one first"
-  )
-}
-
 extension LockoutCheckedWrite {
   /// These writes run one at a time, because two concurrent changes could each rely on the token that the other
   /// removes.

@@ -22,10 +22,8 @@ extension ACL {
     ) { result in
       switch result {
       case .success(let reply): answer(reply)
-      case .failure(let error) where ErrorChain(error.description).has(ServerError.lockout.description):
-        exchange.fail(HTTPError(.conflict, ServerError.lockout.description))
       // A leader of an earlier release rejects the unknown field, so retry without it.
-      case .failure(let error) where ErrorChain(error.description).refusesField(keepsManagementField):
+      case .failure(.unknownField(name: keepsManagementField, _)):
         exchange.write(write, datacenter: datacenter, answer)
       case .failure(let error): exchange.fail(HTTPError(error))
       }

@@ -1,7 +1,8 @@
 import Model
+package import ProconsulKernel
 
 /// Why a command about ACLs could not be applied.
-package enum ACLStateError: Error, Equatable, CustomStringConvertible {
+package enum ACLStateError: ServerFailure, Equatable, CustomStringConvertible {
   /// The ACL bootstrap was already done; `resetIndex` allows another one.
   case bootstrapDone(resetIndex: UInt64)
   case wrongResetIndex(given: UInt64, expected: UInt64)
@@ -13,6 +14,10 @@ package enum ACLStateError: Error, Equatable, CustomStringConvertible {
   case secretTaken
   case accessorTaken
   case unknownOperation(String)
+
+  package var serverError: ServerError {
+    if case .bootstrapDone = self { .permissionDenied(description) } else { .rejected(description) }
+  }
 
   package var description: String {
     switch self {

@@ -20,7 +20,7 @@ package struct DatacenterList: CacheQuery {
     _ completion: @escaping @Sendable (Result<Answer<[String]>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
     directory.datacenters(on: loop).whenComplete { result in
-      completion(result.map { Answer(value: $0, index: 1) }.mapError { $0 as? ServerError ?? .rejected("\($0)") })
+      completion(result.map { Answer(value: $0, index: 1) }.mapError(ServerError.init(any:)))
     }
     return nil
   }

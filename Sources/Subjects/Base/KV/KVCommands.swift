@@ -31,7 +31,7 @@ extension KVSRequest: RecordCommand {
     let outcome =
       switch result {
       case .bool(let isDone): "\(isDone)"
-      case .failed(let reason): reason
+      case .failed(let error): error.description
       default: "true"
       }
     logger.debug(

@@ -1,4 +1,4 @@
-package import Model
+import Model
 package import ProconsulKernel
 import ProconsulStore
 
@@ -25,12 +25,6 @@ package enum PreparedQueryError: Error, Equatable, CustomStringConvertible {
       return .failure(.template(error.description))
     }
   }
-
-  /// Recognizes the error in another server's response; nil for other errors.
-  init?(remote error: ErrorChain) {
-    guard error.has(PreparedQueryError.notFound.description) else { return nil }
-    self = .notFound
-  }
 }
 
 /// Over RPC, a failed lookup is sent as an error.
@@ -38,10 +32,11 @@ extension ReadQuery where Response: SingleValueReply, Reply == Result<Response.V
   package static func response(_ reply: Reply) throws(ServerError) -> Response {
     switch reply {
     case .success(let value): return Response(value)
-    case .failure(let error): throw .invalid(error.description)
+    case .failure(.notFound): throw .objectNotFound(MatchedPhrase.queryNotFound)
+    case .failure(.template(let reason)): throw .invalid(reason)
     }
   }
 
   package static func reply(_ response: Response) -> Reply { .success(response.value) }
-  package static func reply(error: ErrorChain) -> Reply? { PreparedQueryError(remote: error).map { .failure($0) } }
+  package static var replyIfNotFound: Reply? { .failure(.notFound) }
 }

@@ -53,14 +53,12 @@ package struct PreparedQueryGet: DescribedQuery {
   }
 
   package static func response(_ reply: Row<PreparedQuery>?) throws(ServerError) -> IndexedPreparedQueries {
-    guard let reply else { throw .invalid(PreparedQueryError.notFound.description) }
+    guard let reply else { throw .objectNotFound(MatchedPhrase.queryNotFound) }
     return IndexedPreparedQueries([reply])
   }
 
   package static func reply(_ response: IndexedPreparedQueries) -> Row<PreparedQuery>? { response.value.first }
-  package static func reply(error: ErrorChain) -> Row<PreparedQuery>?? {
-    PreparedQueryError(remote: error) == nil ? nil : .some(nil)
-  }
+  package static var replyIfNotFound: Row<PreparedQuery>?? { .some(nil) }
 }
 
 package typealias IndexedPreparedQueries = IndexedReply<PreparedQueriesContent>

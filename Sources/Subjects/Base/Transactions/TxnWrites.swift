@@ -41,7 +41,7 @@ package struct TxnApply: WriteRequest {
     if !rules.errors.isEmpty { return .immediate(TxnOutcome(refused: rules)) }
     return .command(Command(request)) { (result) throws(ServerError) in
       guard let response = result.as(TxnResponse.self) else {
-        if case .failed(let text) = result { throw .rejected(MatchedPhrase.applyFailed + text) }
+        _ = try result.success(prefix: MatchedPhrase.applyFailed)
         throw .rejected("the transaction's command returned an unexpected result")
       }
       var outcome = TxnOutcome(response)

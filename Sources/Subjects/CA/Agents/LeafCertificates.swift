@@ -201,9 +201,7 @@ package final class LeafCertificates: Sendable {
       ) {
         [self] result in
         // A restore has replaced the CA, and this agent's roots are outdated.
-        if !refreshesRoots, case .failure(let error) = result,
-          ErrorChain(error.description).mentions(MatchedPhrase.differentTrustDomain)
-        {
+        if !refreshesRoots, case .failure(.foreignTrustDomain) = result {
           return issue(wanted, refreshesRoots: true, completion)
         }
         completion(

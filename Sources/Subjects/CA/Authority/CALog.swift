@@ -41,7 +41,7 @@ struct CALog: Sendable {
     let result = await withCheckedContinuation { continuation in
       propose(command) { continuation.resume(returning: $0) }
     }
-    if case .failed(let text) = try result.get() { throw .rejected(text) }
+    if case .failed(let error) = try result.get() { throw error }
     return try result.get()
   }
 }

@@ -75,7 +75,7 @@ package final class EnrollmentLeader: LeaderTask {
         do {
           completion(.success(try await work(store.current)))
         } catch {
-          completion(.failure(error as? ServerError ?? .rejected("\(error)")))
+          completion(.failure(ServerError(any: error)))
         }
       }
       return nil

@@ -100,7 +100,7 @@ extension WriteContext {
         do {
           completion(.success(try await work(leader)))
         } catch {
-          completion(.failure(error as? ServerError ?? .rejected("\(error)")))
+          completion(.failure(ServerError(any: error)))
         }
       }
     }

@@ -64,7 +64,7 @@ struct PeeringContext: Sendable {
       return result.futureResult
     }
     EventLoopFuture.whenAllComplete(results, on: loop).assumeIsolated().whenSuccess { results in
-      for case .failure(let error) in results { return completion(error as? ServerError ?? .rejected("\(error)")) }
+      for case .failure(let error) in results { return completion(ServerError(any: error)) }
       commit(commands.dropFirst(Self.window), while: isWanted, completion)
     }
   }

@@ -231,7 +231,7 @@ extension WriteContext {
     do throws(NamespaceRefusal) {
       try state.tables.requireWritable(state.scope)
     } catch {
-      throw .rejected(error.description)
+      throw error.serverError
     }
     guard let manager = manager.in(state.scope) else { throw .noLeader }
     return manager

@@ -23,7 +23,8 @@ import Testing
     case is CatalogNodes: return .success([Row(node)])
     case let wanted as CatalogServiceNodes:
       return .success([instance].filter { $0.service.value.address == wanted.address })
-    default: return .failure(.rejected("rpc error making call: rpc: can't find method \(type(of: call.query).method)"))
+    default:
+      return .failure(.unknownMethod("rpc error making call: rpc: can't find method \(type(of: call.query).method)"))
     }
   }
 

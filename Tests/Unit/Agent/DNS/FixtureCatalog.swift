@@ -1,5 +1,6 @@
 import Model
 import NIOCore
+import ProconsulKernel
 import Synchronization
 
 @testable import ProconsulBaseSubjects
@@ -75,7 +76,7 @@ final class FixtureCatalog: DNSCatalog, ResolverContext {
 
   private func answer(_ lookup: CatalogLookup) -> CatalogAnswer {
     content.withLock { content in
-      if let failure = content.failure { return .failed(failure) }
+      if let failure = content.failure { return .failed(.rejected(failure)) }
       switch lookup {
       case .node(let name, let place):
         guard content.isKnown(place) else { return .notFound }

@@ -428,11 +428,11 @@ import Testing
     "GET /v1/operator/join-tokens": [Case(needs: [.operatorRead])],
     // This datacenter has no enrollment, which only an authorized caller is told.
     "PUT /v1/operator/enrollment": ["enable", "rotate-ca"].map {
-      Case(path: "?change=\($0)", needs: enrolling, success: 500)
+      Case(path: "?change=\($0)", needs: enrolling, success: 400)
     },
-    "PUT /v1/operator/enrollment/expel": [Case(body: #"{"Nodes": ["secret"]}"#, needs: enrolling, success: 500)],
-    "PUT /v1/operator/join-tokens": [Case(body: "{}", needs: enrolling, success: 500)],
-    "DELETE /v1/operator/join-token/": [Case(path: "secret", needs: enrolling, success: 500)],
+    "PUT /v1/operator/enrollment/expel": [Case(body: #"{"Nodes": ["secret"]}"#, needs: enrolling, success: 400)],
+    "PUT /v1/operator/join-tokens": [Case(body: "{}", needs: enrolling, success: 400)],
+    "DELETE /v1/operator/join-token/": [Case(path: "secret", needs: enrolling, success: 400)],
     "PUT /v1/acl/bootstrap": open,
     "GET /v1/acl/replication": open,
     // Reports the token's permissions, even if it has none.

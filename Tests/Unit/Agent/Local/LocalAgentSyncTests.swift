@@ -126,7 +126,7 @@ import Testing
   @Test(
     "while another node has this one's name, nothing of it is touched and nothing here is given up",
     arguments: [
-      ServerError.rejected("rpc error making call: failed inserting node: Node name n1 is reserved by node x"),
+      ServerError.nodeRefused("rpc error making call: failed inserting node: Node name n1 is reserved by node x"),
       .permissionDenied("node:write"),
     ])
   func refusedNode(error: ServerError) async throws {

@@ -74,7 +74,7 @@ struct CatalogModel: Equatable {
     for var check in request.checks {
       if !check.serviceID.isEmpty {
         guard let service = view.services.first(where: { $0.id == check.serviceID }) else {
-          return .rejected("Missing service registration")
+          return .unknownService("Missing service registration")
         }
         check.serviceName = service.service
         check.serviceTags = service.tags

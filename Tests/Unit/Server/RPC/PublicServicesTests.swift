@@ -16,7 +16,7 @@ import Testing
     (.shuttingDown, .unavailable), (ServerError(RaftError.leadershipLost), .unavailable),
     (.rateLimited(elsewhere: true), .resourceExhausted), (.overloaded(elsewhere: false), .resourceExhausted),
     (.signingLimit, .resourceExhausted), (.meshDisabled, .failedPrecondition),
-    (.invalid(MatchedPhrase.aclDisabled), .failedPrecondition),
+    (.featureUnavailable(MatchedPhrase.aclDisabled), .failedPrecondition),
     (ForwardingContext.needsTokenReplication, .failedPrecondition), (.invalid("the token has expired"), .outOfRange),
   ])
   func anErrorHasOneStatusWhereverItArose(error: ServerError, code: GRPCStatus.Code) {

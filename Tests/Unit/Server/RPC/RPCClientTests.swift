@@ -44,7 +44,7 @@ import Testing
       datacenter: "dc1", servers: ServerList(Loopback.addresses(2).map { "\($0):1" }), client: client,
       holdTimeout: .milliseconds(800))
     await #expect(
-      throws: ServerError.rejected("rpc error getting client: failed to get conn: nobody may connect")
+      throws: ServerError.interrupted("rpc error getting client: failed to get conn: nobody may connect")
     ) { try await backend.query(KVGet(key: "a"), QueryOptions(in: .default), on: group.any()) }
     client.shutdown()
   }
@@ -183,7 +183,7 @@ import Testing
     (.rateLimited, .tooManyCalls),
     (.remote(RemoteError("rpc error making call: RPC rate limit exceeded")), .tooManyCalls),
     (.remote(RemoteError("Must provide key")), .rejected("rpc error making call: Must provide key")),
-    (.timeout, .rejected("rpc error making call: i/o deadline reached")),
+    (.timeout, .interrupted("rpc error making call: i/o deadline reached")),
   ])
   func errorsOfOtherServersAreTheSameHere(error: RPCError, expected: ServerError) {
     #expect(ServerError(error) == expected)

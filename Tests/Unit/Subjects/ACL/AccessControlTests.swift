@@ -48,7 +48,7 @@ import Testing
       return store.apply(index: index, .accessControl(.bootstrap(request)))
     }
     #expect(bootstrap("a", index: 3) == .done)
-    #expect(bootstrap("b", index: 4) == .failed("ACL bootstrap no longer allowed (reset index: 3)"))
+    #expect(bootstrap("b", index: 4) == .failed(.permissionDenied("ACL bootstrap no longer allowed (reset index: 3)")))
     #expect(
       bootstrap("b", index: 5, reset: 2) == .failed("acl-bootstrap-reset contains 2: write the reset index 3 to it"))
     #expect(bootstrap("b", index: 6, reset: 3) == .done)

@@ -111,7 +111,7 @@ import Testing
     var request = ACLTokenBootstrapRequest()
     request.token = Self.token("a")
     let result = store.apply(index: 50, .accessControl(.bootstrap(request)))
-    #expect(result == .failed("ACL bootstrap no longer allowed (reset index: 40)"))
+    #expect(result == .failed(.permissionDenied("ACL bootstrap no longer allowed (reset index: 40)")))
     #expect(store.current.aclTokens().value.isEmpty)
   }
 

@@ -288,7 +288,7 @@ import Testing
     request.service = nil
     #expect(
       catalog.apply(.register(request))
-        == .failed("Unknown service ID 'web': register the service before its check 'c'"))
+        == .failed(.unknownService("Unknown service ID 'web': register the service before its check 'c'")))
     #expect(try rowCount() == 0)
     #expect(catalog.indexes.isEmpty)
   }

@@ -151,11 +151,11 @@ def test_a_configuration_at_a_limit_is_valid_and_one_beyond_it_is_not(binary, tm
     assert code == 1 and text in output, output
 
 
-def fill(agent, limit, path, body):
+def fill(agent, limit, path, body, status=400):
     """Writes as many records as the limit allows, and one more."""
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda number: agent.put(f"/v1/{path}", body(number)), range(1, limit)))
-    Boundary(limit, put(path, body), 500, str(limit)).check(agent)
+    Boundary(limit, put(path, body), status, str(limit)).check(agent)
 
 
 @pytest.mark.slow_limits
@@ -164,7 +164,7 @@ def fill(agent, limit, path, body):
 def test_a_datacenter_and_an_agent_hold_the_promised_namespaces(start_client):
     client = start_client({"tenancy": {"enabled": True}})
     fill(client, 10_000, "namespace", lambda number: {"Name": f"n{number}"})
-    fill(client, 1000, "agent/service/register", lambda number: {"Name": "web", "Namespace": f"n{number}"})
+    fill(client, 1000, "agent/service/register", lambda number: {"Name": "web", "Namespace": f"n{number}"}, 500)
 
 
 @pytest.mark.slow_limits

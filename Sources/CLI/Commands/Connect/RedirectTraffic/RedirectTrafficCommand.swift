@@ -66,7 +66,7 @@ enum RedirectTrafficCommand {
       do {
         script = invocation[remove] ? TrafficRules.removal : try await rules(invocation).script
       } catch {
-        throw CommandFailure("==> \(describe(error))")
+        throw CommandFailure("==> \(describe(error))").caused(by: error)
       }
       // nftables applies a script atomically.
       var words = ["nft", "-f", "-"]

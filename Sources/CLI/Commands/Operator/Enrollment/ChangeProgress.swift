@@ -51,7 +51,8 @@ struct ChangeProgress {
       } catch let failure as CommandFailure {
         guard ContinuousClock.now < deadline else {
           throw CommandFailure(
-            "\(failure.text)\nThe change continues. `consul operator enrollment status` shows its progress.")
+            "\(failure.text)\nThe change continues. `consul operator enrollment status` shows its progress."
+          ).caused(by: failure)
         }
         try await Task.sleep(for: .seconds(1))
       }

@@ -75,8 +75,8 @@ struct PacedReader {
     let text = String(decoding: response.body.prefix(300), as: UTF8.self).trimmed
     // A list of keys is "not found" when the token may read none of them.
     if response.status == 404 { return isFiltered ? .denied : .absent }
-    if ErrorChain(text).has(MatchedPhrase.unknownEntryKind) { return .absent }
-    if text.contains("ACL support disabled") || text.contains("must be enabled") { return .disabled }
+    if FailureKind(body: text) == .unknownEntryKind { return .absent }
+    if FailureKind(body: text) == .featureDisabled { return .disabled }
     return [401, 403].contains(response.status) ? .denied : .failed("status \(response.status) \(text)")
   }
 

@@ -127,7 +127,8 @@ final class RoutedRead<Query: ReadQuery>: RoutedCall, @unchecked Sendable {
   /// Some results are sent as errors.
   @inline(never)
   private func received(_ error: RPCError, attempt: Int) {
-    guard case .remote(let remote) = error, let reply = Query.reply(error: ErrorChain(remote.text)) else {
+    guard case .remote(let remote) = error, case .objectNotFound = remote.meaning, let reply = Query.replyIfNotFound
+    else {
       return attemptFailed(attempt, with: .remote(error))
     }
     if finishes(with: attempt) { takeCompletion()?(.success(Answer(value: reply, index: .max))) }

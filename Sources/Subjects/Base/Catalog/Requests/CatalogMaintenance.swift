@@ -55,7 +55,7 @@ package struct CatalogMaintenance: RPCWriteRequest, NamespacedWrite {
       return operation
     }
     return .command(Command(request).in(.default)) { (result) throws(ServerError) in
-      if case .failed(let text) = result { throw .rejected(text) }
+      if case .failed(let error) = result { throw error }
       return result.as(TxnResponse.self)?.errors.isEmpty == true
     }
   }

@@ -120,15 +120,13 @@ package struct IntentionGet: NamespacedQuery {
     UUIDSyntax.problem(of: id).map { "invalid intention ID: \($0)" }
   }
 
-  private static let notFound = MatchedPhrase.intentionNotFound
-
   package static func response(_ reply: Intention?) throws(ServerError) -> IndexedIntentions {
-    guard let reply else { throw .invalid(notFound) }
+    guard let reply else { throw .objectNotFound(MatchedPhrase.intentionNotFound) }
     return IndexedIntentions([reply])
   }
 
   package static func reply(_ response: IndexedIntentions) -> Intention? { response.intentions.first }
-  package static func reply(error: ErrorChain) -> Intention?? { error.has(notFound) ? .some(nil) : nil }
+  package static var replyIfNotFound: Intention?? { .some(nil) }
 }
 
 /// The matching intentions for each service, in order of precedence.

@@ -79,7 +79,7 @@ final class ConfigEntryReplicator: LeaderTask {
       for change in remaining {
         do throws(ServerError) {
           try await log(change)
-        } catch .rejected(let text) {
+        } catch .rejected(let text), .unwritableNamespace(let text) {
           refused.append(change)
           reason = .rejected("\(change.entry.kind.rawValue)/\(change.entry.name): \(text)")
         }

@@ -65,7 +65,7 @@ package struct ConfigEntryQuery: RPCReadRequest {
 
   fileprivate func knownKind() throws(ServerError) -> ConfigEntryKind {
     guard let known = ConfigEntryKind(rawValue: kind) else {
-      throw .invalid("\(MatchedPhrase.unknownEntryKind): \(kind)")
+      throw .unknownEntryKind("\(MatchedPhrase.unknownEntryKind): \(kind)")
     }
     return known
   }

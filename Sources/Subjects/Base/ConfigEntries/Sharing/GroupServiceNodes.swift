@@ -64,10 +64,8 @@ package struct GroupServiceNodes: CacheableQuery, NamespacedQuery {
       needsDefault: request.needsDefault)
   }
 
-  private static let noGroup = "there is no such sameness group"
-
   package static func response(_ reply: [ServiceInstance]?) throws(ServerError) -> IndexedCheckServiceNodes {
-    guard let reply else { throw .invalid(noGroup) }
+    guard let reply else { throw .objectNotFound(MatchedPhrase.groupNotFound) }
     return HealthServiceNodes.response(reply)
   }
 
@@ -75,7 +73,7 @@ package struct GroupServiceNodes: CacheableQuery, NamespacedQuery {
     HealthServiceNodes.reply(response)
   }
 
-  package static func reply(error: ErrorChain) -> [ServiceInstance]?? { error.has(noGroup) ? .some(nil) : nil }
+  package static var replyIfNotFound: [ServiceInstance]?? { .some(nil) }
 }
 
 package struct GroupServiceRequest: RPCReadRequest {

@@ -53,7 +53,8 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
 
   @Test func checksOfUnknownServicesAreRefusedAndNothingElseHappens() {
     let result = catalog.register("n", service: service("web"), checks: [check("c", service: "nosuch")])
-    #expect(result == .failed("Unknown service ID 'nosuch': register the service before its check 'c'"))
+    #expect(
+      result == .failed(.unknownService("Unknown service ID 'nosuch': register the service before its check 'c'")))
     #expect(catalog.state.nodes().value.isEmpty && catalog.indexes.isEmpty)
   }
 
@@ -67,7 +68,7 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
       catalog.register("ext", checks: [check("")])
         == .failed(
           "a check on node \"ext\" has no ID: set CheckID or Name"))
-    #expect(catalog.register("") == .failed("failed inserting node: Must provide node"))
+    #expect(catalog.register("") == .failed(.nodeRefused("failed inserting node: Must provide node")))
     #expect(catalog.indexes.isEmpty)
   }
 
@@ -123,11 +124,11 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
       "cannot take the name s1, which is reserved by node \(alphaID) (192.0.2.7): choose another name, or deregister s1"
     #expect(
       catalog.register("s1", id: betaID)
-        == .failed("failed inserting node: node \"\(betaID)\" \(text)"))
+        == .failed(.nodeRefused("failed inserting node: node \"\(betaID)\" \(text)")))
     catalog.register("other", id: betaID, service: service("web"))
     #expect(
       catalog.register("s1", id: betaID, address: "192.0.2.8")
-        == .failed("failed inserting node: node \"\(betaID)\" (192.0.2.8) \(text)"))
+        == .failed(.nodeRefused("failed inserting node: node \"\(betaID)\" (192.0.2.8) \(text)")))
     #expect(catalog.state.nodeServices("other").value?.services.count == 1)
   }
 
@@ -143,8 +144,9 @@ private let betaID = "22222222-2222-2222-2222-222222222222"
     #expect(
       catalog.register("plain", id: alphaID, address: "192.0.2.4")
         == .failed(
-          "failed inserting node: node \"\(alphaID)\" (192.0.2.4) cannot take the name plain, "
-            + "which is reserved by node  (192.0.2.3): choose another name, or deregister plain"))
+          .nodeRefused(
+            "failed inserting node: node \"\(alphaID)\" (192.0.2.4) cannot take the name plain, "
+              + "which is reserved by node  (192.0.2.3): choose another name, or deregister plain")))
   }
 
   @Test func nodesAreFoundByTheirIdAndByABeginningOfItThatIsTheirsAlone() {

@@ -115,7 +115,7 @@ import Testing
   @Test func templatesThatWouldKeepServersBusyAreRefused() {
     let catalog = Catalog()
     func failure(_ query: PreparedQuery) -> String? {
-      guard case .failed(let reason) = put(catalog, query) else { return nil }
+      guard case .failed(.rejected(let reason)) = put(catalog, query) else { return nil }
       return reason
     }
     let sum = "${1" + String(repeating: "+1", count: 30_000) + "}"
