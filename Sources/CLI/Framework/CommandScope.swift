@@ -75,7 +75,7 @@ extension Invocation {
       let named = try await within(file: scope, check).namedScope
       clients[scope] = usual.inNamespace(named.namespace ?? "").inPartition(named.partition ?? "")
     }
-    assert(scopes.allSatisfy { clients[$0] != nil }, "every record must have a client for its own scope")
+    precondition(scopes.allSatisfy { clients[$0] != nil }, "every record must have a client for its own scope")
     return scopes.map { clients[$0] ?? usual }
   }
 

@@ -24,7 +24,7 @@ struct AgeHeader {
   static func encode(_ stanzas: [Stanza], fileKey: [UInt8]) -> [UInt8] {
     // The body of an X25519 stanza fits on one line.
     let lines = [version] + stanzas.flatMap { ["-> " + $0.arguments.joined(separator: " "), text($0.body)] }
-    assert(stanzas.allSatisfy { $0.body.count < 48 }, "a body is shorter than one line of 64 base64 characters")
+    precondition(stanzas.allSatisfy { $0.body.count < 48 }, "a body is shorter than one line of 64 base64 characters")
     let signed = Array(lines.joined(separator: "\n").utf8) + mark
     let code = HMAC<SHA256>.authenticationCode(for: signed, using: codeKey(fileKey))
     return signed + " \(text(Array(code)))\n".utf8

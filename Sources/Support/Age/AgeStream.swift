@@ -26,7 +26,7 @@ private struct Payload {
   }
 
   mutating func seal(_ chunk: ArraySlice<UInt8>, isLast: Bool) throws -> [UInt8] {
-    assert(
+    precondition(
       chunk.count == Self.chunkSize || (isLast && chunk.count < Self.chunkSize), "only the last chunk may be short")
     let box = try ChaChaPoly.seal(chunk, using: key, nonce: .init(data: nextNonce(isLast: isLast)))
     return Array(box.ciphertext) + box.tag

@@ -45,7 +45,8 @@ struct PlannedChange {
     guard !preview.changes.isEmpty else { return try finish(preview, "Nothing to change.") }
     if invocation[Self.dryRun] { return try finish(preview, "\(preview.counts). Nothing was written (-dry-run).") }
     var request = request
-    assert(!request.query.contains { $0.name == "dry-run" }, "only the preview's copy of the request is a dry run")
+    precondition(
+      !request.query.contains { $0.name == "dry-run" }, "only the preview's copy of the request is a dry run")
     request.add("cas", String(preview.index))
     var report = preview
     let written = try await send(

@@ -151,7 +151,7 @@ enum IntentionCreate {
   /// Creates a denial in audit mode. Such a denial lets calls through, so this fails if it would override an enforced
   /// denial.
   private static func createAudited(_ intention: Intention, at ends: Ends, _ client: ConsulClient) async throws {
-    assert(intention.auditsDenial, "only a denial in audit mode may take this path")
+    precondition(intention.auditsDenial, "only a denial in audit mode may take this path")
     let (source, destination) = (ends.source, ends.destination)
     try await explaining("Error creating intention \(intention.summary.goQuoted)") {
       if var old = try await client.intentions.read(source: source, destination: destination), old.knownAction != .deny

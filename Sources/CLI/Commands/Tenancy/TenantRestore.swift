@@ -80,7 +80,7 @@ final class TenantRestore {
   }
 
   private func add(_ scopes: [Scope]) async throws {
-    assert(scopes.allSatisfy(saved.tables.isWritable), "callers must exclude scopes that are being deleted")
+    precondition(scopes.allSatisfy(saved.tables.isWritable), "callers must exclude scopes that are being deleted")
     for state in scopes.map(saved.in) {
       let client = client(in: state.scope)
       if !state.scope.isDefaultNamespace { try await addRecord(of: state) }

@@ -49,7 +49,7 @@ struct CommitFile: Sendable {
     bytes.appendLittleEndian(index)
     bytes.appendLittleEndian(term)
     bytes.appendLittleEndian(bytes.withUnsafeBytes { CRC32C.of($0) })
-    assert(bytes.count == 20, "`load` reads exactly 20 bytes")
+    precondition(bytes.count == 20, "`load` reads exactly 20 bytes")
     return bytes
   }
 }

@@ -55,7 +55,7 @@ final class PersistentConnection: ConnectionDelegate {
   /// - Parameter completion: receives nil if the callee has closed the connection instead. No data is lost in that
   ///   case.
   func open(_ completion: @escaping (FramedTunnel?) -> Void) {
-    assert(isIdle, "a tunnel is opened only on an idle connection")
+    precondition(isIdle, "a tunnel is opened only on an idle connection")
     state = .opening(completion)
     send(.open)
   }

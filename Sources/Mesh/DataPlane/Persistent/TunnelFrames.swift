@@ -22,7 +22,7 @@ enum TunnelFrame: Equatable {
 
   static func header(of signal: Signal) -> UInt32 { UInt32(signal.rawValue) << 24 }
   static func header(dataLength: Int) -> UInt32 {
-    assert(dataLength <= lengthMax, "the length does not overflow into the byte for the kind")
+    precondition(dataLength <= lengthMax, "the length does not overflow into the byte for the kind")
     return UInt32(dataLength)
   }
 }

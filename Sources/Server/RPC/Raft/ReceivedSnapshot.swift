@@ -32,7 +32,7 @@ final class ReceivedSnapshot: SnapshotContent {
       }
       if piece.readableBytes > 0 { pieces.prepend(piece) }
       queuedBytes -= count
-      assert(queuedBytes >= 0 && (queuedBytes == 0) == pieces.isEmpty, "queuedBytes counts the queued pieces")
+      precondition(queuedBytes >= 0 && (queuedBytes == 0) == pieces.isEmpty, "queuedBytes counts the queued pieces")
       missingBytes -= Int64(count)
       return .success(count)
     }

@@ -23,7 +23,7 @@ extension ByteBuffer {
       write(length: name.count)
       for byte in name { write((0x41...0x5A).contains(byte) ? byte | 0x20 : byte) }
       write(length: value.count)
-      assert(count <= 21 + name.count, "the value fits into the reserved bytes")
+      precondition(count <= 21 + name.count, "the value fits into the reserved bytes")
       UnsafeMutableRawBufferPointer(rebasing: out[count...]).copyMemory(from: value)
       return count + value.count
     }

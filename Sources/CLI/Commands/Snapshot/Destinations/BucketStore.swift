@@ -37,7 +37,7 @@ struct FileParts {
   var offsets: [Int64] { Array(stride(from: 0, to: size, by: Self.partSize)) }
 
   func part(at offset: Int64) throws -> [UInt8] {
-    assert(offset >= 0 && offset <= size, "a part must start within the file")
+    precondition(offset >= 0 && offset <= size, "a part must start within the file")
     try Task.checkCancellation()
     var bytes = [UInt8](repeating: 0, count: min(Self.partSize, Int(size - offset)))
     let count = try bytes.withUnsafeMutableBytes { try file.read(fromAbsoluteOffset: offset, into: $0) }
