@@ -3,7 +3,7 @@ import Synchronization
 
 /// `/started` once the server may start, and `/ready` once it has joined. It stays ready when the quorum is lost later,
 /// because it still answers stale reads and DNS.
-final class CompanionProbes: RequestHandler {
+final class CompanionProbes: RequestHandler, Sendable {
   let isPrepared = Atomic(false)
   let hasJoined = Atomic(false)
 

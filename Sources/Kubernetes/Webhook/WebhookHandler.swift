@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import ProconsulHTTPServer
@@ -17,15 +18,13 @@ struct WebhookHandler: RequestHandler {
     let isGateway = request.path == "/gateway"
     return .readBody(limit: Self.bodyMax) { body in
       guard case .success(let bytes) = body else { return response.send(.contentTooLarge, text: "") }
-      let loop = response.loop
-      Task {
-        let review = try? Dynamic(json: Array(bytes.readableBytesView))
-        let answer = review == nil ? nil : await admission.answer(review ?? .null, isGateway: isGateway).json
-        loop.execute {
-          guard response.isOpen else { return }
-          guard let answer else { return response.send(.badRequest, text: "the body is not JSON\n") }
-          response.send(.ok, sharing: ByteBuffer(string: answer)) { $0.write("Content-Type", "application/json") }
-        }
+      let send = response.loop.hopping { (answer: String?) in
+        guard let answer else { return response.send(.badRequest, text: "the body is not JSON\n") }
+        response.send(.ok, sharing: ByteBuffer(string: answer)) { $0.write("Content-Type", "application/json") }
+      }
+      Task { [admission] in
+        guard let review = try? Dynamic(json: Array(bytes.readableBytesView)) else { return send(nil) }
+        send(await admission.answer(review, isGateway: isGateway).json)
       }
     }
   }

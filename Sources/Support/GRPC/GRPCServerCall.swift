@@ -3,20 +3,28 @@ package import NIOHPACK
 import NIOHTTP2
 
 /// The server side of one call. Must be used on `loop`, except for `onLoop`.
-///
-/// Unchecked: every message of every stream passes through it, so a run-time check on each access would be too costly.
-package final class GRPCServerCall: @unchecked Sendable {
+package final class GRPCServerCall: Sendable {
+  private final class Stream {
+    let context: ChannelHandlerContext
+    let keepalive: GRPCKeepalive
+    var hasSentHead = false
+
+    init(_ context: ChannelHandlerContext, _ keepalive: GRPCKeepalive) {
+      self.context = context
+      self.keepalive = keepalive
+    }
+  }
+
   package let loop: any EventLoop
   package let remoteAddress: SocketAddress?
-  private var context: ChannelHandlerContext?
-  private let keepalive: GRPCKeepalive
-  private var hasSentHead = false
+  /// Nil once the call has ended.
+  private let stream: NIOLoopBoundBox<Stream?>
+  private var context: ChannelHandlerContext? { stream.value?.context }
 
   fileprivate init(_ context: ChannelHandlerContext, _ keepalive: GRPCKeepalive) {
     loop = context.eventLoop
     remoteAddress = context.channel.parent?.remoteAddress
-    self.keepalive = keepalive
-    self.context = context
+    stream = NIOLoopBoundBox(Stream(context, keepalive), eventLoop: loop)
   }
 
   /// Whether the call is still open.
@@ -32,26 +40,27 @@ package final class GRPCServerCall: @unchecked Sendable {
 
   /// Sends the response headers before the first message, to confirm the call.
   package func sendHead(_ metadata: HPACKHeaders = HPACKHeaders()) {
-    writeHead(metadata)
-    context?.flush()
+    guard let stream = stream.value else { return }
+    writeHead(metadata, to: stream)
+    stream.context.flush()
   }
 
-  private func writeHead(_ metadata: HPACKHeaders) {
-    guard let context, !hasSentHead else { return }
-    hasSentHead = true
+  private func writeHead(_ metadata: HPACKHeaders, to stream: Stream) {
+    if exchange(&stream.hasSentHead, with: true) { return }
     var headers: HPACKHeaders = [":status": "200", "content-type": "application/grpc"]
     headers.add(contentsOf: metadata)
-    context.write(NIOAny(HTTP2Frame.FramePayload.headers(.init(headers: headers))), promise: nil)
+    stream.context.write(NIOAny(HTTP2Frame.FramePayload.headers(.init(headers: headers))), promise: nil)
   }
 
   /// Sends messages that already have their prefix (`ByteBuffer.writeGRPCMessage`).
   ///
   /// - Parameter written: completed when the messages have left the process.
   package func send(_ messages: ByteBuffer, written: EventLoopPromise<Void>? = nil) {
-    guard let context else { return written?.fail(ChannelError.ioOnClosedChannel) ?? () }
-    writeHead(HPACKHeaders())
-    keepalive.dataSent()
-    context.writeAndFlush(NIOAny(HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(messages)))), promise: written)
+    guard let stream = stream.value else { return written?.fail(ChannelError.ioOnClosedChannel) ?? () }
+    writeHead(HPACKHeaders(), to: stream)
+    stream.keepalive.dataSent()
+    stream.context.writeAndFlush(
+      NIOAny(HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(messages)))), promise: written)
   }
 
   /// Whether to read further messages. If not, flow control stops the caller.
@@ -72,10 +81,9 @@ package final class GRPCServerCall: @unchecked Sendable {
 
   /// Ends the call.
   package func finish(_ status: GRPCStatus, _ metadata: HPACKHeaders = HPACKHeaders()) {
-    guard let context else { return }
-    self.context = nil
+    guard let stream = stream.value.take() else { return }
     var trailers = HPACKHeaders()
-    if !hasSentHead {
+    if !stream.hasSentHead {
       trailers.add(name: ":status", value: "200")
       trailers.add(name: "content-type", value: "application/grpc")
     }
@@ -83,19 +91,17 @@ package final class GRPCServerCall: @unchecked Sendable {
     trailers.add(
       name: "grpc-message", value: StatusText.encode(String(decoding: status.message.utf8.prefix(2048), as: UTF8.self)))
     trailers.add(contentsOf: metadata)
-    context.writeAndFlush(
+    stream.context.writeAndFlush(
       NIOAny(HTTP2Frame.FramePayload.headers(.init(headers: trailers, endStream: true))), promise: nil)
   }
 
   /// Rejects a request that is not a gRPC call.
   fileprivate func refuse(httpStatus: String) {
-    guard let context else { return }
-    self.context = nil
-    context.writeAndFlush(
+    stream.value.take()?.context.writeAndFlush(
       NIOAny(HTTP2Frame.FramePayload.headers(.init(headers: [":status": httpStatus], endStream: true))), promise: nil)
   }
 
-  fileprivate func close() { context = nil }
+  fileprivate func close() { stream.value = nil }
 }
 
 /// Converts the frames of one HTTP/2 stream to a call.

@@ -28,7 +28,7 @@ package import NIOCore
 ///         }
 ///       }
 ///     }
-package protocol RequestHandler: Sendable {
+package protocol RequestHandler {
   /// Called on the connection's event loop as soon as a request's head has arrived. Each request must be answered
   /// exactly once through `response`, now or later.
   func receive(_ request: IncomingRequest, _ response: ResponseWriter) -> NextStep

@@ -6,7 +6,6 @@ package import ProconsulHTTPServer
 import ProconsulKernel
 package import ProconsulRoutes
 import ProconsulTelemetry
-import Synchronization
 
 /// Handles the requests of one event loop: takes them through the gate, waits for their bodies and for the lookup of their tokens,
 /// and passes them to their endpoints.
@@ -16,7 +15,7 @@ final class APIHandler: RequestHandler {
   private let load: LoopLoad?
   private let watchTurns: LoopTurns
   /// The ten-second period in which a rejected connection was last logged.
-  private let refusalLoggedIn = Atomic<UInt64>(0)
+  private var refusalLoggedIn: UInt64 = 0
   private static let refusedConnections = MetricsRegistry.shared.counter(
     "overload.refused", [MetricLabel("work", "connections")])
 
@@ -68,7 +67,7 @@ final class APIHandler: RequestHandler {
   func refusedConnection(from address: String, limit: Int) {
     Self.refusedConnections.increment()
     let period = MonotonicClock.now() / 10_000_000_000
-    guard refusalLoggedIn.exchange(period, ordering: .relaxed) != period else { return }
+    guard exchange(&refusalLoggedIn, with: period) != period else { return }
     gate.api.logger.warning(
       "rejecting connections or streams from a client over its limit; see limits.http_max_conns_per_client",
       metadata: ["from": "\(address)", "limit": "\(limit)"])
@@ -165,8 +164,6 @@ final class APIHandler: RequestHandler {
 
 /// A request that waits for its turn, or for its token to be looked up.
 private final class PostponedRequest: PendingResponse {
-  // Sendable so that the lookup can carry it: everything here is used on the event loop of the request only.
-
   let admitted: AdmittedRequest
   let response: ResponseWriter
   let isLongLived = false

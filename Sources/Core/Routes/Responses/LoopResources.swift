@@ -4,10 +4,7 @@ import ProconsulHTTPServer
 import ProconsulKernel
 
 /// What all requests of one event loop share: buffers to encode responses in, and the bodies that are encoded already.
-///
-/// Unchecked: every request uses it, so a run-time check on each access would be too costly. After its creation, only
-/// its event loop uses it.
-package final class LoopResources: @unchecked Sendable {
+package final class LoopResources {
   /// Bytes above which a buffer is freed after a response.
   private static let keptCapacity = 256 * 1024
 
@@ -21,7 +18,7 @@ package final class LoopResources: @unchecked Sendable {
   package let sharedBodies: SharedBodies
   /// Deferred and streaming requests, whose tokens are rechecked periodically.
   private var watched: [ObjectIdentifier: Exchange] = [:]
-  private var watcher: RepeatedTask?
+  private var isWatching = false
 
   /// How often the tokens of watched requests are checked.
   static let watchInterval = TimeAmount.seconds(1)
@@ -36,14 +33,15 @@ package final class LoopResources: @unchecked Sendable {
 
   package func watch(_ exchange: Exchange) {
     watched[ObjectIdentifier(exchange)] = exchange
-    guard watcher == nil else { return }
-    watcher = loop.scheduleRepeatedTask(initialDelay: Self.watchInterval, delay: Self.watchInterval) { [weak self] _ in
+    if !isWatching { scheduleRecheck() }
+  }
+
+  private func scheduleRecheck() {
+    isWatching = true
+    loop.assumeIsolated().scheduleTask(in: Self.watchInterval) { [weak self] in
       guard let self else { return }
       for exchange in Array(watched.values) { exchange.recheckPermissions() }
-      if watched.isEmpty {
-        watcher?.cancel()
-        watcher = nil
-      }
+      if watched.isEmpty { isWatching = false } else { scheduleRecheck() }
     }
   }
 

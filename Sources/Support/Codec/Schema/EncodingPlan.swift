@@ -3,9 +3,7 @@ import ProconsulSystem
 
 /// A flat form of a schema for encoders and decoders: each field's offset, encoded name and operations. Steps hold no
 /// references, so walking a record touches no reference counts except those of its own values.
-///
-/// Unchecked: it points to memory that is never changed or freed.
-struct EncodingPlan: @unchecked Sendable {
+struct EncodingPlan {
   private let first: UnsafeMutablePointer<Step>
   let count: Int
   /// Whether any field may be left out of MessagePack.

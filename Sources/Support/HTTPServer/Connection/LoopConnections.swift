@@ -9,10 +9,7 @@ enum Deadline {
 }
 
 /// The connections of one event loop, and what they share.
-///
-/// Unchecked: every request uses it, so a run-time check on each access would be too costly. After its creation, only
-/// its event loop uses it.
-final class LoopConnections: @unchecked Sendable {
+final class LoopConnections {
   let loop: any EventLoop
   let handler: any RequestHandler
   let timeouts: HTTPTimeouts
@@ -24,7 +21,7 @@ final class LoopConnections: @unchecked Sendable {
   private var multiplexed: [ObjectIdentifier: HTTP2Connection] = [:]
   /// Connections whose client has to send something, or to close, in time.
   private var receiving: [ObjectIdentifier: HTTP1Connection] = [:]
-  private var sweeper: RepeatedTask?
+  private var isSweeping = false
   /// Counts sweeps: one per second while any deadline is pending.
   private(set) var sweeps: UInt64 = 0
   private var drained: EventLoopPromise<Void>?
@@ -81,10 +78,12 @@ final class LoopConnections: @unchecked Sendable {
     guard let seconds else { return expectNothing(from: connection) }
     connection.deadline = min(sweeps + seconds, latest)
     receiving[ObjectIdentifier(connection)] = connection
-    guard sweeper == nil else { return }
-    sweeper = loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [weak self] task in
-      if let self { sweep() } else { task.cancel() }
-    }
+    if !isSweeping { scheduleSweep() }
+  }
+
+  private func scheduleSweep() {
+    isSweeping = true
+    _ = schedule(inSeconds: 1) { [weak self] in self?.sweep() }
   }
 
   func expectNothing(from connection: HTTP1Connection) { receiving.removeValue(forKey: ObjectIdentifier(connection)) }
@@ -92,10 +91,7 @@ final class LoopConnections: @unchecked Sendable {
   private func sweep() {
     sweeps += 1
     for connection in receiving.values.filter({ $0.deadline < sweeps }) { connection.timedOut() }
-    if receiving.isEmpty {
-      sweeper?.cancel()
-      sweeper = nil
-    }
+    if receiving.isEmpty { isSweeping = false } else { scheduleSweep() }
   }
 
   /// Closes all connections as soon as they have answered. The future completes when none is left.

@@ -3,10 +3,7 @@ import NIOHTTP2
 
 /// Sends the response to one request, whole (`send`) or streamed (`begin`, `write`, `end`). Must be used on `loop`.
 /// Output after the end of the response, or after the client has disconnected, is dropped.
-///
-/// Unchecked: every request uses it, so a run-time check on each access would be too costly. Other threads only carry
-/// it back to `loop`.
-package struct ResponseWriter: @unchecked Sendable {
+package struct ResponseWriter {
   /// An enum rather than a protocol, so that the calls for HTTP/1 are direct and can be inlined.
   private enum Target {
     case http1(HTTP1Connection)

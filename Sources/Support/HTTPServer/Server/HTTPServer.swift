@@ -14,7 +14,7 @@ package final class HTTPServer: Sendable {
   private let clients = ClientConnections()
   private let surplusClients = ClientConnections()
   private let streams = ClientConnections()
-  private let loops: [ObjectIdentifier: LoopConnections]
+  private let loops: [ObjectIdentifier: NIOLoopBoundBox<LoopConnections>]
 
   /// - Parameters:
   ///   - group: the event loops that connections run on; it outlives the server.
@@ -24,14 +24,14 @@ package final class HTTPServer: Sendable {
   package init(
     group: any EventLoopGroup, limits: @escaping @Sendable () -> HTTPLimits = { HTTPLimits() },
     timeouts: HTTPTimeouts = HTTPTimeouts(), report: @escaping HandshakeProblem.Report = { _, _ in },
-    handler: (any EventLoop) -> any RequestHandler
+    handler: (any EventLoop) -> sending any RequestHandler
   ) {
     self.group = group
     self.limits = limits
-    var loops: [ObjectIdentifier: LoopConnections] = [:]
+    var loops: [ObjectIdentifier: NIOLoopBoundBox<LoopConnections>] = [:]
     for loop in group.makeIterator() {
-      loops[ObjectIdentifier(loop)] = LoopConnections(
-        loop: loop, handler: handler(loop), timeouts: timeouts, report: report)
+      let connections = LoopConnections(loop: loop, handler: handler(loop), timeouts: timeouts, report: report)
+      loops[ObjectIdentifier(loop)] = .makeBoxSendingValue(connections, eventLoop: loop)
     }
     self.loops = loops
   }
@@ -53,8 +53,8 @@ package final class HTTPServer: Sendable {
       await withTaskGroup(of: Void.self) { tasks in
         for connections in server.loops.values {
           tasks.addTask {
-            let drained = connections.loop.flatSubmit { connections.drain() }
-            let deadline = connections.loop.scheduleTask(in: grace) { connections.abort() }
+            let drained = connections.eventLoop.flatSubmit { connections.value.drain() }
+            let deadline = connections.eventLoop.scheduleTask(in: grace) { connections.value.abort() }
             try? await drained.get()
             deadline.cancel()
           }
@@ -127,7 +127,7 @@ package final class HTTPServer: Sendable {
 
   private func accept(_ channel: any Channel, _ listener: HTTPListener) throws {
     let limits = limits()
-    guard let connections = loops[ObjectIdentifier(channel.eventLoop)] else {
+    guard let connections = loops[ObjectIdentifier(channel.eventLoop)]?.value else {
       throw IOError(errnoCode: Errno.invalidArgument.rawValue, reason: "connection on a foreign event loop")
     }
     var surplus: SurplusConnection?
