@@ -127,7 +127,6 @@ let libraries = [
   "swift-configuration": ["Configuration"],
   "swift-crypto": ["Crypto", "CryptoExtras"],
   "swift-log": ["Logging"],
-  "swift-metrics": ["CoreMetrics"],
   "swift-nio": ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"],
   "swift-nio-extras": ["NIOHTTPCompression"],
   "swift-nio-http2": ["NIOHPACK", "NIOHTTP2"],
@@ -191,7 +190,7 @@ let support: [Target] = [
   module(
     "ProconsulTelemetry", at: "Sources/Support/Telemetry",
     [
-      "Basics", "CoreMetrics", "Logging", "NIOCore", "ProconsulCodec", "ProconsulDialing", "ProconsulFiles",
+      "Basics", "Logging", "NIOCore", "ProconsulCodec", "ProconsulDialing", "ProconsulFiles",
       "ProconsulSystem", "SystemPackage",
     ]),
   module(
@@ -482,7 +481,7 @@ let agent: [Target] = [
   module(
     "ProconsulAgent", at: "Sources/Agent/Main",
     [
-      "Basics", "ConsulClient", "CoreMetrics", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1",
+      "Basics", "ConsulClient", "Crypto", "Logging", "Model", "NIOCore", "NIOHPACK", "NIOHTTP1",
       "NIOPosix", "NIOSSL", "NIOTLS", "ProconsulACL", "ProconsulAge", "ProconsulAgentConfiguration",
       "ProconsulAuthentication", "ProconsulAuthorities", "ProconsulAuthorization", "ProconsulBaseSubjects",
       "ProconsulCA", "ProconsulCertificates", "ProconsulChecks", "ProconsulCloudJoin", "ProconsulCommit",
@@ -599,7 +598,7 @@ let unitTests: [Target] = [
   tests("ProconsulHCLTests", at: "Tests/Unit/Support/HCL", ["Model", "ProconsulHCL"]),
   tests(
     "ProconsulTelemetryTests", at: "Tests/Unit/Support/Telemetry",
-    ["CoreMetrics", "Logging", "Model", "ProconsulSystem", "ProconsulTelemetry"]),
+    ["Logging", "Model", "ProconsulSystem", "ProconsulTelemetry"]),
   tests(
     "ProconsulCertificatesTests", at: "Tests/Unit/Support/Certificates",
     ["Basics", "Crypto", "CryptoExtras", "ProconsulCertificates", "SwiftASN1", "X509"]),
@@ -901,7 +900,6 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
     .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-    .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
     .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),

@@ -34,15 +34,6 @@ extension LocalAgent {
     UserEventAudience(node: nodeName, services: inAllNamespaces.flatMap { $0.services() }.map { ($0.service, $0.tags) })
   }
 
-  /// The proxies managed by the agent, by service id.
-  package func managedProxies() -> [String: ManagedProxy] {
-    core.withLock { core in
-      var proxies: [String: ManagedProxy] = [:]
-      for entry in core.state.presentServices { proxies[entry.service.id] = entry.managedProxy }
-      return proxies
-    }
-  }
-
   /// The permission needed to change a service.
   ///
   /// - Throws: `unknownService`.

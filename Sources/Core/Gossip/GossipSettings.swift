@@ -126,20 +126,6 @@ package struct GossipSettings: Sendable {
     return settings
   }
 
-  /// For nodes on one machine.
-  package static func local(name: String, advertised: NodeAddress) -> GossipSettings {
-    var settings = GossipSettings(name: name, advertised: advertised)
-    settings.streamTimeout = .seconds(1)
-    settings.indirectChecks = 1
-    settings.retransmitMultiplier = 2
-    settings.suspicionMultiplier = 3
-    settings.pushPullInterval = .seconds(15)
-    settings.probeTimeout = .milliseconds(200)
-    settings.gossipInterval = .milliseconds(100)
-    settings.gossipToTheDeadTime = .seconds(15)
-    return settings
-  }
-
   /// For the agents of a datacenter.
   ///
   /// - Parameter isServer: servers never give up their name in a conflict.

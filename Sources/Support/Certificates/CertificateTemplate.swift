@@ -175,12 +175,6 @@ package struct CertificateSerial: Sendable, Hashable, CustomStringConvertible {
   /// 127 random bits: enough to be unique, and positive in every encoding.
   package static func random() -> CertificateSerial { CertificateSerial(UInt128.random(in: 1...(.max >> 1))) }
 
-  /// Hexadecimal pairs without leading zeros: `0a:1f`.
-  package var hexadecimalPairs: String {
-    let digits = bytes.drop { $0 == 0 }
-    return HexadecimalPairs.text(digits.isEmpty ? [0] : digits)
-  }
-
   /// Decimal.
   package var description: String { String(value) }
 

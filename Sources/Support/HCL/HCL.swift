@@ -94,9 +94,6 @@ package struct HCLObject: Sendable, Equatable {
     self.entries = entries
     self.position = position
   }
-
-  /// All entries with this key, in order; most readers treat a repeated key as a list.
-  package func entries(named key: String) -> [HCLEntry] { entries.filter { $0.key == key } }
 }
 
 /// `key = value`, `key { … }` or `key "label" { … }`.

@@ -2,4 +2,4 @@
 ///
 /// What a process reports about itself: log records and their sinks (`Logs/`), metrics (`Metrics/`) and their export (`Export/`),
 /// spans (`Tracing/`) and the audit log (`Audit/`). It owns formats and outputs and knows nothing of the other modules, which use
-/// it through swift-log, swift-metrics, or the counters of `MetricsRegistry.shared` where nanoseconds matter.
+/// it through swift-log and `MetricsRegistry.shared`.

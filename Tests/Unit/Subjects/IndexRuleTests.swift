@@ -107,7 +107,6 @@ import Testing
     #expect(state.serviceNodes("api").index == 2 && state.healthServiceNodes("api").index == 2)
     #expect(state.serviceNodes("absent").index == 2 && state.healthServiceNodes("absent").index == 3)
     #expect(state.checks(service: "web").index == 3 && state.checks(node: "m").index == 3)
-    #expect(state.checks(service: "api", nodeMeta: ["a": "b"]).index == 2)
     #expect(state.checks(state: "any").index == 3 && state.sessions().index == 0)
     catalog.deregister("m")  // 5
     #expect(catalog.state.nodeServices("m").index == 5 && catalog.state.healthServiceNodes("api").index == 5)

@@ -40,11 +40,6 @@ package struct AgentFlag: Sendable {
     }
   }
 
-  /// The flag with this name.
-  package static func named(_ name: String) -> AgentFlag? { byName[name] }
-
-  private static let byName = Dictionary(all.map { ($0.name, $0) }) { first, _ in first }
-
   init(_ name: String, _ kind: Kind, _ path: String, _ meaning: String) {
     self.init(name, kind, target: .setting(path), meaning)
   }

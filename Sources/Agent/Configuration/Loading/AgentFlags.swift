@@ -17,45 +17,13 @@ package struct AgentFlags: Sendable, Equatable {
 
   /// Why a flag is invalid.
   package enum Failure: Error, Sendable, Equatable, CustomStringConvertible {
-    case notDefined(name: String)
-    case needsValue(name: String)
     case invalidValue(name: String, value: String, reason: String)
 
     package var description: String {
       switch self {
-      case .notDefined(let name): "flag provided but not defined: -\(name)"
-      case .needsValue(let name): "flag needs an argument: -\(name)"
       case .invalidValue(let name, let value, let reason): "invalid value \"\(value)\" for flag -\(name): \(reason)"
       }
     }
-  }
-
-  /// Parses a command line: `-name value`, `-name=value`, `--name=value`; `--` ends the flags.
-  ///
-  /// - Returns: the positional arguments.
-  package mutating func parse(_ arguments: [String]) throws(Failure) -> [String] {
-    var index = 0
-    while index < arguments.count {
-      let argument = arguments[index]
-      guard argument.hasPrefix("-"), argument.count > 1 else { return Array(arguments[index...]) }
-      index += 1
-      if argument == "--" { break }
-      let text = argument.drop { $0 == "-" }
-      let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-      guard let name = parts.first, let flag = AgentFlag.named(name) else {
-        throw .notDefined(name: parts.first ?? argument)
-      }
-      if parts.count == 2 {
-        try set(flag, parts[1])
-      } else if flag.kind == .bool {
-        try set(flag, "true")
-      } else {
-        guard index < arguments.count else { throw .needsValue(name: name) }
-        try set(flag, arguments[index])
-        index += 1
-      }
-    }
-    return index < arguments.count ? Array(arguments[index...]) : []
   }
 
   /// Sets one flag; the value is `true` for a boolean flag without one.

@@ -1,5 +1,5 @@
 import Model
-package import ProconsulHCL
+import ProconsulHCL
 
 /// The format of a configuration text.
 package enum ConfigurationFormat: String, Sendable, CaseIterable {
@@ -29,9 +29,6 @@ package struct ConfigurationSource: Sendable, Equatable {
     self.format = format
     self.bytes = bytes
   }
-
-  /// The parsed source.
-  package func document() throws(ConfigurationError) -> HCLObject { try parse().document }
 
   private func parse() throws(ConfigurationError) -> (document: HCLObject, warnings: [String]) {
     let (text, warnings) = try text()

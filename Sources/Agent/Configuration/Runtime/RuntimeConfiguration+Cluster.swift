@@ -79,14 +79,10 @@ extension RuntimeConfiguration {
     package var comparisonInterval: GoDuration
     package var preVoteDisabled: Bool
     package var backend: Backend
-    package var disableLogCache: Bool
-    package var verificationEnabled: Bool
-    package var verificationInterval: GoDuration
     package var segmentSizeMiB: Int
     package var coordinateUpdatePeriod: GoDuration
     package var coordinateUpdateBatchSize: Int
     package var coordinateUpdateMaxBatches: Int
-    package var serverHealthInterval: GoDuration
 
     init(_ reader: inout SettingReader) {
       protocolVersion = reader.int("raft_protocol")
@@ -100,14 +96,10 @@ extension RuntimeConfiguration {
       comparisonInterval = reader.duration("state_comparison_interval")
       preVoteDisabled = reader.bool("raft_prevote_disabled")
       backend = reader.choice("raft_logstore.backend", as: Backend.self) ?? .default
-      disableLogCache = reader.bool("raft_logstore.disable_log_cache")
-      verificationEnabled = reader.bool("raft_logstore.verification.enabled")
-      verificationInterval = reader.duration("raft_logstore.verification.interval")
       segmentSizeMiB = reader.int("raft_logstore.wal.segment_size_mb")
       coordinateUpdatePeriod = reader.duration("consul.coordinate.update_period")
       coordinateUpdateBatchSize = reader.int("consul.coordinate.update_batch_size")
       coordinateUpdateMaxBatches = reader.int("consul.coordinate.update_max_batches")
-      serverHealthInterval = reader.duration("consul.server.health_interval")
     }
   }
 
@@ -210,25 +202,6 @@ extension RuntimeConfiguration {
       }
       if services.count > 1024 { reader.problem("last_good_answers.services: list at most 1024") }
       if services.contains("") { reader.problem("last_good_answers.services: a name is empty") }
-    }
-  }
-
-  /// A hosted control plane. Not implemented; the values are kept for tools that read them.
-  package struct Cloud: Sendable, Equatable {
-    package var resourceID: String
-    package var clientID: String
-    package var clientSecret: String
-    package var hostname: String
-    package var authURL: String
-    package var scadaAddress: String
-
-    init(_ reader: SettingReader) {
-      resourceID = reader.string("cloud.resource_id")
-      clientID = reader.string("cloud.client_id")
-      clientSecret = reader.string("cloud.client_secret")
-      hostname = reader.string("cloud.hostname")
-      authURL = reader.string("cloud.auth_url")
-      scadaAddress = reader.string("cloud.scada_address")
     }
   }
 }

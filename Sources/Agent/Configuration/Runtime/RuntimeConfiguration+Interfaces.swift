@@ -117,7 +117,6 @@ extension RuntimeConfiguration {
     /// Begins and ends with a slash.
     package var contentPath: String
     package var metricsProvider: String
-    package var metricsProviderFiles: [String]
     package var metricsProviderOptionsJSON: String
     package var metricsProxy: MetricsProxy
     package var dashboardURLTemplates: [String: String]
@@ -127,7 +126,6 @@ extension RuntimeConfiguration {
       directory = reader.string("ui_config.dir")
       contentPath = Self.path(reader.string("ui_config.content_path"))
       metricsProvider = reader.string("ui_config.metrics_provider")
-      metricsProviderFiles = reader.strings("ui_config.metrics_provider_files")
       metricsProviderOptionsJSON = reader.string("ui_config.metrics_provider_options_json")
       dashboardURLTemplates = reader.stringMap("ui_config.dashboard_url_templates")
       let baseURL = reader.string("ui_config.metrics_proxy.base_url")

@@ -60,7 +60,6 @@ extension RuntimeConfiguration {
     package var slowRequestThreshold: GoDuration
     package var disableHostname: Bool
     package var enableHostMetrics: Bool
-    package var disablePerTenancyUsageMetrics: Bool
     /// 0: no metrics for Prometheus.
     package var prometheusRetention: GoDuration
     package var allowedPrefixes: [String]
@@ -71,7 +70,6 @@ extension RuntimeConfiguration {
     package var statsiteAddress: MetricsAddress?
     package var dogstatsdAddress: MetricsAddress?
     package var dogstatsdTags: [String]
-    package var retryFailedConnection: Bool
     /// The options of Circonus by name, without `circonus_`.
     package var circonus: [String: String]
 
@@ -81,7 +79,6 @@ extension RuntimeConfiguration {
       slowRequestThreshold = reader.duration("telemetry.slow_request_threshold")
       disableHostname = reader.bool("telemetry.disable_hostname")
       enableHostMetrics = reader.bool("telemetry.enable_host_metrics")
-      disablePerTenancyUsageMetrics = reader.bool("telemetry.disable_per_tenancy_usage_metrics")
       prometheusRetention = reader.duration("telemetry.prometheus_retention_time")
       filterDefault = reader.bool("telemetry.filter_default")
       metricsPrefix = reader.string("telemetry.metrics_prefix")
@@ -89,7 +86,6 @@ extension RuntimeConfiguration {
       statsiteAddress = reader.metricsAddress("telemetry.statsite_address", usual: .stream)
       dogstatsdAddress = reader.metricsAddress("telemetry.dogstatsd_addr", usual: .datagram)
       dogstatsdTags = reader.strings("telemetry.dogstatsd_tags")
-      retryFailedConnection = reader.bool("telemetry.retry_failed_connection")
       circonus = [:]
       for path in reader.values.paths where path.hasPrefix("telemetry.circonus_") {
         circonus[String(path.dropFirst("telemetry.circonus_".count))] = reader.string(path)

@@ -69,7 +69,6 @@ extension RuntimeConfiguration {
   package struct AutoConfig: Sendable, Equatable {
     package struct Authorizer: Sendable, Equatable {
       package var enabled: Bool
-      package var allowReuse: Bool
       package var claimAssertions: [String]
       package var claimMappings: [String: String]
       package var listClaimMappings: [String: String]
@@ -111,7 +110,7 @@ extension RuntimeConfiguration {
     private static func authorizer(_ reader: inout SettingReader) -> Authorizer {
       let block = "auto_config.authorization.static"
       return Authorizer(
-        enabled: reader.bool("auto_config.authorization.enabled"), allowReuse: reader.bool("\(block).allow_reuse"),
+        enabled: reader.bool("auto_config.authorization.enabled"),
         claimAssertions: reader.strings("\(block).claim_assertions"),
         claimMappings: reader.stringMap("\(block).claim_mappings"),
         listClaimMappings: reader.stringMap("\(block).list_claim_mappings"),
@@ -135,7 +134,6 @@ extension RuntimeConfiguration {
     /// Options of the provider under their API names (`LeafCertTTL`).
     package var caConfig: DynamicMap
     package var meshGatewayWANFederation: Bool
-    package var serverlessPlugin: Bool
     /// Networks for virtual IPs; "" if not set.
     package var virtualIPv4Range: String
     package var virtualIPv6Range: String
@@ -148,7 +146,6 @@ extension RuntimeConfiguration {
       enabled = reader.bool("connect.enabled")
       caProvider = reader.string("connect.ca_provider")
       meshGatewayWANFederation = reader.bool("connect.enable_mesh_gateway_wan_federation")
-      serverlessPlugin = reader.bool("connect.enable_serverless_plugin")
       virtualIPv4Range = reader.string("connect.virtual_ip_cidr_v4")
       virtualIPv6Range = reader.string("connect.virtual_ip_cidr_v6")
       allowManagedProxyAsRoot = reader.bool("connect.proxy.allow_managed_root")

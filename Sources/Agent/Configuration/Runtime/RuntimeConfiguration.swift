@@ -46,9 +46,6 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var protocolVersion: Int
   package var disableCoordinates: Bool
   package var disableRemoteExec: Bool
-  package var disableUpdateCheck: Bool
-  package var disableAnonymousSignature: Bool
-  package var enableDebug: Bool
   package var translateWANAddresses: Bool
   package var experiments: [String]
   package var peeringEnabled: Bool
@@ -92,7 +89,6 @@ package struct RuntimeConfiguration: Sendable, Equatable {
   package var audit: Audit
   package var cache: Cache
   package var lastGoodAnswers: LastGoodAnswers
-  package var cloud: Cloud
 
   // MARK: Definitions
 

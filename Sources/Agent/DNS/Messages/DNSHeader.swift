@@ -64,7 +64,6 @@ package struct DNSFlags: OptionSet, Hashable, Sendable {
   package static let truncated = DNSFlags(rawValue: 0x0200)
   package static let recursionDesired = DNSFlags(rawValue: 0x0100)
   package static let recursionAvailable = DNSFlags(rawValue: 0x0080)
-  package static let authenticData = DNSFlags(rawValue: 0x0020)
   package static let checkingDisabled = DNSFlags(rawValue: 0x0010)
 
   private static let opcodeMask: UInt16 = 0x7800

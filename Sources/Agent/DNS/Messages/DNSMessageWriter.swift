@@ -124,15 +124,6 @@ package struct DNSMessageWriter: ~Copyable {
     }
   }
 
-  /// Writes a record from another message. Data of unknown types is copied unchanged.
-  package mutating func writeRecord(_ section: Section, _ record: DNSRecord, ttl: UInt32? = nil) -> Bool {
-    writeRecord(section, type: record.type, class: record.class, ttl: ttl ?? record.ttl) { writer in
-      writer.write(record.name)
-    } data: { writer in
-      writer.write(record.data)
-    }
-  }
-
   // MARK: Fields
 
   package mutating func write(_ value: UInt8) -> Bool {

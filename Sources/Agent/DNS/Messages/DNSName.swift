@@ -43,18 +43,6 @@ package struct DNSName: Hashable, Sendable {
     return DNSName(uncheckedWire: bytes)
   }
 
-  /// Prepends the labels of another name.
-  /// - Returns: nil if the result is too long.
-  package func prefixed(by name: DNSName) -> DNSName? {
-    guard wire.count + name.wire.count + 1 <= Self.byteMax else { return nil }
-    return DNSName(uncheckedWire: name.wire + wire)
-  }
-
-  /// The name in ASCII lower case.
-  package var lowercased: DNSName {
-    DNSName(uncheckedWire: wire.map(Self.lowercase))
-  }
-
   /// Equality, ignoring ASCII case.
   package func isEqual(to other: DNSName) -> Bool {
     wire.count == other.wire.count && zip(wire, other.wire).allSatisfy { Self.lowercase($0) == Self.lowercase($1) }

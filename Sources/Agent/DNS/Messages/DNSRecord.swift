@@ -129,7 +129,4 @@ package struct DNSMessage: Hashable, Sendable {
     }
     self = try result.get()
   }
-
-  /// The OPT record, if there is one.
-  package var extensionRecord: DNSRecord? { additionals.first { $0.type == .opt } }
 }

@@ -105,9 +105,6 @@ extension NodeService {
       if taggedAddresses[name] == nil { taggedAddresses[name] = ServiceAddress(address: address, port: defaultPort) }
     }
   }
-
-  /// A mesh service has a virtual IP, which the servers assign.
-  var isReachedThroughMesh: Bool { connect.value.native || kind == ServiceKind.connectProxy }
 }
 
 extension ConnectProxyConfig {

@@ -54,8 +54,6 @@ struct LocalCheck: Sendable, Equatable {
   var outputDue: UInt64?
   var sync = SyncMark()
 
-  var isMaintenance: Bool { definition == nil }
-
   /// How long the check may be critical before its service is deregistered; zero: forever.
   var reapAfter: GoDuration { definition?.deregisterCriticalServiceAfter ?? .zero }
 }

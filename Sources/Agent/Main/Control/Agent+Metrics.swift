@@ -1,5 +1,4 @@
 import Basics
-import CoreMetrics
 package import Model
 import ProconsulAgentConfiguration
 import ProconsulCA
@@ -48,7 +47,6 @@ extension Agent {
       registry, settings: MetricsSettings(telemetry), targets: telemetry.targets,
       logger: LogOutput.logger("agent.telemetry"))
     state.withLock { $0.metrics = driver }
-    MetricsSystem.bootstrap(RegistryMetricsFactory(registry))
     registry.addCollector { RuntimeMetrics.collect(into: $0) }
     registry.addCollector { [weak self] in self?.collectMetrics(into: $0) }
     if telemetry.enableHostMetrics {

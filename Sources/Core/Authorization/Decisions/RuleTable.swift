@@ -41,8 +41,6 @@ struct RuleTable: Sendable {
     var outcome: Outcome
   }
 
-  var isEmpty: Bool { entries.isEmpty }
-
   /// - Parameter items: at most one per name and type (exact or prefix).
   init(_ items: [Item] = []) {
     // By bytes: canonically equivalent Unicode strings are different names.

@@ -308,9 +308,6 @@ struct SerfCore: Sendable {
   /// This node's coordinate; nil if coordinates are disabled.
   var ownCoordinate: Coordinate? { settings.usesCoordinates ? estimator.coordinate : nil }
 
-  /// The coordinate of a node, if known.
-  func coordinate(of name: String) -> Coordinate? { name == settings.name ? ownCoordinate : coordinates[name] }
-
   // MARK: Reading
 
   var aliveCount: Int { swim.nodes.values.count { !$0.state.isGone } }

@@ -39,9 +39,7 @@ struct LogView: Sendable, Equatable {
     durableIndex = recovered.lastIndex
   }
 
-  var firstIndex: LogIndex { baseIndex + 1 }
   var lastTerm: Term { runs.last?.term ?? baseTerm }
-  var isEmpty: Bool { lastIndex == baseIndex }
 
   /// The term of an index, or nil if it was compacted away or does not exist yet.
   func term(at index: LogIndex) -> Term? {

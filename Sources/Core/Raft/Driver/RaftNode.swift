@@ -43,7 +43,6 @@ package final class RaftNode: Sendable {
   let writer: LogWriter
   /// See `Replica.uncontestedFrom`; the maximum value if there are other voters.
   let uncontestedFrom = Atomic<LogIndex>(.max)
-  private let observers: Mutex<[@Sendable (LeadershipChange) -> Void]>
   let failureObservers = Mutex<[@Sendable (RaftError) -> Void]>([])
   let leaderObservers = Mutex<[@Sendable (RaftServer?) -> Void]>([])
   let threads: Mutex<[SystemThread]>
@@ -53,11 +52,11 @@ package final class RaftNode: Sendable {
   /// - Parameters:
   ///   - transport: nil for a server without peers.
   ///   - lease: kept current from now on.
-  ///   - observeLeadership: see `observeLeadership(_:)`; an observer given here misses nothing.
+  ///   - observeLeadership: is told when this server gains or loses leadership, in order with applied entries.
   /// - Throws: `storage` if the stored state is unusable; nothing is changed then.
   package init(
     options: RaftOptions, storage: RaftStorage, machine: any StateMachine, transport: (any RaftTransport)? = nil,
-    lease: LeaderLease = LeaderLease(), observeLeadership: (@Sendable (LeadershipChange) -> Void)? = nil
+    lease: LeaderLease = LeaderLease(), observeLeadership: @escaping @Sendable (LeadershipChange) -> Void = { _ in }
   ) throws(RaftError) {
     self.lease = lease
     self.options = options
@@ -65,18 +64,15 @@ package final class RaftNode: Sendable {
     self.transport = transport
     let inbox = Monitor(Inbox())
     self.inbox = inbox
-    observers = Mutex([observeLeadership].compactMap { $0 })
     threads = Mutex([])
     let post: @Sendable (ReplicaInput) -> Void = { Self.post($0, to: inbox) }
     let replica = try Replica(
       options: options, storage: storage, machine: machine, progress: progress, now: SystemClock.now(), post: post)
     published = Mutex(replica.publishedStatus)
-    let relay = LeadershipRelay()
     executor = ApplyExecutor(
-      worker: ApplyWorker(machine: machine, progress: progress, observeLeadership: { relay.report($0) }),
+      worker: ApplyWorker(machine: machine, progress: progress, observeLeadership: observeLeadership),
       reportProgress: { post(.applied) })
     writer = LogWriter(log: storage.log, limits: options.limits) { batch, result in post(.logWritten(batch, result)) }
-    relay.connect(self)
     try start(replica)
     transport?.start(Receiver(node: self))
   }
@@ -204,11 +200,6 @@ package final class RaftNode: Sendable {
   /// Replaces the snapshot policy.
   package func setSnapshotPolicy(_ policy: SnapshotPolicy) { _ = submit(.snapshotPolicy(policy)) }
 
-  /// Reports when this server gains or loses leadership, in order with applied entries, one call at a time.
-  package func observeLeadership(_ observer: @escaping @Sendable (LeadershipChange) -> Void) {
-    observers.withLock { $0.append(observer) }
-  }
-
   /// Reports the storage error that stopped this server. Nothing is acknowledged after it.
   package func observeFailure(_ observer: @escaping @Sendable (RaftError) -> Void) {
     failureObservers.withLock { $0.append(observer) }
@@ -217,11 +208,6 @@ package final class RaftNode: Sendable {
   /// Reports each new leader known to this server; nil while there is none. A re-elected leader is reported again.
   package func observeLeader(_ observer: @escaping @Sendable (RaftServer?) -> Void) {
     leaderObservers.withLock { $0.append(observer) }
-  }
-
-  fileprivate func report(_ change: LeadershipChange) {
-    let observers = observers.withLock { $0 }
-    for observer in observers { observer(change) }
   }
 
   // MARK: Reading
@@ -268,7 +254,6 @@ package final class RaftNode: Sendable {
   package var isIncomplete: Bool { published.withLock { $0.status.isIncomplete } }
   package var term: Term { published.withLock { $0.status.term } }
   package var lastIndex: LogIndex { published.withLock { $0.status.lastLogIndex } }
-  package var commitIndex: LogIndex { published.withLock { $0.status.commitIndex } }
   package var appliedIndex: LogIndex { progress.index.load(ordering: .acquiring) }
   package var configuration: (servers: RaftConfiguration, index: LogIndex) {
     published.withLock { ($0.status.latestConfiguration, $0.status.latestConfigurationIndex) }
@@ -296,15 +281,4 @@ package final class RaftNode: Sendable {
     published.withLock { $0.status.state = .shutdown }
     uncontestedFrom.store(.max, ordering: .releasing)
   }
-}
-
-/// Connects the apply thread's work, which is created first, with the node's observers.
-private final class LeadershipRelay: Sendable {
-  private let node = Mutex<WeakNode>(WeakNode())
-
-  private struct WeakNode { weak var node: RaftNode? }
-
-  func connect(_ node: RaftNode) { self.node.withLock { $0.node = node } }
-
-  func report(_ change: LeadershipChange) { node.withLock { $0.node }?.report(change) }
 }

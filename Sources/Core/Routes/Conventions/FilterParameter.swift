@@ -34,8 +34,6 @@ package struct FilterParameter<Element: Filterable & SendableMetatype>: Sendable
   package static func == (a: Self, b: Self) -> Bool { a.text == b.text }
   package func hash(into hasher: inout Hasher) { hasher.combine(text) }
 
-  package var isEmpty: Bool { filter == nil }
-
   /// Calls `proceed` with the matching elements. Cheap filters run inline, others on `FilterThreads`. A filter that
   /// exceeds its budget fails the request.
   package func select<Original: Sendable>(

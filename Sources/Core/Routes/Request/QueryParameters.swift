@@ -43,8 +43,6 @@ package struct QueryParameters: Sendable, Equatable {
     return nil
   }
 
-  package var names: [String] { pairs.map(\.name) }
-
   /// Whether the parameter is there, whatever its value.
   package func has(_ name: String) -> Bool { pairs.contains { $0.name == name } }
 

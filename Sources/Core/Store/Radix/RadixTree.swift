@@ -116,21 +116,6 @@ import ProconsulCodec
     return cursor.next()
   }
 
-  /// The value of the greatest key.
-  package var last: Value? {
-    guard let root else { return nil }
-    return withExtendedLifetime(root) {
-      var node = RadixNode(root)
-      while node.childCount > 0 {
-        var place = node.placeCount - 1
-        while place > 0, node.child(at: place) == nil { place -= 1 }
-        guard let child = node.child(at: place) else { break }
-        node = child
-      }
-      return node.value.map { Unmanaged<Value>.fromOpaque($0).takeUnretainedValue() }
-    }
-  }
-
   // MARK: Writing
 
   /// Sets the value of a key and returns the old one.

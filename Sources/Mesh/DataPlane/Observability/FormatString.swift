@@ -11,7 +11,6 @@ struct FormatString {
   private typealias Value = (_ info: StreamInfo, _ now: Int64) -> Dynamic
 
   private var pieces: [Value] = []
-  private(set) var hasOperators = false
   /// They never have a value.
   private(set) var unknownOperators: [String] = []
 
@@ -30,7 +29,6 @@ struct FormatString {
   }
 
   private mutating func addOperator(_ name: String, _ argument: String, maxLength: Int?) {
-    hasOperators = true
     if let number = Self.number(name) {
       pieces.append { info, _ in number(info).map { .int(Int64($0)) } ?? .null }
     } else if name == "START_TIME" {

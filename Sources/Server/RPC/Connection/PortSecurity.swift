@@ -19,9 +19,6 @@ package struct PortSecurity: Sendable {
   /// Whether plaintext connections are rejected (`verify_incoming`).
   var requiresTLS: Bool { security.verifiesIncoming(.internalRPC) }
 
-  /// Whether this server has a certificate for such connections.
-  func accepts(_ opening: TransportSecurity.RPCOpening) -> Bool { security.acceptingContext(opening) != nil }
-
   /// TLS for a connection; nil without a certificate.
   func tls(_ opening: TransportSecurity.RPCOpening) -> ServerTLS? {
     security.acceptingContext(opening).map { ServerTLS($0) }

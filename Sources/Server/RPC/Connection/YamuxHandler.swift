@@ -52,7 +52,6 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
   // MARK: Streams
 
   var mayOpen: Bool { context != nil && session.mayOpen }
-  var streamCount: Int { session.streamCount }
 
   func open() -> UInt32? {
     guard context != nil else { return nil }
@@ -79,11 +78,6 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
 
   func close(_ stream: UInt32) {
     session.close(stream, now: MonotonicClock.now())
-    scheduleFlush()
-  }
-
-  func reset(_ stream: UInt32) {
-    session.reset(stream)
     scheduleFlush()
   }
 

@@ -177,9 +177,6 @@ final class EventPublisher: Sendable {
     self.group = group
   }
 
-  /// Number of topics.
-  var topicCount: Int { state.withLock { $0.topics.count } }
-
   /// Subscribes to a topic, until `unsubscribe`.
   func subscribe(_ subscriber: Subscription, _ subject: TopicSubject, seen: UInt64) -> Topic {
     let topic = state.withLock { state in

@@ -82,5 +82,4 @@ extension ForwardingContext {
 
   /// Whether the token exists here and is local.
   func isLocalToken(accessor: String) -> Bool { state.aclToken(accessor: accessor).value?.local ?? false }
-  func isLocalToken(secret: Secret) -> Bool { state.aclTokenRow(secret: secret)?.value.local ?? false }
 }

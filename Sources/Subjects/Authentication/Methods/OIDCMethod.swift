@@ -19,8 +19,6 @@ package struct OIDCMethod: Sendable {
   private let algorithms: [SignatureAlgorithm]
   private let rules: ClaimRules
   private let mapping: ClaimMapping
-  /// Whether the claims of a login may be logged.
-  package let logsClaims: Bool
 
   package init(_ settings: DynamicMap) throws(AuthenticationError) {
     var reader = SettingsReader(settings)
@@ -45,7 +43,8 @@ package struct OIDCMethod: Sendable {
     self.rules = rules
     let values = reader.map("ClaimMappings")
     let lists = reader.map("ListClaimMappings")
-    logsClaims = reader.bool("VerboseOIDCLogging")
+    // This option is accepted and has no effect.
+    _ = reader.bool("VerboseOIDCLogging")
     try reader.finish()
 
     for (name, isMissing) in [

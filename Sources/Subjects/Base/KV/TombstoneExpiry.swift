@@ -38,6 +38,4 @@ struct TombstoneExpiry {
     }
     return highest
   }
-
-  mutating func removeAll() { bins = [] }
 }

@@ -45,8 +45,6 @@ struct Exporter {
     self.datacenter = datacenter
   }
 
-  var hasWork: Bool { !queue.isEmpty }
-
   mutating func subscribe(to type: ResourceType) {
     switch type {
     case .service: add(.serviceList)

@@ -108,21 +108,6 @@ package struct Socket: Sendable {
     guard address.withSockAddr({ Calls.connect(descriptor, $0, socklen_t($1)) }) == 0 else { throw .last("connect") }
   }
 
-  /// Connects with a timeout, and leaves the socket in non-blocking mode.
-  package func connect(to address: SocketAddress, timeout: Duration) throws(SystemError) {
-    makeNonBlocking()
-    do {
-      return try connect(to: address)
-    } catch {
-      guard error.code == .nowInProgress else { throw error }
-    }
-    guard wait(for: POLLOUT, until: .now + timeout) else { throw SystemError("connect", code: .timedOut) }
-    var code: Int32 = 0
-    var size = socklen_t(MemoryLayout<Int32>.size)
-    try systemCall("connect") { getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &code, &size) }
-    guard code == 0 else { throw SystemError("connect", code: Errno(rawValue: code)) }
-  }
-
   package func finishSending() { shutdown(descriptor, Int32(SHUT_WR)) }
 
   // MARK: Data

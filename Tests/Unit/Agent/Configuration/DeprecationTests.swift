@@ -111,7 +111,7 @@ import Testing
     ] as [([String], [String: Dynamic])])
   func deprecatedFlagsKeepTheirEffect(arguments: [String], expected: [String: Dynamic]) throws {
     var flags = AgentFlags()
-    _ = try flags.parse(["-data-dir=/tmp/x", "-bind=127.0.0.1", "-server"] + arguments)
+    try flags.set(["-data-dir=/tmp/x", "-bind=127.0.0.1", "-server"] + arguments)
     let settings = try ConfigurationLoader(flags: flags, host: .fake()).load().configuration.settings
     for (path, value) in expected { #expect(settings[path] == value, "\(path)") }
   }
@@ -119,11 +119,11 @@ import Testing
   @Test(arguments: [["-ui-dir=/www"], ["-hcl=ui_dir = \"/www\""], ["-hcl=ui_config { dir = \"/www\" }"]])
   func uiDirReplacesTheUIOfDevelopmentMode(arguments: [String]) throws {
     var flags = AgentFlags()
-    _ = try flags.parse(["-dev"] + arguments)
+    try flags.set(["-dev"] + arguments)
     let ui = try ConfigurationLoader(flags: flags, host: .fake()).load().configuration.ui
     #expect(ui.directory == "/www" && !ui.enabled)
     // Setting both is an error.
-    _ = try flags.parse(["-ui"])
+    try flags.set(["-ui"])
     #expect(throws: ConfigurationError.self) { try ConfigurationLoader(flags: flags, host: .fake()).load() }
   }
 

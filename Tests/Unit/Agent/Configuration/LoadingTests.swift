@@ -22,12 +22,11 @@ import Testing
       "two.json": #"{"datacenter": "dc-two", "node_meta": {"d": "two"}, "services": [{"name": "from-two"}]}"#,
     ]
     var flags = AgentFlags()
-    let rest = try flags.parse([
-      "-dev", "-config-dir", "d", "-config-file=one.hcl", "-config-file", "two.json", "-node-meta", "flag:yes",
-      "-recursor", "192.0.2.2", "-hcl", "domain = \"five\"", "-http-port=9500",
+    try flags.set([
+      "-dev", "-config-dir=d", "-config-file=one.hcl", "-config-file=two.json", "-node-meta=flag:yes",
+      "-recursor=192.0.2.2", "-hcl=domain = \"five\"", "-http-port=9500",
     ])
     let loaded = try ConfigurationLoader(flags: flags, host: .fake(files: files)).load().configuration
-    #expect(rest.isEmpty)
     #expect(loaded.datacenter == "dc-two")
     #expect(loaded.dns.domain == "five.")
     #expect(loaded.nodeMeta == ["a": "base", "b": "over", "c": "over", "d": "two", "flag": "yes"])

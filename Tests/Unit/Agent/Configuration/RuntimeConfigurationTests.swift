@@ -18,7 +18,7 @@ import Testing
 
   @Test func developmentModeStartsAServerInMemory() throws {
     let loaded = try load("", development: true).configuration
-    #expect(loaded.isServer && loaded.isDevelopment && loaded.ui.enabled && loaded.enableDebug)
+    #expect(loaded.isServer && loaded.isDevelopment && loaded.ui.enabled)
     #expect(loaded.ports.grpc == 8502 && loaded.logging.level == "DEBUG")
     #expect(loaded.raft.electionTimeout == .milliseconds(52))
     #expect(loaded.gossipLAN.suspicionMultiplier == 3 && loaded.gossipWAN.probeInterval == .milliseconds(100))

@@ -1,4 +1,5 @@
 import Model
+import Testing
 
 @testable import ProconsulAgentConfiguration
 
@@ -57,5 +58,16 @@ func refusal(_ text: String, complete: Bool = false, development: Bool = false) 
     return nil
   } catch {
     return error.description
+  }
+}
+
+extension AgentFlags {
+  /// Sets flags that are written as `-name` or `-name=value`.
+  mutating func set(_ arguments: [String]) throws {
+    for argument in arguments {
+      let parts = argument.dropFirst().split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+      let flag = try #require(AgentFlag.all.first { $0.name == parts[0] })
+      try set(flag, parts.count == 2 ? String(parts[1]) : "true")
+    }
   }
 }

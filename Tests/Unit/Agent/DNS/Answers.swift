@@ -110,3 +110,8 @@ struct TestResolver {
     try resolve(name, type, edns: edns).1.map { Answer($0) }
   }
 }
+
+extension DNSMessage {
+  /// The OPT record, if there is one.
+  var extensionRecord: DNSRecord? { additionals.first { $0.type == .opt } }
+}

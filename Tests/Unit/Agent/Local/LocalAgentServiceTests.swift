@@ -5,6 +5,7 @@ import ProconsulChecks
 import ProconsulRPC
 import ProconsulServer
 import ProconsulSubjectTestSupport
+import Synchronization
 import Testing
 
 @testable import ProconsulLocalAgent
@@ -125,6 +126,17 @@ import Testing
   ) async -> HashedService? {
     await withCheckedContinuation { continuation in
       agent.service(id, hash: hash, wait: wait, on: TestAgent.loop) { continuation.resume(returning: $0) }
+    }
+  }
+}
+
+extension LocalAgent {
+  /// The proxies managed by the agent, by service id.
+  func managedProxies() -> [String: ManagedProxy] {
+    core.withLock { core in
+      var proxies: [String: ManagedProxy] = [:]
+      for entry in core.state.presentServices { proxies[entry.service.id] = entry.managedProxy }
+      return proxies
     }
   }
 }

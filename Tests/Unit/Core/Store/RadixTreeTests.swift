@@ -112,7 +112,6 @@ private func randomKey(_ generator: inout SeededRandom) -> Key {
     }
   }
   #expect(tree.first?.number == naive.sorted.first?.number)
-  #expect(tree.last?.number == naive.sorted.last?.number)
   for (place, snapshot) in snapshots.enumerated() {
     #expect(numbers(snapshot.tree.values) == snapshot.naive.sorted.map(\.number), "seed \(seed) snapshot \(place)")
   }

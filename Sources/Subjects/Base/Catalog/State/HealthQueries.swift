@@ -31,17 +31,6 @@ extension StateSnapshot {
     return QueryResult(index: max(checkIndex(peer), own), value: checksOfInstances(service), watch: [.index(index)])
   }
 
-  /// The checks of a service's instances on nodes with this metadata.
-  package func checks(service: String, nodeMeta: StringMap, peer: String = "") -> QueryResult<[Row<HealthCheck>]> {
-    let service = ServiceKey(service, peer: peer)
-    let selected = checksOfInstances(service)
-      .filter { node(named: $0.value.node, peer: peer)?.value.meta.contains(all: nodeMeta) ?? false }
-    let index = IndexName.service(service)
-    return QueryResult(
-      index: serviceIndex(service, exists: tables.index[exact: index] != nil, checks: true), value: selected,
-      watch: [.index(index)])
-  }
-
   private func checkIndex(_ peer: String) -> UInt64 { tables.index(of: IndexName.of(peer, IndexName.checks)) }
 
   private func checksOfInstances(_ service: ServiceKey) -> [Row<HealthCheck>] {

@@ -19,7 +19,11 @@ final class DNSTestWriter {
   func writeQuestion(_ question: DNSQuestion) -> Bool { writer.writeQuestion(question) }
 
   func writeRecord(_ section: DNSMessageWriter.Section, _ record: DNSRecord, ttl: UInt32? = nil) -> Bool {
-    writer.writeRecord(section, record, ttl: ttl)
+    writer.writeRecord(section, type: record.type, class: record.class, ttl: ttl ?? record.ttl) { writer in
+      writer.write(record.name)
+    } data: { writer in
+      writer.write(record.data)
+    }
   }
 
   func writeRecord(

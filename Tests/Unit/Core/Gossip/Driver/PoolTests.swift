@@ -210,3 +210,19 @@ func eventually(
     }
   }
 }
+
+extension GossipSettings {
+  /// For nodes on one machine.
+  static func local(name: String, advertised: NodeAddress) -> GossipSettings {
+    var settings = GossipSettings(name: name, advertised: advertised)
+    settings.streamTimeout = .seconds(1)
+    settings.indirectChecks = 1
+    settings.retransmitMultiplier = 2
+    settings.suspicionMultiplier = 3
+    settings.pushPullInterval = .seconds(15)
+    settings.probeTimeout = .milliseconds(200)
+    settings.gossipInterval = .milliseconds(100)
+    settings.gossipToTheDeadTime = .seconds(15)
+    return settings
+  }
+}

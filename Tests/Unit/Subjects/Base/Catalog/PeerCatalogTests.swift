@@ -91,9 +91,6 @@ extension Catalog {
     Query("all proxies", 2, { $0.serviceDump(kind: ServiceKind.connectProxy, peer: $1) }, { marks($0) }),
     Query("all typical instances", 2, { $0.serviceDump(kind: KindOf.typical, peer: $1) }, { marks($0) }),
     Query("checks of a service", 1, { $0.checks(service: "web", peer: $1) }, { marks($0) }),
-    Query(
-      "checks of a service by metadata", 1, { $0.checks(service: "web", nodeMeta: ["shared": "yes"], peer: $1) },
-      { marks($0) }),
     Query("checks of a node", 1, { $0.checks(node: "n", peer: $1) }, { marks($0) }),
     Query("checks in any state", 1, { $0.checks(state: "any", peer: $1) }, { marks($0) }),
     Query("passing checks", 1, { $0.checks(state: "passing", peer: $1) }, { marks($0) }),

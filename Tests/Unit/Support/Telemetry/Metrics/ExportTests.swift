@@ -1,4 +1,3 @@
-import CoreMetrics
 import ProconsulTestIsolation
 import Testing
 
@@ -129,18 +128,6 @@ private struct Missing: Error {}
     #expect(!connection.send([[1]]))
     #expect(connection.problem == "Connection refused")
   }
-}
-
-@Test func swiftMetricsCountIntoTheRegistry() {
-  let registry = MetricsRegistry(now: 1000)
-  let factory = RegistryMetricsFactory(registry)
-  factory.makeCounter(label: "c", dimensions: [("k", "v")]).increment(by: 3)
-  factory.makeTimer(label: "t", dimensions: []).recordNanoseconds(2_500_000)
-  factory.makeRecorder(label: "g", dimensions: [], aggregate: false).record(4.0)
-  let interval = registry.lastInterval
-  #expect(interval.counters.map(\.sum) == [3])
-  #expect(interval.samples.map(\.sum) == [2.5])
-  #expect(interval.gauges.map(\.value) == [4])
 }
 
 @Test func processMetricsAreAvailable() {

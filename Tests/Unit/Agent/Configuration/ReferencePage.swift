@@ -1,7 +1,9 @@
 import Model
 
+@testable import ProconsulAgentConfiguration
+
 /// The reference page of all options, generated from the option table, so that it matches the program.
-package enum ReferencePage {
+enum ReferencePage {
   private static let sections: [(title: String, settings: [Setting])] =
     [
       ("General", SettingTable.general), ("Addresses", SettingTable.addresses), ("Ports", SettingTable.ports),
@@ -21,7 +23,7 @@ package enum ReferencePage {
     ]
 
   /// The page in Markdown.
-  package static var markdown: String {
+  static var markdown: String {
     var lines = [
       "# Configuration", "",
       "<!-- Generated from the option table by `make docs`; manual changes are lost. -->", "",

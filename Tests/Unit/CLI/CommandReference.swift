@@ -1,3 +1,5 @@
+@testable import ProconsulCLI
+
 /// The reference page of all commands, generated from the command tree, so that it matches the program.
 struct CommandReference {
   let tree: CommandTree

@@ -1,3 +1,5 @@
+@testable import ProconsulTelemetry
+
 /// The reference page of all metrics, generated from their definitions.
 enum MetricsReference {
   private static let introduction = """

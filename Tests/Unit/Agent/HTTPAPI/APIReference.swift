@@ -1,6 +1,8 @@
 import ProconsulHTTPServer
 import ProconsulRoutes
 
+@testable import ProconsulHTTPAPI
+
 /// The reference page of the HTTP API, generated from the route table.
 enum APIReference {
   /// In the order of the page. A path belongs to the section with the longest matching prefix.
