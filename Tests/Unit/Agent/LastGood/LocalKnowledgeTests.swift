@@ -1,7 +1,8 @@
 import Model
-import ProconsulBaseSubjects
 import ProconsulKernel
 import Testing
+
+@testable import ProconsulBaseSubjects
 
 @Suite struct LocalKnowledgeTests {
   private let own = instance("own", on: "here")
@@ -20,6 +21,11 @@ import Testing
     #expect(healthy([instance("own", on: "here", .critical)]) == ["a", "b"])
     #expect(healthy([own]) { $0.add(check(CheckID.nodeMaintenance, on: "here", .critical)) } == ["a", "b"])
     #expect(healthy([]) == ["a", "b"])
+  }
+
+  @Test func theListOfAllServicesIsCorrectedToo() {
+    let knowledge = LocalKnowledge([instance("own", on: "here", .critical)])
+    #expect(ServiceDump().corrected(.init(instances: cached), by: knowledge)?.instances.healthy == ["a", "b"])
   }
 
   @Test func gossipTakesOutADeadNodeButNeverTheLastInstance() {

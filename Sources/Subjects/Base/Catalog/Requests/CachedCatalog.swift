@@ -88,8 +88,11 @@ extension HealthOfServices {
 }
 
 extension ServiceDump {
-  package func corrected(_ reply: [ServiceInstance], by knowledge: LocalKnowledge) -> [ServiceInstance]? {
-    knowledge.correct(reply) { peer.isEmpty && importer == nil && (kind == nil || kind == $0.service.value.kind) }
+  package func corrected(_ reply: Reply, by knowledge: LocalKnowledge) -> Reply? {
+    let instances = knowledge.correct(reply.instances) {
+      peer.isEmpty && importer == nil && (kind == nil || kind == $0.service.value.kind)
+    }
+    return instances.map { Reply(instances: $0, gateways: reply.gateways) }
   }
 }
 
