@@ -1,13 +1,15 @@
 """Regular expressions mean what they mean to RE2: in filters, in config entries, and to both proxies."""
+import contextlib
 import random
 import urllib.parse
 
+import pytest
 import re2
-from harness import get, wait_until
+from harness import Agent, get, wait_until
 
 from . import patterns
 from .calls import ask, who
-from .marks import builtin_only, envoy_only
+from .marks import envoy_only
 
 
 def compiled(pattern, encoding=re2.Options.Encoding.UTF8):
@@ -25,19 +27,41 @@ def router(*matches):
     return {"Kind": "service-router", "Name": "api", "Routes": routes}
 
 
-@builtin_only
-def test_filters_accept_and_match_what_re2_does(mesh):
-    rng = random.Random(1)
+def differences(agent, seed, count, reference=compiled):
+    """The random patterns that a filter accepts or matches in another way than the reference."""
+    rng = random.Random(seed)
     texts = {f"s{number}": patterns.text(rng) for number in range(20)}
     for name, text in texts.items():
-        mesh.agent.register(name, name, mesh.ip, 80, Meta={"text": text})
-    for pattern in (patterns.pattern(rng) for _ in range(300)):
-        query = urllib.parse.urlencode({"filter": f"Meta.text matches `{pattern}`"})
-        response = mesh.agent.request("GET", f"/v1/agent/services?{query}")
-        reference = compiled(pattern)
-        assert (response.status == 200) == bool(reference), pattern
-        if reference:
-            assert set(response.json()) == {name for name, text in texts.items() if reference.search(text.encode())}, pattern
+        agent.register(name, name, agent.ip, 80, Meta={"text": text})
+    found = []
+    outcomes = set()
+    with contextlib.closing(agent.client()) as client:
+        for pattern in (patterns.pattern(rng) for _ in range(count)):
+            query = urllib.parse.urlencode({"filter": f"Meta.text matches `{pattern}`"})
+            response = client.call("GET", f"/v1/agent/services?{query}")
+            ours = set(response.json()) if response.status == 200 else None
+            program = reference(pattern)
+            theirs = program and {name for name, text in texts.items() if program.search(text.encode())}
+            outcomes.add("refused" if ours is None else len(ours))
+            if ours != theirs:
+                found.append((pattern, ours, theirs, texts))
+    assert outcomes > {"refused", 0, len(texts)}, "some patterns are refused, and others match no, some or all texts"
+    return found
+
+
+@pytest.mark.duration(15)
+def test_filters_accept_and_match_what_re2_does(binary, seed):
+    with Agent(binary) as agent:
+        assert not differences(agent, seed, 4000)[:3]
+
+
+@pytest.mark.parametrize("liar", [
+    pytest.param(lambda pattern: compiled(f"(?s){pattern}") if compiled(pattern) else None, id="a dot matches a line break"),
+    pytest.param(lambda pattern: compiled(pattern) or compiled("$^a"), id="accepts every pattern"),
+])
+def test_the_comparison_with_re2_notices_a_wrong_engine(binary, liar):
+    with Agent(binary) as agent:
+        assert differences(agent, 0, 1000, liar)
 
 
 def test_routes_and_intentions_know_unicode_classes(mesh, api):
