@@ -51,7 +51,7 @@ SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl", "System"}
 LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
 UNCHECKED = re.compile(r"((?:^ *///.*\n)*)([^/\n].*(?:\n.*)?)@unchecked Sendable", re.MULTILINE)
 CLASS = re.compile(r"\bclass (\w+)(?:<.*>)?: (\w*)")
-UNCHECKED_MAX = 14
+UNCHECKED_MAX = 9
 # What only some folders below Sources may call, and what all others use instead.
 RESERVED_CALLS = [
     (re.compile(r"\b(?:ClientBootstrap|NIOClientTCPBootstrap|URLSession)\b"), ["Support/Dialing", "System"], "Connector"),

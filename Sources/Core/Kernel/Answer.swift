@@ -68,7 +68,9 @@ package struct Answer<Reply: Sendable>: Sendable {
   }
 }
 
-/// Holds a reply of any type. Unchecked: this class has no state, and its only subclass is immutable.
+/// Holds a reply of any type.
+///
+/// Unchecked: its only subclass is immutable. A protocol would add a word and 6 instructions to each answer.
 class ReplyBox: @unchecked Sendable {
   func holds<Value>(_ type: Value.Type) -> Bool { preconditionFailure("not overridden") }
   /// `Value` is the type of the reply, or an existential for it.

@@ -6,7 +6,8 @@
 
 /// A value with a lock and a condition variable, which `Synchronization.Mutex` lacks.
 ///
-/// Unchecked: `value` is only touched while `lock` is held.
+/// Unchecked: `value` is only touched while `lock` is held. This type is itself a lock, so it has no checked
+/// alternative.
 package final class Monitor<Value>: @unchecked Sendable {
   private let lock: UnsafeMutablePointer<pthread_mutex_t>
   private let condition: UnsafeMutablePointer<pthread_cond_t>

@@ -15,8 +15,8 @@ enum CacheNote: Equatable {
 
 /// A request in progress. Its handler responds exactly once, immediately or later, and always on `loop`.
 ///
-/// Unchecked: every request uses it, so a run-time check on each access would be too costly. The completions that
-/// capture it run on `loop`.
+/// Unchecked: the completions that capture it run on `loop`. A separate object in a `NIOLoopBound` would cost each
+/// request 410 instructions, and 25 for each access.
 package final class Exchange: PendingResponse, @unchecked Sendable {
   package let api: API
   package let resources: LoopResources

@@ -128,7 +128,8 @@ extension StateKey {
   }
 }
 
-/// Unchecked: a slot is changed only while it is uniquely referenced.
+/// Unchecked: a slot is changed only while it is uniquely referenced. A `Mutex` would cost 22 instructions for each
+/// access to a table.
 @usableFromInline package class AnySlot: @unchecked Sendable {
   @usableFromInline init() {}
 

@@ -164,7 +164,8 @@ final class TypedOperations<Value: FieldValue>: FieldOperations {
 /// A schema is copied whenever a record is encoded or decoded. It consists of pointers to memory that is never freed, so a
 /// copy counts no references. Create it once, in a static constant.
 ///
-/// Unchecked: that memory is never changed after the schema is created.
+/// Unchecked: that memory never changes. An immutable object would cost 49 instructions each time that generic code
+/// fetches a schema.
 public struct Schema<Root: Record>: @unchecked Sendable {
   private let layout: UnsafePointer<ProtobufLayout<Root>>
   private let storedTable: UnsafePointer<FieldTable>

@@ -8,7 +8,8 @@ import ProconsulTelemetry
 ///
 /// A subclass holds the request and its completion, so a call is one allocation and routing needs no generic types.
 ///
-/// Unchecked: its mutable state is used only on its event loop.
+/// Unchecked: its mutable state is used only on its event loop. A separate object in a `NIOLoopBound` would cost each
+/// call 410 instructions, and 25 for each access.
 class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
   /// How often a held request checks for a leader. A check costs one lock.
   private static var pollInterval: TimeAmount { .milliseconds(5) }
