@@ -4,25 +4,30 @@ Three servers and two client agents, each a process with an address and a data d
 ended and started again as the other kind: servers first on the way there and last on the way back, the leader last of them.
 The next one follows when the one before takes part again: an operator would look at the same answers.
 
-Nothing that was acknowledged may be lost meanwhile, no lock held twice, and every watch has to see the last change. Services,
-their checks, tokens and keys survive at every machine, and those that are not touched go on serving.
+The rig's workloads of keys, locks and watches run meanwhile, and its checks judge their record. Services, their checks, tokens
+and keys survive at every machine, and those that are not touched go on serving.
 """
 import base64
+import concurrent.futures
+import contextlib
+import dataclasses
 import itertools
 import json
 import os
 import shutil
 import threading
 import time
-import types
 
 import pytest
-from harness import DEADLINE, Cluster, wait_until_passes
+from harness import DEADLINE, Agent, Cluster, NoAnswer, wait_until, wait_until_passes
+from rig import checks
+from rig.history import History
+from rig.machines.datacenter import EXTERNAL_NODE
+from rig.plan import Members, Plan
+from rig.record import RIG, Record
+from rig.workloads import WORKLOADS
 
-from .load import Load, Worker
-
-# The longest time between two turns of a client, in seconds.
-PAUSE = 0.03
+WORKLOAD_NAMES = ("keys", "locks", "watches")
 TOKEN = "8a6f2b1e-6f43-4f0b-9d55-0d0c5b8f7a10"
 KEY = "cHJvY29uc3VsIG1vdmVzIQ=="
 # Both kinds have these settings, and a datacenter that is moved has no mesh yet. Agents that are told to end would leave
@@ -64,6 +69,7 @@ class Datacenter(Cluster):
             agent.put("/v1/agent/service/register", {"Name": "web", "Port": 80, "Check": check})
             agent.put("/v1/agent/check/pass/alive?note=fine")
         self.wait_until_well()
+        self.servers[0].put("/v1/catalog/register", EXTERNAL_NODE)
         self.change_key()
 
     def change_key(self):
@@ -139,15 +145,79 @@ def put_log_aside(server):
     os.rename(folder, f"{folder}-{time.time():.0f}")
 
 
-class Application(Worker):
+@dataclasses.dataclass
+class Machine:
+    agent: Agent
+
+    @property
+    def name(self):
+        return self.agent.name
+
+    def __str__(self):
+        return self.name
+
+
+class Stage:
+    """What the rig's workloads need of a datacenter. Each move counts as a fault."""
+
+    restores = 0
+
+    def __init__(self, datacenter, seed):
+        self.datacenter = datacenter
+        self.plan = Plan(seed, Members.CONSUL, len(datacenter.servers), rounds=0, workloads=WORKLOAD_NAMES, faults=())
+        self.record = Record()
+        self.machines = [Machine(agent) for agent in datacenter.agents]
+        self.clients = [Machine(agent) for agent in datacenter.clients]
+
+    def move(self, agent, binary, number):
+        print(f"step {number}: {agent.name} moves to {os.path.basename(binary)}")
+        self.wait_for_progress()
+        start = self.record.now()
+        with self.recording("fault", name="move"):
+            self.datacenter.replace(agent, binary)
+        with self.recording("settle", mixed=True):
+            self.datacenter.wait_until_well()
+            self.datacenter.change(agent, f"step-{number}")
+        self.wait_for_progress()
+        for other in self.datacenter.agents:
+            pauses = [after - before for before, after in itertools.pairwise([start, *self.writes(other, since=start)])]
+            assert other is agent or max(pauses) < DEADLINE, f"{other.name} hung"
+
+    @contextlib.contextmanager
+    def recording(self, kind, **arguments):
+        operation = self.record.begin(RIG, RIG, "", kind, arguments)
+        yield
+        self.record.answer(operation)
+
+    def writes(self, agent, since):
+        """When an agent has acknowledged changes of keys."""
+        answered = History(self.record.operations).answered("keys", "write")
+        return sorted(it.returned for it in answered if it.agent == agent.name and it.returned > since)
+
+    def wait_for_progress(self):
+        since = self.record.now()
+        wait_until("the clients of all agents get on", lambda: all(self.writes(agent, since) for agent in self.datacenter.agents))
+        wait_until("the lock is used again", lambda: any(
+            it.result and it.invoked > since for it in History(self.record.operations).answered("locks", "write")))
+
+
+class Application:
     """A program that needs the service all the time, and leads others by a lock that lives as long as its agent does."""
 
-    def __init__(self, load, agent):
-        super().__init__(load, agent, f"application at {agent.name}")
-        self.index, self.lock = 0, f"leader/{agent.name}"
+    def __init__(self, agent, stranger):
+        self.name = f"application at {agent.name}"
+        self.client = agent.client(4)
+        self.stranger = stranger
+        self.index = 0
+        self.lock = f"leader/{agent.name}"
         self.session = agent.put("/v1/session/create", {"Name": self.name})["ID"]
         agent.put(f"/v1/kv/{self.lock}?acquire={self.session}", self.name)
         self.expected = self.instances(self.client.call("GET", "/v1/health/service/web")[1])
+
+    def run(self, is_over):
+        while not is_over.wait(0.02):
+            with contextlib.suppress(NoAnswer):
+                self.turn()
 
     @staticmethod
     def instances(text):
@@ -169,51 +239,36 @@ class Application(Worker):
         status, text, _ = self.client.call("GET", f"/v1/kv/{self.lock}")
         if status == 404 or status == 200 and json.loads(text)[0].get("Session") != self.session:
             raise AssertionError(f"{self.name} has lost its lock: {status} {text}")
-        status, text, _ = self.client.call("GET", f"/v1/kv/{self.lock}?token={self.load.stranger}")
+        status, text, _ = self.client.call("GET", f"/v1/kv/{self.lock}?token={self.stranger}")
         if status == 200:
             raise AssertionError(f"{self.name} shows its lock to a token without rights")
 
 
-def move(datacenter, agent, binary, seed, number):
-    """One machine moves. Returns the load that went on meanwhile."""
-    print(f"step {number}: {agent.name} moves to {os.path.basename(binary)}")
-    # A real Consul promises the last value only to reads that are confirmed by a quorum.
-    with Load(datacenter.agents, seed, number, trusts_leases=False, pause=PAUSE) as load:
-        load.wait_for_progress()
-        datacenter.replace(agent, binary)
-        datacenter.wait_until_well()
-        datacenter.change(agent, f"step-{number}")
-        load.wait_for_progress()
-    pause = max(after - before for ip, times in load.changes().items() if ip != agent.ip
-                for before, after in itertools.pairwise(sorted(times)))
-    print(f"  {load.summary()}; the longest pause at another machine was {pause:.1f} s")
-    assert pause < DEADLINE, "the other machines hung"
-    return load
-
-
 @pytest.mark.duration(100)
 def test_a_datacenter_moves_from_consul_and_back_while_clients_use_it(binary, consul, seed):
-    with Datacenter(consul) as datacenter:
+    with Datacenter(consul) as datacenter, concurrent.futures.ThreadPoolExecutor() as pool, contextlib.ExitStack() as ends:
         datacenter.prepare()
         stranger = datacenter.servers[0].put("/v1/acl/token", {})["SecretID"]
-        everybody = types.SimpleNamespace(seed=seed, is_over=threading.Event(), pause=PAUSE, stranger=stranger)
-        applications = [Application(everybody, agent) for agent in datacenter.clients]
-        for application in applications:
-            application.start()
+        is_over = threading.Event()
+        ends.callback(is_over.set)
+        applications = [pool.submit(Application(agent, stranger).run, is_over) for agent in datacenter.clients]
+        stage = Stage(datacenter, seed)
+        workloads = [ends.enter_context(contextlib.closing(WORKLOADS[name](stage))) for name in WORKLOAD_NAMES]
+        for workload in workloads:
+            workload.start()
         there = itertools.chain(datacenter.servers_in_order(), datacenter.clients)
         back = itertools.chain(datacenter.clients, datacenter.servers_in_order())
         steps = itertools.chain(((agent, binary) for agent in there), ((agent, consul) for agent in back))
-        loads = []
-        try:
-            for number, (agent, program) in enumerate(steps, 1):
-                loads.append(move(datacenter, agent, program, seed, number))
-                for load in loads:
-                    load.check_again()
-                for application in applications:
-                    if application.failure:
-                        raise application.failure
-        finally:
-            everybody.is_over.set()
+        for number, (agent, program) in enumerate(steps, 1):
+            stage.move(agent, program, number)
+        for workload in workloads:
+            workload.end()
+            assert not workload.failures
+    for application in applications:
+        application.result()
+    print(f"{len(stage.record.operations)} operations")
+    findings = checks.findings(History(stage.record.operations), WORKLOAD_NAMES)
+    assert not findings, "\n".join(str(line) for it in findings for line in (it.guarantee, it.explanation, *it.operations))
 
 
 @pytest.mark.duration(25)

@@ -28,9 +28,6 @@ class Step:
     is_read: bool = False
     # Whether its result says nothing, and it need not have happened.
     is_optional: bool = False
-    # Equal for steps that have the same effect, if the model can tell. An outage leaves hundreds of them without an answer, and
-    # only their number matters then, not which of them happened.
-    effect_key: Hashable = None
 
     def after(self, state: Hashable) -> list[Hashable]:
         """The possible states afterwards; none if the result does not fit."""
@@ -62,7 +59,6 @@ class _Search:
         self.reads = sum(1 << number for number, step in enumerate(self.steps) if step.is_read)
         self.required = sum(1 << number for number, step in enumerate(self.steps) if step.latest != math.inf)
         self.begun = list(self._begun_at_each_end())
-        self.predecessors = list(self._equivalent_predecessors())
 
     def _begun_at_each_end(self) -> Iterator[int]:
         """A step that begins at the moment at which another one ends overlaps with it."""
@@ -72,14 +68,6 @@ class _Search:
             while later and self.steps[later[-1]].earliest <= step.latest:
                 begun |= 1 << later.pop()
             yield begun
-
-    def _equivalent_predecessors(self) -> Iterator[int]:
-        """For each step without an end, the bit of the previous one with the same effect, which explains as much as it does."""
-        previous: dict[Hashable, int] = {}
-        for number, step in enumerate(self.steps):
-            yield previous.get(step.effect_key, 0)
-            if step.latest == math.inf and step.effect_key is not None:
-                previous[step.effect_key] = 1 << number
 
     def succeeds(self, initial: Hashable) -> bool:
         seen: set[Configuration] = set()
@@ -105,6 +93,5 @@ class _Search:
             yield left ^ reads, state
             return
         for number in _numbers(ready):
-            if not left & self.predecessors[number]:
-                for after in self.steps[number].after(state):
-                    yield left ^ (1 << number), after
+            for after in self.steps[number].after(state):
+                yield left ^ (1 << number), after
