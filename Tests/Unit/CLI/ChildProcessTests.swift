@@ -1,5 +1,5 @@
-import Testing
 import ProconsulTestIsolation
+import Testing
 
 @testable import ProconsulCLI
 

@@ -1,7 +1,7 @@
 import Dispatch
-import ProconsulTestIsolation
 import Foundation
 import Glibc
+import ProconsulTestIsolation
 import Synchronization
 
 /// A server that answers every request with the text that its path is given here, one connection at a time.

@@ -1,8 +1,8 @@
 import Dispatch
-import ProconsulTestIsolation
 import Glibc
 import Model
 import ProconsulAgent
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulAWS

@@ -281,7 +281,9 @@ import Testing
       unlink(folder + "/ignored.txt")
       rmdir(folder)
     }
-    try write("data_dir = \"data\"\nservice {\n  name = \"web\"\n  port = 80\n}\n", to: folder + "/good.hcl")
+    try write(
+      "data_dir = \"data\"\nbind_addr = \"127.0.0.1\"\nservice {\n  name = \"web\"\n  port = 80\n}\n",
+      to: folder + "/good.hcl")
     try write("nonsense =", to: folder + "/ignored.txt")
     let file = await runProgram("validate", folder + "/good.hcl")
     #expect(file.code == 0 && file.out == "Configuration is valid!\n" && file.err.isEmpty)

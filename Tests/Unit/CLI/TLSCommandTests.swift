@@ -1,7 +1,7 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Glibc
 import ProconsulCertificates
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulCLI

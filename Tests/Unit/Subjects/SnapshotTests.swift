@@ -1,8 +1,8 @@
 import Basics
-import ProconsulTestIsolation
 import Foundation
 import Model
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

@@ -1,9 +1,9 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulBackendTestSupport
 import ProconsulKernel
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

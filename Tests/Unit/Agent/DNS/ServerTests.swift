@@ -1,8 +1,8 @@
 import Logging
-import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import ProconsulRPC
 import ProconsulServer
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulBackendTestSupport
 import ProconsulChecks
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulKernel

@@ -1,7 +1,7 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulKernel
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,10 +1,10 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
 import ProconsulRPC
 import ProconsulServer
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulLocalAgent

@@ -1,11 +1,11 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulBackendTestSupport
 import ProconsulChecks
 import ProconsulRPC
 import ProconsulServer
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulLocalAgent

@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulChecks
 import ProconsulKernel
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulLocalAgent

@@ -1,7 +1,7 @@
 import Model
-import ProconsulTestIsolation
 import ProconsulAuthorization
 import ProconsulChecks
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulLocalAgent

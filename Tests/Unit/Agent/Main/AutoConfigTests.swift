@@ -1,8 +1,8 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Crypto
 import Foundation
 import Model
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulAgent

@@ -1,8 +1,8 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
 import Model
 import ProconsulAgentConfiguration
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulAgent

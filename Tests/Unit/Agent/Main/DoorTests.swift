@@ -1,7 +1,7 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
 import Model
+import ProconsulTestIsolation
 import Testing
 
 /// Deleted tokens are rejected, and secrets are never logged.

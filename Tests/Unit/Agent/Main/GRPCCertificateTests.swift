@@ -1,10 +1,10 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import NIOSSL
 import NIOTLS
 import ProconsulCertificates
+import ProconsulTestIsolation
 import Testing
 import TransportSecurity
 

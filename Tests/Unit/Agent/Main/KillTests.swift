@@ -1,6 +1,6 @@
 import Basics
-import ProconsulTestIsolation
 import Foundation
+import ProconsulTestIsolation
 import ProconsulTestSeed
 import Synchronization
 import Testing

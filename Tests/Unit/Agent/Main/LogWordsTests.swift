@@ -1,6 +1,6 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
+import ProconsulTestIsolation
 import Testing
 
 /// Log lines that documentation tells operators to search for, at the documented levels.

@@ -1,7 +1,7 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
 import Model
+import ProconsulTestIsolation
 import Testing
 
 /// Servers that restart without their data directory.

@@ -1,6 +1,6 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
 import Basics
-import ProconsulTestIsolation
 import ConsulClient
 import Foundation
+import ProconsulTestIsolation
 import ProconsulTestSeed
 import Testing
 

@@ -1,6 +1,6 @@
 import Foundation
-import ProconsulTestIsolation
 import Glibc
+import ProconsulTestIsolation
 import Testing
 
 /// What service managers and test harnesses expect from the real binary.

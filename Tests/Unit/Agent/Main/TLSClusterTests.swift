@@ -1,7 +1,7 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
 import Model
+import ProconsulTestIsolation
 import Testing
 
 /// A cluster of real processes with certificates from `consul tls`, which requires certificates from all agents.

@@ -1,7 +1,7 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
 import ProconsulCertificates
+import ProconsulTestIsolation
 import Testing
 
 /// TLS of the real binary.

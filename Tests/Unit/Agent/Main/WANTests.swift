@@ -1,7 +1,7 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
 import Model
+import ProconsulTestIsolation
 import Testing
 
 /// Datacenters of real processes that reach each other over encrypted gossip and verified TLS.

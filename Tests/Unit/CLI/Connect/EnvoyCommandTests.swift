@@ -1,7 +1,7 @@
 import Glibc
-import ProconsulTestIsolation
 import Model
 import ProconsulAgent
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulCLI

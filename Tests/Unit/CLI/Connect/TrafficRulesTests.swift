@@ -1,6 +1,6 @@
 import Basics
-import ProconsulTestIsolation
 import Model
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulCLI

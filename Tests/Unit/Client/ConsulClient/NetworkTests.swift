@@ -1,9 +1,9 @@
 import Glibc
-import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import ProconsulTestIsolation
 import Testing
 
 @testable import ConsulClient

@@ -1,11 +1,11 @@
 import Foundation
-import ProconsulTestIsolation
 import Glibc
 import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
 import ProconsulCertificates
+import ProconsulTestIsolation
 import Testing
 
 @testable import ConsulClient

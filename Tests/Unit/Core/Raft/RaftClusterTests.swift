@@ -1,6 +1,6 @@
 import Foundation
-import ProconsulTestIsolation
 import Logging
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,10 +1,10 @@
 import Foundation
-import ProconsulTestIsolation
 import Logging
 import Model
 import NIOCore
 import ProconsulStore
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

@@ -1,10 +1,10 @@
 import Crypto
-import ProconsulTestIsolation
 import Foundation
 import Model
 import NIOCore
 import ProconsulAuthentication
 import ProconsulCertificates
+import ProconsulTestIsolation
 import Testing
 import TransportSecurity
 

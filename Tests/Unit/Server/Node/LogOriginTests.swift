@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import ProconsulRaft
 import ProconsulStore
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

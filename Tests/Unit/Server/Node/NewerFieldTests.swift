@@ -1,9 +1,9 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulRaft
 import ProconsulSnapshotArchive
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

@@ -1,7 +1,7 @@
 import Foundation
-import ProconsulTestIsolation
 import Model
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

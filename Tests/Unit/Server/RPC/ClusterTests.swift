@@ -1,5 +1,4 @@
 import Foundation
-import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
@@ -8,6 +7,7 @@ import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

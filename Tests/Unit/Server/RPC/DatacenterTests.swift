@@ -1,7 +1,7 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

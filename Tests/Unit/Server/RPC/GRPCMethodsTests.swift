@@ -1,9 +1,9 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOHPACK
 import ProconsulGRPC
 import ProconsulKernel
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulRPC

@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

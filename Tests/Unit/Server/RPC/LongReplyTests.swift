@@ -1,6 +1,6 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

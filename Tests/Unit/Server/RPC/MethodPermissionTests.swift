@@ -1,8 +1,8 @@
 @testable import ProconsulSubjects
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
+import ProconsulTestIsolation
 import ProconsulTestSupport
 import Testing
 

@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,11 +1,11 @@
 import Logging
-import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOSSL
 import ProconsulRPCFraming
 import ProconsulRaft
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 import TransportSecurity
 

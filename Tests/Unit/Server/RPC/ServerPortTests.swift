@@ -1,10 +1,10 @@
 import Basics
-import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
 import ProconsulRPCFraming
 import ProconsulServer
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

@@ -1,7 +1,7 @@
 import NIOCore
-import ProconsulTestIsolation
 import NIOPosix
 import ProconsulSystem
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulDialing

@@ -1,7 +1,7 @@
 import NIOCore
-import ProconsulTestIsolation
 import NIOHPACK
 import NIOPosix
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

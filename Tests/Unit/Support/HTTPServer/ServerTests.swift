@@ -1,6 +1,6 @@
 import NIOCore
-import ProconsulTestIsolation
 import NIOPosix
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,8 +1,8 @@
 import Foundation
-import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulDialing
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,8 +1,8 @@
 import NIOCore
-import ProconsulTestIsolation
 import NIOPosix
 import NIOSSL
 import ProconsulSystem
+import ProconsulTestIsolation
 import SwiftASN1
 import Synchronization
 import Testing

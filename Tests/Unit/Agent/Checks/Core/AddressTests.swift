@@ -1,7 +1,7 @@
 import Basics
-import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulChecks

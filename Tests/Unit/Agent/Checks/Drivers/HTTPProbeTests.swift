@@ -1,7 +1,7 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOHTTP1
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulChecks

@@ -1,10 +1,10 @@
 import Foundation
-import ProconsulTestIsolation
 import Glibc
 import Model
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulChecks

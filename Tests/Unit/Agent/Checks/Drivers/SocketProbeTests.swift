@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOHTTP2
 import NIOPosix
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulChecks

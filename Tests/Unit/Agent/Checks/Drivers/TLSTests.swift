@@ -1,8 +1,8 @@
 import Crypto
-import ProconsulTestIsolation
 import Model
 import NIOHTTP1
 import NIOSSL
+import ProconsulTestIsolation
 import Testing
 import TransportSecurity
 @testable import ProconsulChecks

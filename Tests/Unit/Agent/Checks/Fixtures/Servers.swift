@@ -1,5 +1,4 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOHPACK
 import NIOHTTP1
@@ -7,6 +6,7 @@ import NIOHTTP2
 import NIOPosix
 import NIOSSL
 import ProconsulGRPC
+import ProconsulTestIsolation
 import Synchronization
 
 @testable import ProconsulChecks

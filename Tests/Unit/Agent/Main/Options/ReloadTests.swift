@@ -1,9 +1,9 @@
 import ConsulClient
-import ProconsulTestIsolation
 import Foundation
 import Model
 import ProconsulAgentConfiguration
 import ProconsulLastGood
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

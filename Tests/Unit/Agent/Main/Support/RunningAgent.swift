@@ -1,6 +1,6 @@
 import Model
-import ProconsulTestIsolation
 import ProconsulAgentConfiguration
+import ProconsulTestIsolation
 import Synchronization
 
 @testable import ProconsulAgent

@@ -1,8 +1,8 @@
 import Basics
-import ProconsulTestIsolation
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulTestIsolation
 import ProconsulTestSeed
 import Testing
 

@@ -1,9 +1,9 @@
 import Foundation
-import ProconsulTestIsolation
 import Logging
 import Model
 import NIOCore
 import NIOPosix
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,6 +1,6 @@
 import Foundation
-import ProconsulTestIsolation
 import Model
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

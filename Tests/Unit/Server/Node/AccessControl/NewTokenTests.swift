@@ -1,8 +1,8 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import ProconsulAuthorization
 import ProconsulRaft
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulACL

@@ -1,9 +1,9 @@
 import Logging
-import ProconsulTestIsolation
 import Model
 import NIOCore
 import ProconsulCertificates
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import ProconsulTestSupport
 import Testing
 import TransportSecurity

@@ -1,6 +1,6 @@
 import Model
-import ProconsulTestIsolation
 import ProconsulCertificates
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulCA

@@ -1,9 +1,9 @@
 import Model
-import ProconsulTestIsolation
 import NIOPosix
 import ProconsulCertificates
 import ProconsulStore
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
 import Basics
-import ProconsulTestIsolation
 import Model
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

@@ -1,9 +1,9 @@
 import Foundation
-import ProconsulTestIsolation
 import Model
 import ProconsulRaft
 import ProconsulSnapshotArchive
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects

@@ -1,10 +1,10 @@
 import Model
-import ProconsulTestIsolation
 import NIOCore
 import NIOHPACK
 import ProconsulAuthorization
 import ProconsulGRPC
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

@@ -1,6 +1,6 @@
 import Dispatch
-import ProconsulTestIsolation
 import Model
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 

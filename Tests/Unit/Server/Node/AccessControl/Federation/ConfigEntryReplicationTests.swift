@@ -1,6 +1,6 @@
 import Model
-import ProconsulTestIsolation
 import ProconsulSubjectTestSupport
+import ProconsulTestIsolation
 import Testing
 
 @testable import ProconsulBaseSubjects
