@@ -21,8 +21,9 @@ import Testing
       _ completion: @escaping @Sendable (Result<SyncReceipt, ServerError>) -> Void
     ) {
       epochs.withLock { $0.append(request.epoch) }
+      guard let result = try? results.withLock({ try $0.nextScripted() }) else { return }
       completion(
-        results.withLock { $0.removeFirst() }.map { epoch in
+        result.map { epoch in
           var receipt = SyncReceipt()
           receipt.retryWithEpoch = epoch
           return receipt

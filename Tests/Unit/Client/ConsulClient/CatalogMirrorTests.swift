@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 
@@ -24,7 +25,7 @@ import Testing
       Self.page(Self.node, Self.instance("a"), Self.instance("b"), Self.check(of: "b", "critical"), index: 3),
       Self.page(Self.instance("a", "deregister"), Self.check(of: "", "passing"), index: 4),
     ])
-    let catalog = ConsulClient(RecordingTransport { _ in responses.withLock { $0.removeFirst() } }).catalog
+    let catalog = ConsulClient(RecordingTransport { _ in try responses.withLock { try $0.nextScripted() } }).catalog
     var copy = CatalogCopy(try await catalog.contents())
     #expect(copy.instances(of: "WEB").map(\.service.id) == ["a"])
     copy.apply(try await catalog.nextChanges(after: copy.index))

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 
@@ -10,7 +11,7 @@ struct FollowingTests {
       .json(#"["a"]"#, index: 7), .json(#"["a"]"#, index: 8), .json("", status: 429), .json(#"["b"]"#, index: 9),
       .json("", status: 404, index: 3), .json("denied", status: 403),
     ])
-    let transport = RecordingTransport { _ in answers.withLock { $0.removeFirst() } }
+    let transport = RecordingTransport { _ in try answers.withLock { try $0.nextScripted() } }
     let client = ConsulClient(transport)
     var updates = client.watch { try await client.kv.keys(prefix: "", $0) }
     updates.pause = { _ in }

@@ -1,3 +1,4 @@
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 
@@ -13,7 +14,7 @@ import Testing
         index: 10),
       APIResponse(status: 410, headers: [("X-Consul-Oldest-Index", "20")], body: Array("too old".utf8)),
     ])
-    let transport = RecordingTransport { _ in responses.withLock { $0.removeFirst() } }
+    let transport = RecordingTransport { _ in try responses.withLock { try $0.nextScripted() } }
     var changes = ConsulClient(transport).kv.changes(prefix: "", after: 0)
     changes.pause = { _ in }
     var received: [KVChange] = []

@@ -1,4 +1,5 @@
 import Model
+import ProconsulTestIsolation
 import Synchronization
 import Testing
 
@@ -150,7 +151,7 @@ struct WatchTests {
       .json(#"[{"Key":"k","Value":"Yg=="}]"#, index: 7),
       .json("", status: 404, index: 8),
     ])
-    let transport = RecordingTransport { _ in answers.withLock { $0.removeFirst() } }
+    let transport = RecordingTransport { _ in try answers.withLock { try $0.nextScripted() } }
     var updates: [UInt64] = []
     var pauses: [Duration] = []
     await #expect(throws: Enough.self) {
@@ -172,7 +173,7 @@ struct WatchTests {
       .json(#"{"ID":"web","Port":1}"#, hash: "aa"), .json(#"{"ID":"web","Port":1}"#, hash: "aa"),
       .json("unknown service", status: 404), .json(#"{"ID":"web","Port":2}"#, hash: "bb"),
     ])
-    let transport = RecordingTransport { _ in answers.withLock { $0.removeFirst() } }
+    let transport = RecordingTransport { _ in try answers.withLock { try $0.nextScripted() } }
     var updates: [String?] = []
     var pauses: [Duration] = []
     await #expect(throws: Enough.self) {
@@ -193,7 +194,7 @@ struct WatchTests {
     let one = #"[{"ID":"9672fed9-2bda-a899-6ea2-23fd395474b6","Name":"a","Payload":null}]"#
     let two = #"[{"ID":"a8a0f581-a7c0-18fd-c9c9-cf34eda44cc4","Name":"b","Payload":null}]"#
     let answers = Mutex<[APIResponse]>([.json(one, index: 9), .json("[]", index: 1), .json(two, index: 4)])
-    let transport = RecordingTransport { _ in answers.withLock { $0.removeFirst() } }
+    let transport = RecordingTransport { _ in try answers.withLock { try $0.nextScripted() } }
     var updates: [UInt64] = []
     await #expect(throws: Enough.self) {
       try await Watch(.event(name: nil)).follow(ConsulClient(transport), pause: { _ in }) {

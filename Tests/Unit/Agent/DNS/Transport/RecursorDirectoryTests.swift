@@ -1,8 +1,8 @@
 import Logging
+import ProconsulTestIsolation
 import NIOCore
 import NIOPosix
 import ProconsulDialing
-import ProconsulTestIsolation
 import Synchronization
 import Testing
 
@@ -28,21 +28,16 @@ import Testing
 
   @Test func theLastAddressIsUsedUntilALookupFindsAnother() async throws {
     let (old, new) = (try address("192.0.2.1"), try address("192.0.2.2"))
-    let outcomes = Mutex<ArraySlice<LookupBackend.Outcome>>([
+    let outcomes = Mutex<[LookupBackend.Outcome]>([
       .success([try address("fd00::1"), old]), .failure(LookupFailure(host: "ns")), .success([new]),
     ])
     let directory = RecursorDirectory(logger: Logger(label: "dns")) { _, loop in
-      loop.makeCompletedFuture {
-        let outcome = outcomes.withLock { $0.popFirst() }
-        return try #require(outcome, "One lookup too many.").get()
-      }
+      loop.makeCompletedFuture { try outcomes.withLock { try $0.nextScripted() }.get() }
     }
     let recursor = try #require(RecursorAddress("ns"))
     var seen: [SocketAddress?] = []
-    // However long the test is held up, no address expires unless the test says so.
-    let start = NIODeadline.now()
     for seconds: Int64 in [0, 0, 3600, 3600, 0] {
-      let found = loop.flatSubmit { [loop] in directory.address(of: recursor, on: loop, now: start + .seconds(seconds))
+      let found = loop.flatSubmit { [loop] in directory.address(of: recursor, on: loop, now: .now() + .seconds(seconds))
       }
       seen.append(try await found.get())
     }
