@@ -107,10 +107,11 @@ ASAN_OPTIONS ?= detect_leaks=0:malloc_context_size=0:quarantine_size_mb=32
 SANITIZER = ASAN_OPTIONS=$(ASAN_OPTIONS)
 
 # The tests of the code that handles raw memory, and the fuzzer's corpus, under AddressSanitizer.
+SANITIZED_TESTS = BasicsTests ModelTests $(patsubst %,Proconsul%Tests,Codec DNS HTTPServer RPCFraming SnapshotArchive Store Subjects)
 sanitize: system
 	.ci/swift sanitized --product fuzz
 	.ci/swift sanitized --product $(TESTS)
-	$(SANITIZER) .ci/unit_tests.py $(SANITIZED)/$(TESTS).xctest
+	$(SANITIZER) .ci/unit_tests.py $(SANITIZED)/$(TESTS).xctest $(SANITIZED_TESTS)
 	$(SANITIZER) Tests/Fuzz/corpus.py $(SANITIZED)/fuzz
 
 # Searches for inputs that break whatever reads bytes from outside.

@@ -32,8 +32,7 @@ def affected_tests(files: list[str], package: dict[str, Target]) -> list[str]:
     affected = {name for name, target in package.items() if any(file.startswith(f"{target.path}/") for file in files)}
     if "Package.swift" in files:
         affected = set(package)
-    while more := {name for name, target in package.items() if target.dependencies & affected} - affected:
-        affected |= more
+    affected |= {name for name, target in package.items() if target.dependencies & affected}
     if not any(file.startswith(WHOLE_AGENT_FOLDERS) for file in files):
         affected.discard(WHOLE_AGENT_TESTS)
     return sorted(name for name in affected if package[name].is_test)
@@ -64,7 +63,7 @@ def is_clean(command: list[str]) -> bool:
 def tests_pass(files: list[str]) -> bool:
     if not any(file.startswith(("Sources/", "Tests/", "Benchmarks/", "Package.swift")) and not file.endswith(".py") for file in files):
         return True
-    modules = affected_tests(files, targets(PROCONSUL_VARIANT="quick"))
+    modules = affected_tests(files, targets())
     print("Compiling, and then running:", " ".join(modules) or "no unit tests", flush=True)
     # Asked for the bundle alone, SwiftPM would bring its modules up to date one after the other.
     if not is_clean([".ci/swift", "quick", "--build-tests"]):

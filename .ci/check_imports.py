@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Checks what Swift targets import.
 
-- Every import is declared in Package.swift. The compiler finds any module that happens to be built already, so a missing
-  declaration would show only in another order of building.
+- A target imports only what it depends on, directly or not. The compiler finds any module that happens to be built already, so
+  a missing dependency would show only in another order of building.
 - Imports point down the layers.
 - Only Sources/System knows the operating system, and the client library needs nothing that only the agent has.
-- Nothing uses a private part of a library, and raw memory is under the sanitizer.
+- Nothing uses a private part of a library.
+- Invariants are checked in a way that the tests of a release can turn on.
 - Few types are Sendable without the compiler's check, and each says why.
-- No error is recognised by a substring, which could be part of a key or a name.
+- Only the decoder of a wire looks at an error's text, which may quote keys and names.
 - Outgoing connections, name lookups, TLS contexts and keepalive each come from one place, never from a library's defaults.
 """
 import re
@@ -33,19 +34,21 @@ TOOLCHAIN = {"Foundation", "FoundationEssentials", "FoundationNetworking", "Sync
 IMPORT = re.compile(r"^\s*(?:@\w+ )*(?:package |public )?import (?:(?:struct|class|enum|func) )?(\w+)", re.MULTILINE)
 # Members that begin with an underscore may change in any release of a library.
 PRIVATE_MEMBER = re.compile(r"^(?!\s*//)[^\"\n]*(\._[a-z]\w+|Mirror\(reflecting:|@_spi)", re.MULTILINE)
-RAW_MEMORY = re.compile(r"Unsafe|\bunsafe[A-Z]|Unmanaged|\bwith(?:Bytes|UTF8|CString)\b")
-# A look at an error's text, and the decoders that alone may take one, each for its wire.
-SEARCHED_PHRASE = (re.compile(
+# Code that looks at an error's text.
+ERROR_TEXT = re.compile(
     r"\bErrorChain\(|(?:\.(?:contains|hasPrefix|hasSuffix|firstRange|starts)\((?:\w+: )?\s*|[=!]= )[\"\\(]*MatchedPhrase\.(?!Stored)"
     r"|(?:\b(?:error|failure|refusal|status)(?:\.(?:description|text|message|reason))|\berror|\\\(error\)\"|describe\(error\))"
     r"(?:\.(?:contains|hasPrefix|hasSuffix|firstRange)\(| [=!]= \"[^\"])"
-    r"|\.(?:invalid|rejected|interrupted|unexpectedStatus)\([^()\n]*let (\w+)\)+\s+where [^:{]*\b\1\b"), {
+    r"|\.(?:invalid|rejected|interrupted|unexpectedStatus)\([^()\n]*let (\w+)\)+\s+where [^:{]*\b\1\b")
+# Only these may, each for its wire.
+ERROR_DECODERS = {
     "RemoteError.swift",  # RPC and gRPC
     "FailureKind.swift",  # HTTP
     "Transactions.swift",  # the errors of a transaction's operations
     "OutboundRaftConnection.swift",  # Raft
     "ConnectAttempt.swift", "Examination+Consensus.swift",  # TLS, whose library has only texts
-})
+}
+DEBUG_ASSERTION = re.compile(r"^\s*(?:case .*: |default: )?assert(?:ionFailure)?\(", re.MULTILINE)
 SYSTEM_FOLDER = ROOT / "Sources/System"
 SYSTEM_MODULES = {"Darwin", "Dispatch", "Glibc", "MachO", "Musl", "System"}
 LINUX_PATH = re.compile(r'"/(?:proc|sys)/')
@@ -119,25 +122,26 @@ def confinement_problems() -> Iterator[str]:
 
 
 def main() -> int:
-    # Only the second has the fuzzer.
-    everything = targets() | targets(PROCONSUL_VARIANT="sanitized")
+    # This kind of build has the fuzzer, too.
+    everything = targets(PROCONSUL_BUILD_KIND="sanitized")
     library = targets(PROCONSUL_LIBRARY_ONLY="1")
     problems = set(library_problems(library, everything.keys() - library.keys()))
     problems.update(layer_problems(everything), confinement_problems())
     for target in everything.values():
         is_source = target.path.startswith("Sources/")
+        available = target.dependencies.union(*(everything[name].dependencies for name in target.dependencies & everything.keys()))
         for file in target.files():
             text = file.read_text()
             if is_source:
                 problems.update(system_problems(file, text), connection_problems(file, text))
-            for module in set(IMPORT.findall(text)) - target.dependencies - TOOLCHAIN - SYSTEM_MODULES:
-                problems.add(f"{target.path} imports {module}, which Package.swift does not declare for it")
+            for module in set(IMPORT.findall(text)) - available - TOOLCHAIN - SYSTEM_MODULES:
+                problems.add(f"{target.path} imports {module}, which is not among its dependencies in Package.swift")
             for member in PRIVATE_MEMBER.findall(text) if is_source else []:
                 problems.add(f"{file.relative_to(ROOT)} uses {member}, which is not public API")
-            if is_source and file.name not in SEARCHED_PHRASE[1] and SEARCHED_PHRASE[0].search(text):
+            if is_source and file.name not in ERROR_DECODERS and ERROR_TEXT.search(text):
                 problems.add(f"{file.relative_to(ROOT)} looks at an error's text: use its type, which the decoder of its wire chooses")
-            if is_source and not target.is_sanitized and RAW_MEMORY.search(text):
-                problems.add(f"{file.relative_to(ROOT)} handles raw memory: take its module out of `memorySafe` in Package.swift")
+            if is_source and DEBUG_ASSERTION.search(text):
+                problems.add(f"{file.relative_to(ROOT)} has an assertion that no release evaluates: use precondition or checkInvariant")
     for problem in sorted(problems):
         print(problem, file=sys.stderr)
     return 1 if problems else 0

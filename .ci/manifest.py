@@ -11,8 +11,7 @@ ROOT = Path(__file__).resolve().parent.parent
 class Target(NamedTuple):
     path: str
     is_test: bool
-    is_sanitized: bool
-    # The names of targets, and of other packages' products.
+    # All modules of this package below it, and the products of other packages that it names itself.
     dependencies: set[str]
     # Relative to `path`.
     excluded: list[str]
@@ -27,7 +26,6 @@ def manifest(**variables: str) -> Any:
     command = ["swift", "package", "--scratch-path", ".build-lint", "dump-package"]
     # SwiftPM keeps the result only for the same environment.
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("MAKE", "MFLAGS"))} | variables
-    environment["PROCONSUL_DIRECT_IMPORTS"] = "1"
     return json.loads(subprocess.check_output(command, cwd=ROOT, env=environment))
 
 
@@ -35,7 +33,7 @@ def targets(**variables: str) -> dict[str, Target]:
     """By name."""
     return {
         target["name"]: Target(
-            target["path"], target["type"] == "test", "-sanitize=address" in json.dumps(target["settings"]),
+            target["path"], target["type"] == "test",
             {next(iter(dependency.values()))[0] for dependency in target["dependencies"]}, target["exclude"])
         for target in manifest(**variables)["targets"]
     }

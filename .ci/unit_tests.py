@@ -27,8 +27,8 @@ SHARED = pathlib.Path(__file__).resolve().parent.parent.parent / "shared"
 SKIP = re.compile(r'➜ Test .+? skipped(?:: "(.*)"|\.)$', re.MULTILINE)
 COUNT = re.compile(r"Test run with (\d+) tests? ")
 DURATION = re.compile(r"^✔ Test (?!run with)(.+) passed after ([\d.]+) seconds", re.MULTILINE)
-# Measurements that live among the tests and run only on request.
-MEASUREMENT = "prints figures"
+# Measurements that live among the tests, and long simulations.
+ON_REQUEST = ("prints figures", "runs on request")
 NEEDS_SHARED = "../shared is absent"
 # SwiftNIO prints this, and goes on, when a test's event loop is used by another thread.
 MISUSE = "NIO API misuse"
@@ -39,8 +39,6 @@ SECONDS_MAX = 1800
 PROCESSES = 3 * len(os.sched_getaffinity(0))
 # The modules that take longest begin first.
 LONGEST = [f"Proconsul{name}Tests" for name in ["Cluster", "Raft", "Agent", "Subjects", "Server", "Authorization", "Gossip", "Codec", "RPCFraming"]]
-# Its tests expect rare events, so they need all of their seeds. Only `make simulation` asks for those.
-NEEDS_ALL_SEEDS = "ProconsulClusterTests"
 
 
 @dataclasses.dataclass
@@ -85,8 +83,6 @@ class Runner:
     def modules(self) -> list[str]:
         tests = subprocess.check_output([*self.command, "--list-tests"], text=True).splitlines()
         modules = {test.split(".")[0] for test in tests}
-        if os.environ.get("SIMULATION_ALL") != "1":
-            modules.discard(NEEDS_ALL_SEEDS)
         return [module for module in LONGEST if module in modules] + sorted(modules.difference(LONGEST))
 
     def run(self, name: str, arguments: list[str]) -> Result:
@@ -132,7 +128,7 @@ def print_slowest(results: list[Result]) -> None:
 def report_skips(results: list[Result]) -> bool:
     """Whether the run may still pass."""
     reasons = (skip[1] or "no reason was given" for result in results for skip in SKIP.finditer(result.output))
-    skips = collections.Counter(reason for reason in reasons if not reason.startswith(MEASUREMENT))
+    skips = collections.Counter(reason for reason in reasons if not reason.startswith(ON_REQUEST))
     for reason, count in sorted(skips.items()):
         print(f"NOT RUN: {count} tests: {reason}")
     forbidden = [reason for reason in skips if SHARED.is_dir() or not reason.startswith(NEEDS_SHARED)]
@@ -145,6 +141,7 @@ def report_skips(results: list[Result]) -> bool:
 def main() -> int:
     bundle, *arguments = sys.argv[1:]
     os.environ["NO_COLOR"] = "1"
+    os.environ["PROCONSUL_CHECK_INVARIANTS"] = "1"
     # The order of sets and dictionaries is a random choice, too.
     if "TEST_SEED" not in os.environ:
         os.environ["SWIFT_DETERMINISTIC_HASHING"] = "1"

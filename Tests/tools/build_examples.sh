@@ -5,10 +5,11 @@ set -eu
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-.ci/swift examples > "$work/log" 2>&1 || { cat "$work/log"; exit 1; }
+build() { PROCONSUL_SCRATCH=.build/examples .ci/swift quick --package-path examples/swift "$@"; }
+build > "$work/log" 2>&1 || { cat "$work/log"; exit 1; }
 if grep "^$PWD/\(Sources\|examples\)/.*warning:" "$work/log"; then exit 1; fi
 tail -1 "$work/log"
-products=$(.ci/swift examples --show-bin-path)
+products=$(build --show-bin-path)
 for example in examples/swift/Sources/*; do
   install -Dt .build/example-programs "$products/${example##*/}"
 done

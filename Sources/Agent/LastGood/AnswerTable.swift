@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The sealed answers and their tokens, kept within the size and age limits. It reads no clock: callers pass times in,
@@ -40,7 +41,7 @@ struct AnswerTable: Sendable {
     answers[answer.name] = answer
     size += answer.size
     if size > sizeMax || answers.count > Self.countMax { makeRoom() }
-    assert(size <= sizeMax && answers.count <= Self.countMax, "the table stays within its limits")
+    checkInvariant(size <= sizeMax && answers.count <= Self.countMax, "the table stays within its limits")
     latestConfirmation = max(latestConfirmation ?? .min, answer.confirmedAt)
   }
 
@@ -52,7 +53,7 @@ struct AnswerTable: Sendable {
       if size <= sizeMax / 10 * 9, answers.count <= Self.countMax / 10 * 9 { return }
       remove(answer.name)
     }
-    assert(answers.isEmpty && size == 0, "an empty table has no size")
+    checkInvariant(answers.isEmpty && size == 0, "an empty table has no size")
   }
 
   func isTooOld(confirmedAt: Int, now: Int) -> Bool { confirmedAt < now - ageMax }
@@ -62,7 +63,7 @@ struct AnswerTable: Sendable {
   /// - Returns: the names of the remaining tokens.
   mutating func expire(now: Int, sparing spared: Set<Bytes>) -> Set<Bytes> {
     for answer in answers.values where isTooOld(confirmedAt: answer.confirmedAt, now: now) { remove(answer.name) }
-    assert(size == answers.values.map(\.size).reduce(0, +), "the size is the sum of the answers' sizes")
+    checkInvariant(size == answers.values.map(\.size).reduce(0, +), "the size is the sum of the answers' sizes")
     let used = spared.union(answers.values.lazy.map(\.tokenName))
     tokens = tokens.filter { used.contains($0.key) }
     return used

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import NIOCore
 import ProconsulKernel
@@ -49,7 +50,7 @@ struct Reachability: Sendable {
     _ found: ClusterIdentity?, hasAnswers: Bool, nodes: Int, now: NIODeadline,
     using random: inout some RandomNumberGenerator
   ) {
-    assert(surveyStart != nil)
+    checkInvariant(surveyStart != nil)
     let start = surveyStart.take() ?? now
     isSuspected = found?.id == ClusterIdentity.undecided
     let pause = min(max(Self.pauseMin, Self.pausePerNode * nodes), Self.pauseMax).nanoseconds

@@ -1,3 +1,4 @@
+import ProconsulSystem
 package import Model
 import NIOCore
 import NIOPosix
@@ -62,7 +63,7 @@ final class LocalNamespaces: Sendable {
     let agent: LocalAgent? = state.withLock { state in
       guard let agent = state.agents[scope]?.agent ?? makeAgent(for: scope, root: root, state) else { return nil }
       state.agents[scope] = (agent, .now())
-      assert(state.agents.count <= Self.countMax, "the number of local agents stays within its limit")
+      checkInvariant(state.agents.count <= Self.countMax, "the number of local agents stays within its limit")
       return agent
     }
     guard let agent else { throw .tooManyNamespaces(limit: Self.countMax) }

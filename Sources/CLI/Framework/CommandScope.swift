@@ -1,3 +1,4 @@
+import ProconsulSystem
 import ConsulClient
 import Model
 import ProconsulAgent
@@ -187,7 +188,7 @@ extension ConsulClient {
   /// Whether a namespace or partition is not found. The leader must confirm a 404, because a follower may not know a
   /// new name yet.
   fileprivate func lacks(_ kind: String, named name: String) async -> Bool {
-    assert(kind == "namespace" || kind == "partition", "the kind must name a route for tenants")
+    checkInvariant(kind == "namespace" || kind == "partition", "the kind must name a route for tenants")
     for allowsStale in [true, false] {
       var options = QueryOptions()
       options.allowStale = allowsStale

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Model
 import Synchronization
@@ -56,7 +57,7 @@ package final class StateStore: Sendable {
   private func publish(_ version: StateSnapshot, _ changes: [Change], _ shrinkage: inout Shrinkage) -> [StateWatch] {
     // Retained, so that its exclusive rows are not deallocated while readers wait for the next version.
     let before = current
-    assert(
+    checkInvariant(
       version.generation > before.generation || version.appliedIndex >= before.appliedIndex,
       "only a restore lowers the index")
     let woken = hub.publish(version, changes) { published.withLock { $0 = version } }

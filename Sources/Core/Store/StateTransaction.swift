@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Model
 
@@ -102,8 +103,8 @@ package struct StateTransaction: ~Copyable {
 
   /// Creates the empty tables of a new namespace.
   package mutating func addTables(for scope: Scope, createIndex: UInt64) {
-    assert(!tables.contains(scope), "a namespace is created once")
-    assert(self.scope.isDefault, "the tables of a partition may be in use")
+    checkInvariant(!tables.contains(scope), "a namespace is created once")
+    checkInvariant(self.scope.isDefault, "the tables of a partition may be in use")
     tables.namespaces.put(.init(scope, createIndex: createIndex), owner: owner)
     within(scope) {
       for prepare in $0.tables.namespaces.preparations.values { prepare(&$0.tables, createIndex) }
@@ -113,7 +114,7 @@ package struct StateTransaction: ~Copyable {
 
   /// Drops the tables of a namespace, in a time that does not depend on their size.
   package mutating func removeTables(of scope: Scope) {
-    assert(self.scope.isDefault && !scope.isDefault, "only the default namespace outlives another")
+    checkInvariant(self.scope.isDefault && !scope.isDefault, "only the default namespace outlives another")
     within(scope) { $0.record(.everything) }
     tables.namespaces.remove(scope, owner: owner)
     if !scope.isDefaultNamespace { within(scope.defaultNamespace) { $0.bumpIndex(IndexName.namespaceRemoval) } }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Model
 
@@ -74,7 +75,7 @@ struct CatalogExport {
   private mutating func add(
     _ name: String, for service: String, _ instances: [Instance], replacing former: KubernetesObject?
   ) {
-    assert(!instances.isEmpty, "an exported service has at least one instance")
+    checkInvariant(!instances.isEmpty, "an exported service has at least one instance")
     let metadata: Dynamic = [
       "name": .string(name), "namespace": .string(namespace), "annotations": Dynamic(texts: [Self.annotation: service]),
     ]
@@ -131,7 +132,7 @@ struct CatalogExport {
       let family: String
       let ports: [String: Int]
     }
-    assert(instances.allSatisfy { IPAddress($0.address) != nil }, "every endpoint has an IP address")
+    checkInvariant(instances.allSatisfy { IPAddress($0.address) != nil }, "every endpoint has an IP address")
     let groups = Dictionary(grouping: instances) { instance in
       Shape(family: instance.family, ports: instance.ports.filter { ports.contains($0.key) })
     }

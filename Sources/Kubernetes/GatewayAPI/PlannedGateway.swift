@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulMeshRules
 
@@ -176,9 +177,10 @@ struct PlannedGateway {
 
   private func entryListener(at port: Int) -> APIGatewayListener {
     let merged = served.filter { $0.port == port }
-    assert(Set(merged.map(\.certificates.isEmpty)).count == 1, "a port is served either with TLS or without")
-    assert(merged.allSatisfy { $0.routeKind == merged[0].routeKind }, "a port serves only one kind of route")
-    assert(Set(merged.map(\.hostname)).count == merged.count, "the served listeners of a port have distinct host names")
+    checkInvariant(Set(merged.map(\.certificates.isEmpty)).count == 1, "a port is served either with TLS or without")
+    checkInvariant(merged.allSatisfy { $0.routeKind == merged[0].routeKind }, "a port serves only one kind of route")
+    checkInvariant(
+      Set(merged.map(\.hostname)).count == merged.count, "the served listeners of a port have distinct host names")
     var listener = APIGatewayListener()
     listener.name = reference(to: port).sectionName
     listener.port = port

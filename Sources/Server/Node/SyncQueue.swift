@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 import Synchronization
 
@@ -29,7 +30,7 @@ final class SyncQueue: Sendable {
     enum Place { case running, waiting, none }
     let place = state.withLock { state in
       if state.running < runningMax {
-        assert(state.waiting.isEmpty, "writes wait only while all places are taken")
+        checkInvariant(state.waiting.isEmpty, "writes wait only while all places are taken")
         state.running += 1
         return Place.running
       }
@@ -45,7 +46,7 @@ final class SyncQueue: Sendable {
     let next = state.withLock { state -> Write? in
       guard let next = state.waiting.popFirst() else {
         state.running -= 1
-        assert(state.running >= 0, "each write finishes only once")
+        checkInvariant(state.running >= 0, "each write finishes only once")
         return nil
       }
       // A `CircularBuffer` never releases its capacity by itself.

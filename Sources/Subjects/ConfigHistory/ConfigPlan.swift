@@ -1,3 +1,4 @@
+import ProconsulSystem
 package import Model
 import NIOPosix
 import ProconsulAuthorization
@@ -137,7 +138,7 @@ struct ConfigPlan {
     if rule.duration <= .zero || report.changes.reduce(0, { $0 + $1.size }) > rule.sizeLimit / 2 {
       report.warnings.append("The history may not keep this change, so do not rely on a rollback. See config_history.")
     }
-    assert(steps.allSatisfy { $0.old != nil || $0.new != nil }, "each step writes or deletes an entry")
+    checkInvariant(steps.allSatisfy { $0.old != nil || $0.new != nil }, "each step writes or deletes an entry")
     let batch = ConfigEntryBatch(
       steps.map { .init($0.id, from: $0.old, to: $0.new) }, datacenter: context.datacenter,
       author: try context.author(cause))

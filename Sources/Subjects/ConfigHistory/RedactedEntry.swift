@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// A config entry with its private keys removed, for the history and for previews.
@@ -43,7 +44,7 @@ struct RedactedEntry {
       let byte = bytes[position]
       dashes = byte == dash ? dashes + 1 : 0
       if dashes == 5 {
-        assert(position - lastBoundary >= 4, "all five dashes follow the previous boundary")
+        checkInvariant(position - lastBoundary >= 4, "all five dashes follow the previous boundary")
         let text = bytes[lastBoundary...position]
         isInKey = text.starts(with: "BEGIN ".utf8) && text.suffix(label.count).elementsEqual(label)
         hasKey = hasKey || isInKey

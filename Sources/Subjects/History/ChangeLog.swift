@@ -1,3 +1,4 @@
+import ProconsulSystem
 package import Model
 import ProconsulBaseSubjects
 
@@ -40,7 +41,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
 
   package mutating func append(_ row: Row<Change>) {
     guard row.value.index > oldestIndex else { return }
-    assert(row.value.index >= tail.last?.value.index ?? 0, "changes are in the order of the log")
+    checkInvariant(row.value.index >= tail.last?.value.index ?? 0, "changes are in the order of the log")
     let added = row.value.size
     tail.append(row)
     tailSize += added
@@ -51,7 +52,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
       tail = []
       tailSize = 0
     }
-    assert(tail.count < ChangeChunk<Change>.capacity, "a full tail becomes a chunk")
+    checkInvariant(tail.count < ChangeChunk<Change>.capacity, "a full tail becomes a chunk")
     enforceSizeLimit()
   }
 
@@ -92,7 +93,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     guard freed > 0 else { return false }
     chunks = thinned
     size -= freed
-    assert(size == chunks.reduce(tailSize) { $0 + $1.size }, "the size is the sum of the chunks and the tail")
+    checkInvariant(size == chunks.reduce(tailSize) { $0 + $1.size }, "the size is the sum of the chunks and the tail")
     if let known { gaps[known] = gap } else { gaps.append(gap) }
     return true
   }
@@ -112,7 +113,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     var offset = step / 2
     for chunk in chunks {
       while offset < chunk.size {
-        assert(offset >= 0, "the offset lies within the current chunk")
+        checkInvariant(offset >= 0, "the offset lies within the current chunk")
         keys.append(chunk.change(atByte: offset).value.key)
         offset += step
       }
@@ -127,7 +128,7 @@ package struct ChangeLog<Change: LoggedChange>: Sendable {
     let dropped = chunks.prefix { $0.lastIndex <= index }
     size -= dropped.reduce(0) { $0 + $1.size }
     chunks.removeFirst(dropped.count)
-    assert(size >= tailSize, "the size includes the tail")
+    checkInvariant(size >= tailSize, "the size includes the tail")
     guard chunks.isEmpty else { return }
     let old = tail.prefix { $0.value.index <= index }
     let freed = old.reduce(0) { $0 + $1.value.size }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulBaseSubjects
 import ProconsulKernel
@@ -56,7 +57,7 @@ package struct FeedCursor: Sendable, Equatable {
     var lastShown: UInt64 = 0
     log.forEachChange(of: keys, after: after) { row in
       let change = row.value
-      assert(change.index > after, "a page has only changes after the reader's position")
+      checkInvariant(change.index > after, "a page has only changes after the reader's position")
       let isShown = admits(change, &page)
       let beginsTransaction = change.index != last
       let isOverLimit = isShown ? room.isFull : hidden >= Self.hiddenMax || hiddenRoom <= 0

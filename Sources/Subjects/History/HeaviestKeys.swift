@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulBaseSubjects
 import ProconsulStore
@@ -30,7 +31,7 @@ enum HeaviestKeys {
       let isFolder = name.count > depth && name.last == slash
       heaviest = KeySelection(String(wire: Array(name)), isPrefix: isFolder)
       guard isFolder else { return heaviest }
-      assert(members.allSatisfy { $0.count >= name.count }, "every key of a branch begins with its name")
+      checkInvariant(members.allSatisfy { $0.count >= name.count }, "every key of a branch begins with its name")
       keys = members
       depth = name.count
     }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The commands that make a secondary datacenter's namespaces match the primary's.
@@ -35,7 +36,7 @@ struct NamespaceReplicationPlan {
     }
     // The default namespace has a record only after it has been edited.
     let missing = wanted.values.filter { $0.createIndex > 0 }.sorted { bytewiseLess($0.name, $1.name) }
-    assert(commands.count <= local.count, "each local namespace needs at most one command")
+    checkInvariant(commands.count <= local.count, "each local namespace needs at most one command")
     commands += missing.map { NamespaceCommand(.set, $0.settings) }
   }
 }

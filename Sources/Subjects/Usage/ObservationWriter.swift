@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Model
 import NIOCore
@@ -108,7 +109,7 @@ final class ObservationWriter: LeaderTask {
     if let obstacle = proposals.obstacle(to: .usageReports) { return completion(.failure(.rejected(obstacle))) }
     let (isTaken, begins) = state.withLock { state in
       guard state.waiting.count < Self.waitingMax else { return (false, false) }
-      assert(state.isWriting || state.waiting.isEmpty, "reports wait only while a write is in flight")
+      checkInvariant(state.isWriting || state.waiting.isEmpty, "reports wait only while a write is in flight")
       state.waiting.append((change, completion))
       return (true, !exchange(&state.isWriting, with: true))
     }
@@ -134,7 +135,7 @@ final class ObservationWriter: LeaderTask {
     let finish: Completion = { [self, completions] result in
       for completion in completions { completion(result) }
       let goesOn = state.withLock { state in
-        assert(state.isWriting, "only the write in flight clears the flag")
+        checkInvariant(state.isWriting, "only the write in flight clears the flag")
         state.isWriting = !state.waiting.isEmpty
         return state.isWriting
       }

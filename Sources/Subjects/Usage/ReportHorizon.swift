@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 import ProconsulKernel
 import ProconsulStore
@@ -48,7 +49,7 @@ final class ReportHorizon: LeaderTask {
     state.withLock { state in
       state.samples.append(applied)
       if state.samples.count > Self.ticksPerReport { state.index = max(state.index, state.samples.removeFirst()) }
-      assert(state.samples.count <= Self.ticksPerReport, "only the samples of one reporting period are kept")
+      checkInvariant(state.samples.count <= Self.ticksPerReport, "only the samples of one reporting period are kept")
     }
   }
 }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulAuthorization
 
@@ -36,7 +37,7 @@ struct UsageBacklog: Sendable {
       sent.tokens[token] = isFirstHand
       unsent[token] = Sighting(hour: hour, isFirstHand: isFirstHand)
     }
-    assert(unsent.count <= Self.countMax, "the backlog of tokens is bounded")
+    checkInvariant(unsent.count <= Self.countMax, "the backlog of tokens is bounded")
     overflowed.formUnion(entries.overflowed)
     for (recording, uses) in entries.permissions {
       if sent.permissions[recording]?.count ?? 0 >= Self.countMax { sent.permissions[recording] = nil }

@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// The text form of keys (BIP 173).
 enum Bech32 {
   private static let alphabet = Array("qpzry9x8gf2tvdw0s3jn54khce6mua7l".utf8)
@@ -25,7 +27,7 @@ enum Bech32 {
 
   /// Converts 5-bit digits to bytes; nil unless the remaining bits are valid padding.
   private static func bytes(of digits: ArraySlice<UInt8>) -> [UInt8]? {
-    assert(digits.allSatisfy { $0 < 32 }, "a digit has five bits")
+    checkInvariant(digits.allSatisfy { $0 < 32 }, "a digit has five bits")
     var bytes: [UInt8] = []
     var pending = 0
     var bits = 0

@@ -1,10 +1,10 @@
-#if PLANTED_BUGS
+#if DEBUG
   import ProconsulSystem
 #endif
 
 /// A bug that tests switch on with `PROCONSUL_PLANTED_BUG`, to show that their checks find it (docs/internals/rig.md).
 ///
-/// Only the unoptimised build contains these bugs. In all other builds, `isActive` is the constant false.
+/// Only unoptimised builds contain these bugs. In a release, `isActive` is the constant false.
 package enum PlantedBug: String, Sendable {
   /// Raft acknowledges entries that it has not synced.
   case missingSync = "missing-sync"
@@ -19,7 +19,7 @@ package enum PlantedBug: String, Sendable {
   /// A server does not store the keys below `lost/`.
   case lostWrite = "lost-write"
 
-  #if PLANTED_BUGS
+  #if DEBUG
     private static let planted = CurrentProcess.variable("PROCONSUL_PLANTED_BUG").flatMap(Self.init(rawValue:))
 
     package var isActive: Bool { self == Self.planted }

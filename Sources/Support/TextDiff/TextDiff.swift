@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// The differences between two texts, line by line, in the unified format of diff.
 ///
 /// This is a separate module so that it is optimised: the CLI module is not, and it compares thousands of texts.
@@ -70,7 +72,7 @@ package enum TextDiff {
       } else if inserted.contains(newRest.startIndex) {
         lines.append(Line(mark: "+", bytes: newRest.removeFirst()))
       } else {
-        assert(oldRest.first == newRest.first, "a line that is neither removed nor inserted is in both texts")
+        checkInvariant(oldRest.first == newRest.first, "a line that is neither removed nor inserted is in both texts")
         oldRest.removeFirst()
         lines.append(Line(mark: " ", bytes: newRest.removeFirst()))
       }

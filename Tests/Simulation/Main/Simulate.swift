@@ -20,6 +20,7 @@ enum Simulate {
   }
 
   static func main() {
+    setenv("PROCONSUL_CHECK_INVARIANTS", "1", 1)
     // A seed must replay exactly.
     if getenv("SWIFT_DETERMINISTIC_HASHING") == nil {
       setenv("SWIFT_DETERMINISTIC_HASHING", "1", 1)

@@ -1,13 +1,11 @@
 import Basics
-import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulRaft
 @testable import ProconsulSimulatedDatacenter
 
 /// Tests of the checker: known valid and invalid histories, and small ones compared with the definition.
-@Suite(.enabled(if: Seeds.areRequested, "runs on request: set SIMULATION_ALL=1"))
-struct LinearizabilityTests {
+@Suite struct LinearizabilityTests {
   private typealias Operation = RegisterOperation
 
   private static func read(_ invoked: UInt64, _ returned: UInt64, _ result: Int) -> Operation {

@@ -1,11 +1,9 @@
-import ProconsulTestSeed
 import Testing
 
 @testable import ProconsulSimulatedDatacenter
 
 /// Tests of the lock checker: known valid and invalid histories.
-@Suite(.enabled(if: Seeds.areRequested, "runs on request: set SIMULATION_ALL=1"))
-struct LockBookTests {
+@Suite struct LockBookTests {
   private static func count(
     _ index: UInt64, lock: UInt64, _ session: String, at began: UInt64, answered returned: UInt64? = nil
   ) -> LockBook.Count {

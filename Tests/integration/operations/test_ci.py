@@ -65,7 +65,7 @@ def test_make_takes_exact_versions_of_all_packages_and_the_library_keeps_ranges(
 
     checkouts = json.loads((PROJECT / ".build/workspace-state.json").read_text())["object"]["dependencies"]
     built = {it["packageRef"]["identity"]: {"exact": [it["state"]["checkoutState"]["version"]]} for it in checkouts}
-    assert requirements(PROCONSUL_VARIANT="release") == built
+    assert requirements(PROCONSUL_BUILD_KIND="release") == built
     assert {kind for requirement in requirements().values() for kind in requirement} == {"range"}
 
 
@@ -89,10 +89,11 @@ def test_the_linter_refuses_imports_that_work_on_one_system_only(script, text, i
     ("docs/README.md", []),
 ])
 def test_an_edit_selects_the_tests_that_depend_on_it(script, file, expected):
-    modules = {"Store": ("Sources/Store", []), "Server": ("Sources/Server", ["Store"]), "Agent": ("Sources/Agent/Main", ["Server"]),
-               "StoreTests": ("Tests/Store", ["Store"]), "ServerTests": ("Tests/Server", ["Server"]),
-               "ProconsulAgentTests": ("Tests/Agent", ["Agent"])}
-    package = {name: script("manifest").Target(path, name.endswith("Tests"), False, set(imports), []) for name, (path, imports) in modules.items()}
+    modules = {"Store": ("Sources/Store", []), "Server": ("Sources/Server", ["Store"]),
+               "Agent": ("Sources/Agent/Main", ["Server", "Store"]),
+               "StoreTests": ("Tests/Store", ["Store"]), "ServerTests": ("Tests/Server", ["Server", "Store"]),
+               "ProconsulAgentTests": ("Tests/Agent", ["Agent", "Server", "Store"])}
+    package = {name: script("manifest").Target(path, name.endswith("Tests"), set(imports), []) for name, (path, imports) in modules.items()}
     assert script("check").affected_tests([file], package) == expected
 
 

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The status codes and body text that an HTTP check expects in a response.
@@ -33,7 +34,7 @@ struct TextSearch: Sendable {
 
   mutating func feed(_ bytes: some Collection<UInt8>) {
     if isFound { return }
-    assert(tail.count < text.count, "the tail is too short to contain the whole text")
+    checkInvariant(tail.count < text.count, "the tail is too short to contain the whole text")
     tail += bytes
     isFound = tail.firstRange(of: text) != nil
     tail = tail.suffix(text.count - 1)

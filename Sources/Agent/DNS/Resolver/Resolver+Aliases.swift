@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 extension Resolver {
   /// Maximum number of records per alias.
   static var aliasRecordMax: Int { 5 }
@@ -7,7 +9,7 @@ extension Resolver {
   /// Answers a question with a CNAME record and the records that it leads to.
   /// - Parameter chainTTL: replaces the TTLs of the records after the first; nil keeps them.
   mutating func appendAlias(_ alias: DNSName, _ question: DNSQuestion, ttl: UInt32, chainTTL: UInt32?, depth: Int) {
-    assert(draft.answers.isEmpty, "a name with a CNAME record has no other records")
+    checkInvariant(draft.answers.isEmpty, "a name with a CNAME record has no other records")
     draft.append(AnswerRecord(owner: .question, ttl: ttl, data: .name(.cname, .name(alias))))
     for var record in follow(alias, question.type, depth: depth) {
       // Aliases that form a circle would give the name a second record.

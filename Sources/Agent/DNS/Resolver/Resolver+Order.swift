@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulBaseSubjects
 
@@ -44,7 +45,7 @@ extension Resolver {
       total -= weights[drawn]
       group.swapAt(place, drawn)
       weights.swapAt(place, drawn)
-      assert(total == weights.dropFirst(place + 1).reduce(0, +), "the total covers the instances not yet drawn")
+      checkInvariant(total == weights.dropFirst(place + 1).reduce(0, +), "the total covers the instances not yet drawn")
     }
   }
 }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 
 /// The lookups of one query that the catalog did not answer immediately, with their answers once they have arrived.
@@ -38,7 +39,7 @@ final class PendingLookups {
   }
 
   private func fill(_ slot: Slot, with answer: CatalogAnswer) {
-    assert(slot.answer == nil && missing > 0, "each lookup is answered exactly once")
+    checkInvariant(slot.answer == nil && missing > 0, "each lookup is answered exactly once")
     slot.answer = answer
     missing -= 1
     guard missing == 0, let body = whenComplete else { return }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import NIOCore
 import ProconsulBaseSubjects
@@ -45,7 +46,7 @@ final class FencedWriter: Sendable {
     _ write: Write, in scope: Scope, token: String, attempt: Int = 1, isFenced: Bool = true, on loop: any EventLoop,
     _ completion: @escaping Completion
   ) {
-    assert(attempt <= Self.attemptsMax, "retries stop at the limit")
+    checkInvariant(attempt <= Self.attemptsMax, "retries stop at the limit")
     let sent = epoch.withLock { $0 }
     let request = Fenced(write, epoch: isFenced ? sent.number : nil)
     servers.write(request, in: scope, token: token, on: loop) { [self] result in

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Logging
 import NIOPosix
 import Basics
@@ -138,7 +139,7 @@ final class PartitionPools: Sendable {
     let exact = members.datacenterSize
     let shift = max(0, Int.bitWidth - exact.leadingZeroBitCount - 2)
     let size = exact < Self.smallestAnnouncedSize ? 0 : (((exact - 1) >> shift) + 1) << shift
-    assert(size == 0 || size >= exact, "the announced size is rounded up")
+    checkInvariant(size == 0 || size >= exact, "the announced size is rounded up")
     if announcedSize.withLock({ exchange(&$0, with: size) }) != size { announce(size, to: all) }
   }
 

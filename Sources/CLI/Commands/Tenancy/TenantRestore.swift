@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import ConsulClient
 import Model
@@ -165,7 +166,7 @@ final class TenantRestore {
   /// Restores intentions that have ids through the legacy intention API, because that API rejects a destination that
   /// was written as a config entry. The intentions get new ids.
   private func addEach(of entry: ServiceIntentions) async throws {
-    assert(entry.isLegacy, "only intentions with ids go through the legacy API")
+    checkInvariant(entry.isLegacy, "only intentions with ids go through the legacy API")
     let client = client(in: entry.scope)
     // Denials go first, and a failure stops the rest. Without the denials, a wildcard would allow too much.
     let isDenial = { (intention: Intention) in intention.knownAction == .deny }

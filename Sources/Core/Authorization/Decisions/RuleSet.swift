@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The exact, prefix and glob rules for one type of named resource.
@@ -16,7 +17,7 @@ final class RuleSet: Sendable {
   init(_ items: [RuleTable.Item]) {
     table = RuleTable(items.filter { !$0.outcome.isGlob })
     globs = items.filter(\.outcome.isGlob).compactMap { item in Glob(item.name).map { ($0, item.outcome) } }
-    assert(globs.count == items.filter(\.outcome.isGlob).count, "the parser has rejected invalid globs")
+    checkInvariant(globs.count == items.filter(\.outcome.isGlob).count, "the parser has rejected invalid globs")
   }
 
   /// The rule that decides access to a name; nil if no rule matches.

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import Synchronization
 
@@ -53,7 +54,7 @@ struct ScopedRules {
       RuleTable(rules.map { .init(name: $0.name, isPrefix: $0.isPrefix, outcome: .init(level: $0.level, rule: 0)) })
     }
     let number = (origins.last?.layer ?? 0) + 1
-    assert(origins.allSatisfy { $0.layer < number }, "layers are added in ascending order")
+    checkInvariant(origins.allSatisfy { $0.layer < number }, "layers are added in ascending order")
     let uncovered = layer.filter { origin in
       let rule = origin.rule
       if rule.isGlob { return true }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulHCL
 
@@ -127,7 +128,7 @@ struct RuleParser {
   private mutating func readBlock(_ kind: String, _ name: String, _ entry: HCLEntry) throws(RuleError) {
     let isPrefix = kind.hasSuffix("_prefix")
     let isPartition = kind.hasPrefix("partition")
-    assert(block == nil && !(isPartition && partition != nil), "only a namespace in a partition can be nested")
+    checkInvariant(block == nil && !(isPartition && partition != nil), "only a namespace in a partition can be nested")
     if isPartition { partition = PartitionBlock(name: name.folded, isPrefix: isPrefix) }
     defer {
       block = nil

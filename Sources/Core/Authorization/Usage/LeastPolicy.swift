@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulHCL
 
@@ -42,7 +43,7 @@ package struct LeastPolicy: Record {
     for uses: [PermissionUse], of authorizer: PolicyAuthorizer, _ policies: [PolicySource], hasTenancy: Bool = false
   ) {
     let uses = Self.named(uses.filter { $0.isGranted(by: authorizer) }, authorizer).minimal()
-    assert(uses.allSatisfy { $0.extent != .any }, "every use has a name that a rule can state")
+    checkInvariant(uses.allSatisfy { $0.extent != .any }, "every use has a name that a rule can state")
     var kept: Set<Origin> = []
     var used: Set<Origin> = []
     var grants: [Rule] = []
@@ -144,7 +145,7 @@ package struct LeastPolicy: Record {
   )] {
     var rules: [(rule: Rule, uses: [PermissionUse])] = []
     var services: [[UInt8]?: [PermissionUse]] = [:]
-    assert(uses.allSatisfy { $0.scope == uses[0].scope }, "the uses are of one namespace")
+    checkInvariant(uses.allSatisfy { $0.scope == uses[0].scope }, "the uses are of one namespace")
     for use in uses {
       guard let resource = use.resource else { continue }
       if resource == .service || resource == .intention {

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Model
 import NIOCore
@@ -50,7 +51,7 @@ struct CacheEntryState: Sendable {
   mutating func advance(_ read: inout ReadState, lastGood: UntypedResult?, _ conditions: ReadConditions) -> (
     step: ReadState.Step, startsUpdater: Bool
   ) {
-    assert(read.phase != .over)
+    checkInvariant(read.phase != .over)
     let hadUpdater = updater != .none
     let step = lastGood.map { read.step(withLastGood: $0, conditions.contact) } ?? step(&read, conditions)
     switch step {
@@ -162,8 +163,8 @@ struct CacheEntryState: Sendable {
   mutating func take(_ event: CacheUpdate, isReusable: Bool, at time: Int, now: NIODeadline) -> (
     event: ReadState.Event, pause: TimeAmount?
   ) {
-    assert(isUpdating)
-    assert(updater != .none, "only an updater has attempts in progress")
+    checkInvariant(isUpdating)
+    checkInvariant(updater != .none, "only an updater has attempts in progress")
     switch event {
     case .answer(let answer, let isReplacement):
       // After a restore the index may be lower.

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The requirements and the progress of one read through the cache. `CacheEntryState` advances it.
@@ -136,7 +137,7 @@ struct RaisedIndex: Sendable {
     if hash != reported?.contentHash || origin.position.index > value {
       value = min(max(value, highest, origin.position.index), .max - 1) + 1
     }
-    assert(value >= origin.position.index, "a raised index is never below the servers' index")
+    checkInvariant(value >= origin.position.index, "a raised index is never below the servers' index")
     reported = (origin, hash)
     return value
   }

@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// The node that a write is for, and the epoch under which its agent sent it.
 package struct WriteFence: Sendable, Equatable {
   package var node: String
@@ -40,7 +42,7 @@ package struct WriteFences: Sendable {
       issued = term &<< 32
       expireAll()
     }
-    assert(expired <= issued, "only issued epochs expire")
+    checkInvariant(expired <= issued, "only issued epochs expire")
     if used.count > Self.nodesMax { expireAll() }
     guard fence.epoch > expired, fence.epoch <= issued, fence.epoch >= used[fence.node] ?? 0 else {
       issued &+= 1

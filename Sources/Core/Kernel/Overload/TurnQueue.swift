@@ -15,7 +15,7 @@ package final class TurnQueue {
   private var jobs = 0
 
   package init(loop: any EventLoop, jobsPerTurn: Int = 1) {
-    assert(jobsPerTurn > 0, "each turn makes progress")
+    checkInvariant(jobsPerTurn > 0, "each turn makes progress")
     self.loop = loop
     self.jobsPerTurn = jobsPerTurn
   }
@@ -48,7 +48,7 @@ package final class TurnQueue {
         jobs += 1
         waiting.removeFirst()()
       }
-      assert(jobs <= jobsPerTurn, "a turn stays within its limit")
+      checkInvariant(jobs <= jobsPerTurn, "a turn stays within its limit")
       isScheduled = false
       schedule()
     }

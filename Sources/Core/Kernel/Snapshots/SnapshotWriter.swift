@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulStore
 
@@ -78,7 +79,7 @@ package struct SnapshotWriter {
   }
 
   private mutating func addNamespaces(_ tables: Tables, _ sections: [SnapshotSection]) throws {
-    assert(sections.allSatisfy { $0.isNamespaced }, "the decoder accepts only namespaced records in a wrapper")
+    checkInvariant(sections.allSatisfy { $0.isNamespaced }, "the decoder accepts only namespaced records in a wrapper")
     type = SnapshotRecord.namespaceContents
     if hasOptInField || writer.hasOptInField { try add(NamespaceContents()) }
     for scope in tables.allScopes.dropFirst() {

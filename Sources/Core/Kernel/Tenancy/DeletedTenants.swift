@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulStore
 
@@ -28,7 +29,7 @@ extension StateTransaction {
   private static let rememberedMax = 22_000
 
   package mutating func rememberDeletion(of scopes: [Scope]) {
-    assert(scope.isDefault, "the rows must outlive each namespace")
+    checkInvariant(scope.isDefault, "the rows must outlive each namespace")
     for id in scopes.map(tables.id(of:)) where !id.isEmpty { setIndex(IndexName.deletedTenant + id, index) }
     let rows = Array(tables.index.rows.values(prefix: .exact(IndexName.deletedTenant)))
     guard rows.count > Self.rememberedMax else { return }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulStore
 
@@ -153,7 +154,8 @@ extension StateTransaction {
   mutating func importing(into scope: Scope, _ body: (inout StateTransaction) throws -> CommandResult) throws
     -> CommandResult
   {
-    assert(!scope.isDefaultNamespace, "a default namespace exists with its partition, and needs no import record")
+    checkInvariant(
+      !scope.isDefaultNamespace, "a default namespace exists with its partition, and needs no import record")
     let stored = tables.record(of: scope)
     try tables.requireWritable(stored?.holdsOnlyImports == false ? scope : scope.defaultNamespace)
     if stored != nil { return try within(scope, body) }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulStore
 
@@ -116,7 +117,8 @@ extension ReadQuery {
   /// Evaluates the query in all namespaces, and omits those that deny the reader. Fails only if all of them deny it.
   @inline(never)
   private func answerInAll(_ state: StateSnapshot, for reader: Reader?) throws(ServerError) -> LimitedResult<Reply> {
-    assert(state.scope.isDefaultNamespace, "a read of all namespaces starts from the partition's default namespace")
+    checkInvariant(
+      state.scope.isDefaultNamespace, "a read of all namespaces starts from the partition's default namespace")
     var parts: [LimitedResult<Reply>] = []
     var refusal: ServerError?
     for scope in state.tables.scopes {

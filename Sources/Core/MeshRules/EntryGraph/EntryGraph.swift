@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The rules between config entries: rejects changes that would break other entries.
@@ -55,7 +56,7 @@ package enum EntryGraph {
         }
       }
     }
-    assert(reported.count == violations.count, "each violation is reported once")
+    checkInvariant(reported.count == violations.count, "each violation is reported once")
     return violations
   }
 

@@ -1,3 +1,4 @@
+import ProconsulSystem
 package import Model
 
 /// The settings of a Kubernetes Gateway API object that Consul's config entry fields cannot express.
@@ -17,7 +18,7 @@ extension GatewayAPIDetails {
 
   /// Stores the JSON in the entry's `Meta`, split into as many values as the size limit requires.
   package func store(in entry: inout some ConfigEntryRecord) {
-    assert(!entry.hasGatewayAPIDetails, "pieces of longer details would remain")
+    checkInvariant(!entry.hasGatewayAPIDetails, "pieces of longer details would remain")
     var pieces = [""]
     for scalar in json.unicodeScalars {
       if pieces[pieces.count - 1].utf8.count + scalar.utf8.count > MetadataRules.valueLimit { pieces.append("") }

@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// Tracks when a follower last had every entry that its leader had committed.
 ///
 /// Contact with the leader is not enough: heartbeats carry no commit index, and also reach a follower that is waiting
@@ -24,7 +26,7 @@ struct FollowerLag: Sendable {
     } else {
       awaited = awaited ?? (leaderCommit, now)
     }
-    assert(awaited.map { $0.index > ownCommit } ?? true, "an awaited index has not been reached")
+    checkInvariant(awaited.map { $0.index > ownCommit } ?? true, "an awaited index has not been reached")
     if caughtUpAt != nil { firstCaughtUpIndex = firstCaughtUpIndex ?? ownCommit }
   }
 }

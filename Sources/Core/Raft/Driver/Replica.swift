@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Logging
 import Synchronization
@@ -216,7 +217,8 @@ final class Replica {
     // Copy only if needed: with a second reference, the step has to copy what it changes.
     let before = inspect { $0.mayNeedStorage(event) } ? core : nil
     let effects = core.step(event, now: now)
-    assert(before != nil || !effects.contains(where: \.needsStorage), "mayNeedStorage covers every step that persists")
+    checkInvariant(
+      before != nil || !effects.contains(where: \.needsStorage), "mayNeedStorage covers every step that persists")
     if let error = persist(effects) {
       if let before { undo(event, to: before, because: error) } else { fail(.storage(error)) }
       return .storage(error)

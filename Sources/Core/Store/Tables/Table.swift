@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// Defines the primary key and the secondary indexes of a table.
 package final class TableSchema<Element: AnyObject & Sendable>: Sendable {
   package struct Index: Sendable {
@@ -83,6 +85,6 @@ package final class TableSchema<Element: AnyObject & Sendable>: Sendable {
     for (place, index) in schema.indexes.enumerated() {
       for key in index.keys(element) { indexes[place].remove(key, owner: owner) }
     }
-    assert(rows.value(schema.primary(element)) == nil, "the row has left the table")
+    checkInvariant(rows.value(schema.primary(element)) == nil, "the row has left the table")
   }
 }

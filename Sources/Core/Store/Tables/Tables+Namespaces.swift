@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The tables of all namespaces except the default namespace of the default partition.
@@ -30,13 +31,13 @@ struct NamespaceTableSets: Sendable {
   subscript(scope: Scope) -> TableSet? { scope.key.withWireBytes { sets.value($0) } }
 
   mutating func put(_ set: TableSet, owner: UInt64) {
-    assert(!set.scope.isDefault, "the default namespace has its tables in `Tables` itself")
+    checkInvariant(!set.scope.isDefault, "the default namespace has its tables in `Tables` itself")
     rowCount += set.rowCount - (sets.insert(.exact(set.scope.key), set, owner: owner)?.rowCount ?? 0)
   }
 
   mutating func remove(_ scope: Scope, owner: UInt64) {
     rowCount -= sets.remove(.exact(scope.key), owner: owner)?.rowCount ?? 0
-    assert(rowCount >= 0, "the row count is the sum over all sets")
+    checkInvariant(rowCount >= 0, "the row count is the sum over all sets")
   }
 }
 
@@ -111,7 +112,7 @@ extension Tables {
 
   /// Saves the changes to the current namespace. They are dropped if the namespace does not exist.
   mutating func keepChanges(owner: UInt64) {
-    assert(
+    checkInvariant(
       (partitionSlots == nil) == (scope.isDefaultPartition || scope.isDefaultNamespace),
       "the partition's slots are separate only if neither name is the default")
     if let partitionSlots, let old = namespaces[scope.defaultNamespace] {
@@ -123,7 +124,7 @@ extension Tables {
   }
 
   private mutating func select(_ target: Scope) {
-    assert(
+    checkInvariant(
       (defaultSlots == nil) == scope.isDefault,
       "the default slots are set aside exactly while another namespace is selected")
     if target == scope { return }

@@ -83,8 +83,7 @@ import Synchronization
 extension [AnySlot?] {
   @inlinable package func slot<Value>(_ key: StateKey<Value>) -> Slot<Value> {
     guard key.position < count, let slot = self[key.position] else { return key.initial }
-    // Each key has a position of its own, so the slot has the key's type.
-    assert(slot is Slot<Value>)
+    // Each key has a position of its own, so the slot has the key's type. An unoptimised build checks the cast.
     return unsafeDowncast(slot, to: Slot<Value>.self)
   }
 

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import Synchronization
 
@@ -46,7 +47,7 @@ struct WatchRegistry: Sendable {
     }
     let woken = found.filter { $0.claim() }
     for watch in woken { forget(watch) }
-    assert(woken.count <= count, "each woken watch was counted when it was inserted")
+    checkInvariant(woken.count <= count, "each woken watch was counted when it was inserted")
     count -= woken.count
     return woken
   }
@@ -120,7 +121,7 @@ private struct WatchedPoints: Sendable {
     case .point(let point): points[point]?.takeAll(into: &found)
     case .path(let key): collect(key: key, &found)
     case .subtree(let prefix, let removed): collect(prefix: prefix, removed, &found)
-    case .scoped: assertionFailure("namespaces do not nest")
+    case .scoped: checkInvariant(false, "namespaces do not nest")
     case .everything:
       for waiting in points.values { waiting.takeAll(into: &found) }
       for waiting in keys.values { waiting.takeAll(into: &found) }

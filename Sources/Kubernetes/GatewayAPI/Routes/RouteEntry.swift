@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulMeshRules
 
@@ -27,7 +28,7 @@ struct RouteEntry {
 
   /// - Parameter listeners: the listeners of this port that the route is attached to.
   func http(_ rules: [TranslatedRule], at listeners: [GatewayListener]) -> ConfigEntry {
-    assert(!listeners.isEmpty && listeners.allSatisfy { $0.port == port && $0.problem == nil })
+    checkInvariant(!listeners.isEmpty && listeners.allSatisfy { $0.port == port && $0.problem == nil })
     var details = RouteDetails()
     details.seniority = "\(route.createdAt) \(route.key)"
     details.listeners = listeners.map(\.hostname).sorted()

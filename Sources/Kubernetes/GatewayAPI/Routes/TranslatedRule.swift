@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulMeshRules
 
@@ -25,7 +26,7 @@ struct TranslatedRule {
     service.responseFilters = filters.responseFilters
     entry.services.append(service)
     details.backends.append(backend.details)
-    assert(entry.services.count == details.backends.count)
+    checkInvariant(entry.services.count == details.backends.count)
   }
 }
 

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 
 /// One tunnel on a `PersistentConnection`, which behaves like a connection of its own.
@@ -60,7 +61,7 @@ final class FramedTunnel: TunnelEnd {
   // MARK: What the connection reports
 
   func received(_ bytes: ByteBuffer) {
-    assert(!hasInputEnded, "a tunnel receives no data after its input has ended")
+    checkInvariant(!hasInputEnded, "a tunnel receives no data after its input has ended")
     if isAbandoned { return }
     if let delegate { return delegate.received(bytes) }
     unread.append(bytes)
@@ -68,7 +69,7 @@ final class FramedTunnel: TunnelEnd {
   }
 
   func inputEnded() {
-    assert(!hasInputEnded, "the input of a tunnel ends only once")
+    checkInvariant(!hasInputEnded, "the input of a tunnel ends only once")
     hasInputEnded = true
     delegate?.inputEnded()
     completeIfEnded()

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 import NIOSSL
 import ProconsulProxySpec
@@ -88,7 +89,7 @@ final class PersistentConnectionPool {
   private func keep(_ persistent: PersistentConnection, until expiry: Int64) {
     guard !isDraining, idle.count < Self.idleMax else { return persistent.end() }
     cluster.breakers.connections.release()
-    assert(persistent.isIdle, "the pool keeps only idle connections")
+    checkInvariant(persistent.isIdle, "the pool keeps only idle connections")
     idle.append(Idle(persistent: persistent, expiry: expiry))
   }
 

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 
 /// A frame on a `PersistentConnection` between two built-in proxies: one byte for the kind, three bytes for the length,
@@ -50,7 +51,7 @@ struct TunnelFrameDecoder {
       guard remaining == 0, let signal = TunnelFrame.Signal(rawValue: kind) else { throw Malformed() }
       return .signal(signal)
     }
-    assert(headerBytes == 0, "data follows only a complete header")
+    checkInvariant(headerBytes == 0, "data follows only a complete header")
     guard input.readableBytes > 0, let part = input.readSlice(length: min(remaining, input.readableBytes)) else {
       return nil
     }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import NIOCore
 import ProconsulBaseSubjects
@@ -32,7 +33,7 @@ package final class BlockedRegistrations: Sendable {
     entries.withLock { entries in
       entries = entries.filter(\.value.isRecent)
       if entries.count < Self.countMax || entries[key] != nil { entries[key] = Entry(request: request, scope: scope) }
-      assert(entries.count <= Self.countMax, "callers cannot grow the table beyond its limit")
+      checkInvariant(entries.count <= Self.countMax, "callers cannot grow the table beyond its limit")
     }
   }
 

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 
 /// The members of one pool. No change and no lookup reads the other members, of which there may be thousands.
@@ -35,14 +36,14 @@ struct Roster: Sendable {
   private mutating func countAlive(_ member: ClusterMember, by difference: Int) {
     guard member.status == .alive, let role = member.tags["role"] else { return }
     let count = aliveByRole[role, default: 0] + difference
-    assert(count >= 0)
+    checkInvariant(count >= 0)
     aliveByRole[role] = count == 0 ? nil : count
   }
 
   private mutating func replace(_ name: String, by member: ClusterMember?) -> Bool {
     var others = claimants(of: name)
     count -= others.count
-    assert(count >= 0, "the count includes all claimants of a name")
+    checkInvariant(count >= 0, "the count includes all claimants of a name")
     // The last place belongs to the member whose status has changed last.
     var place = others.count
     if let known = others.firstIndex(where: { $0.name == name }) {

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 
 /// The changes of one commit, encoded once for all subscribers that may see all of them.
@@ -39,7 +40,7 @@ struct EventBuffer: Sendable {
       base = first.index
       bytes -= first.frame.readableBytes
       events.removeFirst()
-      assert(bytes >= 0 && (bytes == 0 || !events.isEmpty), "bytes counts the buffered events")
+      checkInvariant(bytes >= 0 && (bytes == 0 || !events.isEmpty), "bytes counts the buffered events")
     }
   }
 

@@ -1,3 +1,4 @@
+import ProconsulSystem
 package import Model
 import ProconsulKernel
 import ProconsulPlantedBugs
@@ -41,7 +42,7 @@ extension StateTransaction {
       if entry == old.value { return }
     }
     entry.modifyIndex = index
-    assert(old == nil || old?.value.key == entry.key, "the old row is that of the same key")
+    checkInvariant(old == nil || old?.value.key == entry.key, "the old row is that of the same key")
     let row = Row(entry)
     tables.kv.put(row, owner: owner)
     keyChanged(entry.key, from: old, to: row)
@@ -138,7 +139,7 @@ extension StateTransaction {
       }
       if session.lockDelay > .zero { delayLock(row.value.key, by: session.lockDelay) }
     }
-    assert(!holdsKeys(session), "no lock outlives its session")
+    checkInvariant(!holdsKeys(session), "no lock outlives its session")
   }
 
   private func holdsKeys(_ session: Session) -> Bool {

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulKernel
 import ProconsulStore
@@ -37,7 +38,7 @@ extension Schemas {
 
 extension StateTransaction {
   mutating func delayLock(_ key: String, by duration: GoDuration) {
-    assert(duration > .zero)
+    checkInvariant(duration > .zero)
     let now = clock()
     let delay = LockDelays.Delay(
       key: .exact(key), end: now &+ UInt64(min(duration, LockDelays.durationMax).nanoseconds))

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import Logging
 import Model
@@ -321,7 +322,7 @@ final class PeerSession {
 
   /// Commits a batch, removes the nodes that it left empty, and then responds to the peer.
   private func write(_ batch: Importer.Batch, answers: [PeerMessage.Request]) {
-    assert(canReceive, "one batch is committed at a time")
+    checkInvariant(canReceive, "one batch is committed at a time")
     phase = .committing
     commit(batch.commands) { [self] in
       commit(importer?.removals(ofVacated: batch.vacatedNodes, in: context.current) ?? []) { [self] in

@@ -39,7 +39,7 @@ struct MessagePackRun {
   /// Passes the collected bytes to the writer. Call this before writing to the writer directly.
   @inline(__always)
   mutating func flush(to writer: inout MessagePackWriter) {
-    assert(count <= Self.capacity, "the run stays within its stack buffer")
+    checkInvariant(count <= Self.capacity, "the run stays within its stack buffer")
     if count > 0 { writer.raw(UnsafeRawBufferPointer(start: start, count: count)) }
     count = 0
   }

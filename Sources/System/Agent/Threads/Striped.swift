@@ -32,7 +32,7 @@ public import Synchronization
 extension SystemThread {
   /// A stripe number below `count` that is always the same for the calling thread. `count` must be a power of two.
   package static func stripe(among count: Int) -> Int {
-    assert(count.nonzeroBitCount == 1, "the number of stripes is a power of two")
+    checkInvariant(count.nonzeroBitCount == 1, "the number of stripes is a power of two")
     // Thread control blocks are at least a page apart, so their low bits are equal.
     let mixed = UInt64(currentID) &* 0x9E37_79B9_7F4A_7C15
     return Int(truncatingIfNeeded: mixed >> 32) & (count - 1)

@@ -10,7 +10,8 @@ package final class WorkerThread: Sendable {
     var hasThread = false
 
     mutating func takeDue(now: UInt64) -> [Job] {
-      assert(zip(delayed, delayed.dropFirst()).allSatisfy { $0.0.due <= $0.1.due }, "delayed jobs are sorted by time")
+      checkInvariant(
+        zip(delayed, delayed.dropFirst()).allSatisfy { $0.0.due <= $0.1.due }, "delayed jobs are sorted by time")
       let dueCount = delayed.prefix { $0.due <= now }.count
       defer { delayed.removeFirst(dueCount) }
       return exchange(&ready, with: []) + delayed[..<dueCount].map(\.job)
@@ -63,7 +64,7 @@ package final class WorkerThread: Sendable {
   }
 
   private static func takeDueOrStop(_ state: inout State) -> [Job]? {
-    assert(state.hasThread, "a caller that runs jobs has claimed the thread's role")
+    checkInvariant(state.hasThread, "a caller that runs jobs has claimed the thread's role")
     let jobs = state.takeDue(now: Self.now)
     state.hasThread = !jobs.isEmpty
     return jobs.isEmpty ? nil : jobs

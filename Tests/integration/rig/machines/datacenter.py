@@ -58,6 +58,7 @@ class Datacenter:
 
     def start(self) -> None:
         for machine in self.machines:
+            machine.agent.environment["PROCONSUL_CHECK_INVARIANTS"] = "1"
             if "clock-jump" in self.plan.faults:
                 machine.agent.environment |= {"LD_PRELOAD": machine.clock.library, **machine.clock.environment}
             if self.plan.planted:

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulEnrollment
 import ProconsulKernel
@@ -35,7 +36,7 @@ struct ChangeProgress {
   private func report(
     _ change: KeyChange, from reported: inout Int, upTo taken: Int, _ time: inout ContinuousClock.Instant
   ) {
-    assert(change.steps.count == KeyChange.stepCount, "every step of a key change must have a description")
+    checkInvariant(change.steps.count == KeyChange.stepCount, "every step of a key change must have a description")
     while reported < min(taken, KeyChange.stepCount) {
       reported += 1
       invocation.console.out("Step \(reported) of \(KeyChange.stepCount): \(change.steps[reported - 1])")

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Basics
 import ConsulClient
 import Logging
@@ -159,7 +160,7 @@ final class SnapshotAgent: Sendable {
   }
 
   private func service(with checks: [BackupStatus.Check]) -> ServiceDefinition {
-    assert(checks.first?.id == "alive", "the first check must be the one that deregisters a dead instance")
+    checkInvariant(checks.first?.id == "alive", "the first check must be the one that deregisters a dead instance")
     var service = ServiceDefinition()
     service.id = serviceID
     service.name = schedule.service

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Crypto
 import Model
 import ProconsulAgent
@@ -38,7 +39,7 @@ struct GoogleBucket: Bucket {
     var furthest: Int64 = 0
     var setbacks = 0
     while true {
-      assert(offset <= furthest, "furthest must be the highest offset that the store has acknowledged")
+      checkInvariant(offset <= furthest, "furthest must be the highest offset that the store has acknowledged")
       // The session URL serves as the credential, so the request needs no token.
       var part = OutboundRequest(.put, session)
       part.body = try file.part(at: offset)

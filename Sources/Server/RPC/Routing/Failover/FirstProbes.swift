@@ -1,3 +1,4 @@
+import ProconsulSystem
 import NIOCore
 
 /// Spreads out the probes that would have to open a connection. It performs no I/O.
@@ -25,7 +26,7 @@ struct FirstProbes: Sendable {
     for address in unconnected where dueAt[address] == nil {
       dueAt[address] = now + .nanoseconds(.random(in: 0...spread.nanoseconds, using: &random))
     }
-    assert(dueAt.count == unconnected.count, "exactly the servers without a connection have a due time")
+    checkInvariant(dueAt.count == unconnected.count, "exactly the servers without a connection have a due time")
     return unconnected.filter { dueAt[$0, default: now] >= now + interval }
   }
 }

@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import NIOHPACK
 import ProconsulBaseSubjects
@@ -42,7 +43,7 @@ struct HealthView: Sendable {
   /// - Returns: the metadata of the subscription request.
   @discardableResult
   mutating func subscribed() -> HPACKHeaders {
-    assert(resumeIndex == 0 || resumeIndex == index, "a stream resumes only at the index of the view")
+    checkInvariant(resumeIndex == 0 || resumeIndex == index, "a stream resumes only at the index of the view")
     incoming = resumeIndex == 0 ? [] : nil
     var metadata = SubscribeService.metadata
     metadata.add(name: SubscribeService.accessIndexName, value: String(accessIndex))
@@ -118,7 +119,7 @@ struct HealthView: Sendable {
     guard let instance = update.scopedInstance else { return }
     let position = InstancePosition(instance)
     let index = lowerBound(of: position, in: instances)
-    assert(index == 0 || InstancePosition(instances[index - 1]) < position, "earlier instances sort before it")
+    checkInvariant(index == 0 || InstancePosition(instances[index - 1]) < position, "earlier instances sort before it")
     let exists = index < instances.count && InstancePosition(instances[index]) == position
     if update.op == CatalogOp.deregister {
       if exists, !PlantedBug.lostStreamEvent.isActive { instances.remove(at: index) }

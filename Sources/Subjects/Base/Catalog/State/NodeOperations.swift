@@ -1,3 +1,4 @@
+import ProconsulSystem
 import Model
 import ProconsulStore
 
@@ -73,7 +74,8 @@ extension StateTransaction {
     for check in Array(tables.checks.rows.values(prefix: node.prefix)) { removeCheck(check.value.checkID, node: node) }
     removeCoordinates(of: node)
     destroySessions(ofNode: node)
-    assert(!tables.services.rows.values(prefix: node.prefix).contains { _ in true }, "no instance outlives its node")
+    checkInvariant(
+      !tables.services.rows.values(prefix: node.prefix).contains { _ in true }, "no instance outlives its node")
     let removed = tables.nodes.remove(node.bytes, owner: owner)
     report(.node(old: removed?.node, new: nil))
     share(.node(old: removed?.node, new: nil), of: node)
