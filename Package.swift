@@ -274,7 +274,10 @@ module("ProconsulJWTTestSupport", at: "Tests/Support/JWT", ["Model", "ProconsulJ
 module("ProconsulSimulation", at: "Tests/Simulation/Network", ["ProconsulRaft"], options: [.hot])
 module(
   "ProconsulSimulatedDatacenter", at: "Tests/Simulation/Datacenter",
-  ["ProconsulGossip", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulSimulation", "ProconsulSubjectTestSupport"],
+  [
+    "ProconsulGossip", "ProconsulLastGood", "ProconsulLocalAgent", "ProconsulRPC", "ProconsulSimulation",
+    "ProconsulSubjectTestSupport",
+  ],
   options: [.hot])
 program("simulate", at: "Tests/Simulation/Main", ["ProconsulSimulatedDatacenter"], options: [.hot])
 program(
