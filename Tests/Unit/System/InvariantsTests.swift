@@ -17,6 +17,7 @@ import Testing
     let result = await #expect(processExitsWith: .failure, observing: [\.standardErrorContent]) {
       checkInvariant(false, "the sum is even")
     }
-    #expect(String(decoding: result?.standardErrorContent ?? [], as: UTF8.self).contains("the sum is even"))
+    let message = String(decoding: result?.standardErrorContent ?? [], as: UTF8.self)
+    #expect(message.contains("the sum is even"))
   }
 }
