@@ -41,7 +41,7 @@ package struct RemoteError: Sendable, Equatable {
     if chain.has(MatchedPhrase.rateLimitExceeded) { return .rateLimited(elsewhere: false) }
     if let error = ServerError.byPhrase(text) { return error }
     if chain.mentions(MatchedPhrase.differentTrustDomain) { return .foreignTrustDomain(text) }
-    return chain.mentions("CSR") ? .invalid(text) : .rejected(text)
+    return ["CSR ", "the CSR", "SPIFFE ID in CSR"].contains(where: chain.has) ? .invalid(text) : .rejected(text)
   }
 }
 

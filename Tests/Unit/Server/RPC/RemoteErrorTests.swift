@@ -110,6 +110,14 @@ struct RemoteErrorTests {
     #expect(try received(failure).meaning == .interrupted("rpc error making call: \(failure.text)"))
   }
 
+  @Test func `Only a complaint about a CSR is one`() {
+    for text in ["SPIFFE ID in CSR must be an agent ID", "the CSR has 2 URI SANs", "CSR asks for the name of a server"]
+    {
+      #expect(RemoteError(text, prefix: "").meaning == .invalid(text))
+    }
+    #expect(RemoteError("Unknown node CSR-1", prefix: "").meaning == .rejected("Unknown node CSR-1"))
+  }
+
   @Test func `The code decides if the kind is that of a later release`() {
     var coded = CodedError(.invalid("no"))
     coded.kind = "too-late"
