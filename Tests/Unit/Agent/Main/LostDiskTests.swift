@@ -6,14 +6,15 @@ import Testing
 
 /// Servers that restart without their data directory.
 @Suite(.exclusive) struct LostDiskTests {
-  private let hosts = Loopback.addresses(3)
+  /// Of the three servers, and of one that comes later.
+  private let hosts = Loopback.addresses(4)
   private let folder: AgentFolder
 
   init() throws { folder = try AgentFolder() }
 
   private func start(_ number: Int, name: String? = nil, id: String? = nil) throws -> AgentProcess {
     var settings: [String: Any] = [
-      "server": true, "bootstrap_expect": 3, "retry_join": hosts,
+      "server": true, "bootstrap_expect": 3, "retry_join": Array(hosts.prefix(3)),
       // A server that has just joined votes at once.
       "autopilot": ["server_stabilization_time": "0s"],
     ]
