@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import NIOEmbedded
 import ProconsulBackendTestSupport
+import ProconsulBaseSubjects
 import Synchronization
 import Testing
 
@@ -354,5 +355,38 @@ private final class Reading: Sendable {
     }
     bench.servers.fail()
     #expect(impatient.failed)
+  }
+}
+
+@Suite struct StreamedResultTests {
+  /// Streams that deliver the index 50 as soon as they are opened.
+  private final class Streams: EventStreams, EventStream {
+    let isSupported = true
+    let openCount = 0
+    let minimumIndexes = Mutex<[UInt64]>([])
+
+    func stream(of service: StreamedService, _ options: QueryOptions, notBefore index: UInt64) -> any EventStream {
+      minimumIndexes.withLock { $0.append(index) }
+      return self
+    }
+
+    func open(_ report: @escaping @Sendable (CacheUpdate) -> Void) -> (any PendingQuery)? {
+      report(.answer(Answer(value: [ServiceInstance](), index: 50).untyped))
+      return nil
+    }
+
+    func shutdown() {}
+  }
+
+  @Test func aNewStreamStartsNoEarlierThanTheLastOneThoughAReadFoundALaggingServer() throws {
+    let streams = Streams()
+    let cache = AgentCache(backend: ScriptedBackend.absent(), streams: streams)
+    defer { cache.shutdown() }
+    cache.read(HealthServiceNodes(service: "web"), QueryOptions(in: .default), on: EmbeddedEventLoop()) { _ in }
+    let entry = try #require(cache.entries.first)
+    entry.stopUpdater()
+    entry.record(.success(Answer(value: [ServiceInstance](), index: 40).untyped))
+    entry.resumeUpdater()
+    #expect(streams.minimumIndexes.withLock { $0 } == [0, 50])
   }
 }

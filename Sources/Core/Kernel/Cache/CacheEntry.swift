@@ -208,7 +208,7 @@ package final class CacheEntry: SweptEntry {
       guard let position = state.core.beginAttempt() else { return nil }
       if position == .start {
         let service = state.core.updater == .stream ? query.streamedService : nil
-        let index = state.core.last?.answer?.index ?? 0
+        let index = max(state.core.last?.answer?.index ?? 0, state.core.updateIndex)
         state.stream = service.flatMap { context.streams?.stream(of: $0, options, notBefore: index) }
       }
       return (state.core.attempt, position, state.stream)

@@ -28,6 +28,8 @@ struct CacheEntryState: Sendable {
   /// The updater's latest result. The results of reads do not replace it: the updater may lag behind them, and its
   /// readers must never see the state go backwards.
   private(set) var latestUpdate: UntypedAnswer?
+  /// The index of the updater's latest result. It outlasts the updater, so that the next stream starts no earlier.
+  private(set) var updateIndex: UInt64 = 0
   private(set) var updater = UpdaterKind.none
   /// Identifies the updater's current attempt. It increases whenever an attempt starts or is abandoned.
   private(set) var attempt = 0
@@ -172,6 +174,7 @@ struct CacheEntryState: Sendable {
       let hasClockGoneBack = time < last?.confirmedAt ?? time
       record(.success(answer), at: time, onlyIfNewer: !replaces && !hasClockGoneBack)
       latestUpdate = answer
+      updateIndex = answer.index
       self.isReusable = isReusable
       failures = 0
       unconfirmedSince = updater == .onDemand ? now : nil

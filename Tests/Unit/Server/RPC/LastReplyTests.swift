@@ -116,7 +116,7 @@ import Testing
     }
   }
 
-  @Test func `A node is held once for all of its services`() async throws {
+  @Test func `A node is stored once for all of its services`() async throws {
     try await withServer { server, client in
       try await register("db", port: 5432, at: server)
       let agent = ClusterBackend(datacenter: "dc1", servers: ServerList([server.address]), client: client)
