@@ -51,7 +51,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     var lie: Lie?
   }
 
-  enum Lie: CaseIterable {
+  enum Lie: String, CaseIterable {
     /// Consistent reads are answered by any server without verification.
     case unconfirmedReads
     /// Blocking queries miss changes.
@@ -84,6 +84,18 @@ final class DatacenterSimulation: @unchecked Sendable {
     case lostEvents
     /// Those who watch a service do not say which permissions their result was filtered by.
     case forgottenAccessIndex
+    /// Servers do not filter what they send to the cache.
+    case unfilteredResults
+    /// The cache's streams start anew at each server, however far behind it is.
+    case forgetfulStreams
+    /// The cache's blocking queries wait for an index that never comes.
+    case sleepingQueries
+    /// Some calls of the cache get neither a response nor an error.
+    case lostCalls
+    /// The cache is told a longer `max-age` than its reader wants.
+    case generousMaxAge
+    /// The cache is told a longer `stale-if-error` than its reader wants.
+    case generousStaleIfError
     /// Two zones are given the same name.
     case mergedZones
     /// Some writes of a team go into the namespace of the other.
@@ -108,6 +120,7 @@ final class DatacenterSimulation: @unchecked Sendable {
   let timeline: Timeline
   var pool: SimulatedPool?
   private(set) var peer: SimulatedPeer?
+  private(set) var cachingAgent: CachingAgent?
   private(set) var changeReader: ChangeReader
   let roamer = RoamingAgent()
   let judge = ElectorateJudge()
@@ -170,7 +183,11 @@ final class DatacenterSimulation: @unchecked Sendable {
       clients.append(peer)
     }
     if plan.hasExpiringKeys { clients.append(ExpiringKeyClient(number: clients.count, self)) }
-    if plan.hasTenants { clients += tenantClients(from: clients.count) }
+    if plan.hasTenants {
+      let agent = CachingAgent(number: clients.count, self)
+      cachingAgent = agent
+      clients += tenantClients(from: clients.count, agent)
+    }
     if plan.hasNamespaces { clients += teamClients(from: clients.count) }
     if hasPool {
       pool = SimulatedPool(servers: cluster.servers.map(\.name), clients: agents, carriage: self, seed: seed ^ 0x5e4f)
@@ -183,14 +200,19 @@ final class DatacenterSimulation: @unchecked Sendable {
   }
 
   /// Equal for identical runs.
-  var fingerprint: [UInt64] { cluster.fingerprint + [UInt64(answered), UInt64(silent)] }
+  var fingerprint: [UInt64] {
+    cluster.fingerprint + [UInt64(answered), UInt64(silent)] + (cachingAgent?.fingerprint ?? [])
+  }
 
   func report(_ error: String) { oversight.checker.report(error) }
 
   // MARK: The run
 
   func run() throws {
-    defer { peer?.stop() }
+    defer {
+      peer?.stop()
+      cachingAgent?.stop()
+    }
     cluster.network.conditions = anyConditions()
     for position in cluster.servers.indices { try start(position) }
     for client in clients { resume(client) }

@@ -21,8 +21,8 @@ enum Scenario: String, CaseIterable, Sendable {
   case peering
   /// Six servers in three redundancy zones, with gossip. Whole zones fail.
   case zones
-  /// Agents register instances, tenants watch them through streams and blocking queries while their tokens and policies change,
-  /// and keys expire.
+  /// Agents register instances, tenants watch them through streams, blocking queries and an agent's cache while their tokens
+  /// and policies change, and keys expire.
   case tenants
   /// Two teams use the same names in their namespaces. One has a budget, and the other is deleted and created again.
   case namespaces
@@ -100,8 +100,10 @@ enum Scenario: String, CaseIterable, Sendable {
     }
   }
 
-  func run(seed: UInt64) throws -> Figures {
-    let simulation = DatacenterSimulation(seed: seed, plan: plan(seed: seed))
+  func run(seed: UInt64, lie: DatacenterSimulation.Lie? = nil) throws -> Figures {
+    var plan = plan(seed: seed)
+    plan.lie = lie
+    let simulation = DatacenterSimulation(seed: seed, plan: plan)
     try simulation.run()
     return simulation.figures
   }
@@ -127,6 +129,7 @@ struct Figures: Sendable, CustomStringConvertible {
   var expiredKeys = 0
   var views = 0
   var vacated = 0
+  var cache = CacheFigures()
 
   static func += (sum: inout Figures, figures: Figures) {
     sum.seeds += figures.seeds
@@ -147,6 +150,7 @@ struct Figures: Sendable, CustomStringConvertible {
     sum.expiredKeys += figures.expiredKeys
     sum.views += figures.views
     sum.vacated += figures.vacated
+    sum.cache += figures.cache
   }
 
   var description: String {
@@ -155,7 +159,7 @@ struct Figures: Sendable, CustomStringConvertible {
       + "\(promoted) servers given a vote, \(removed) taken out, \(moved) moved, "
       + "\(reinstalled) machines set up anew, \(restored) archives restored, \(dials) streams dialed by a peer, "
       + "\(demoted) votes taken away, \(histories) histories transferred, \(expiredKeys) keys expired, \(views) views of tenants, "
-      + "\(vacated) namespaces emptied in steps"
+      + "\(vacated) namespaces emptied in steps; \(cache)"
   }
 }
 
@@ -166,6 +170,7 @@ extension DatacenterSimulation {
       expired: oversight.expiredCount, snapshots: cluster.snapshotsInstalled, promoted: judge.promoted,
       removed: judge.removed, moved: moved, reinstalled: reinstalled, restored: effectiveRestorations.count,
       dials: peer?.dials ?? 0, demoted: judge.demoted, histories: changeReader.inherited,
-      expiredKeys: oversight.expiredKeys, views: oversight.views, vacated: oversight.vacated)
+      expiredKeys: oversight.expiredKeys, views: oversight.views, vacated: oversight.vacated,
+      cache: cachingAgent?.figures ?? CacheFigures())
   }
 }

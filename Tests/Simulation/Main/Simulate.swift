@@ -9,9 +9,9 @@ import Synchronization
 ///
 /// Simulates whole datacenters in virtual time, one for each seed, and prints the seeds with violations.
 ///
-///     simulate [--first SEED] [--seeds COUNT] [--jobs COUNT] [--scenario NAME]
+///     simulate [--first SEED] [--seeds COUNT] [--jobs COUNT] [--scenario NAME] [--lie NAME]
 ///
-/// Without a scenario, the seeds alternate between all of them. Exits with 1 if a seed failed.
+/// Without a scenario, the seeds alternate between all of them. `--lie` tries a canary. Exits with 1 if a seed failed.
 @main
 enum Simulate {
   private struct Outcome {
@@ -30,6 +30,7 @@ enum Simulate {
     var count: UInt64 = 1000
     var jobs = 1
     var scenario: Scenario?
+    var lie: DatacenterSimulation.Lie?
     var words = CommandLine.arguments.dropFirst()
     while let word = words.popFirst() {
       guard let value = words.popFirst() else { usage() }
@@ -40,12 +41,15 @@ enum Simulate {
       case "--scenario":
         guard let known = Scenario(rawValue: value) else { usage() }
         scenario = known
+      case "--lie":
+        guard let known = DatacenterSimulation.Lie(rawValue: value) else { usage() }
+        lie = known
       default: usage()
       }
     }
     let seeds = first..<first &+ count
     say("seeds \(seeds.lowerBound) to \(seeds.upperBound - 1), \(scenario?.rawValue ?? "all scenarios")")
-    let outcome = run(seeds, jobs: jobs, scenario: scenario)
+    let outcome = run(seeds, jobs: jobs, scenario: scenario, lie: lie)
     print(outcome.figures)
     if outcome.failures > 0 {
       print("\(outcome.failures) seeds FAILED")
@@ -53,7 +57,9 @@ enum Simulate {
     }
   }
 
-  private static func run(_ seeds: Range<UInt64>, jobs: Int, scenario: Scenario?) -> Outcome {
+  private static func run(_ seeds: Range<UInt64>, jobs: Int, scenario: Scenario?, lie: DatacenterSimulation.Lie?)
+    -> Outcome
+  {
     let next = Atomic<UInt64>(seeds.lowerBound)
     let outcome = Mutex(Outcome())
     DispatchQueue.concurrentPerform(iterations: jobs) { _ in
@@ -62,7 +68,7 @@ enum Simulate {
         guard seed < seeds.upperBound else { return }
         let chosen = scenario ?? Scenario(seed: seed)
         do {
-          let figures = try chosen.run(seed: seed)
+          let figures = try chosen.run(seed: seed, lie: lie)
           let soFar = outcome.withLock {
             $0.figures += figures
             return $0.figures.seeds
@@ -85,7 +91,7 @@ enum Simulate {
 
   private static func usage() -> Never {
     print(
-      "usage: simulate [--first SEED] [--seeds COUNT] [--jobs COUNT] "
+      "usage: simulate [--first SEED] [--seeds COUNT] [--jobs COUNT] [--lie NAME] "
         + "[--scenario \(Scenario.allCases.map(\.rawValue).joined(separator: "|"))]")
     exit(2)
   }

@@ -86,6 +86,8 @@ struct DatacenterSimulationTests {
   @Test func tenantsSeeWhatTheyMayAndKeysExpireOnTime() throws {
     let figures = try run(.tenants, defaultCount: 40)
     #expect(figures.views > 0 && figures.expiredKeys > 0 && figures.histories > 0)
+    let cache = figures.cache
+    #expect(cache.hits > 0 && cache.misses > 0 && cache.refreshes > 0 && cache.lastGoodAnswers > 0)
   }
 
   @Test func namespacesAndPartitionsStayApartAndDeletionsEnd() throws {
@@ -99,6 +101,9 @@ struct DatacenterSimulationTests {
     (.namespaces, .misplacedWrites, "another team"), (.namespaces, .generousBudgets, "exceeded its budget"),
     (.tenants, .unfencedWrites, "has overtaken"), (.tenants, .uncheckedWrites, "without the permission"),
     (.tenants, .lostEvents, "a tenant sees"), (.tenants, .forgottenAccessIndex, "a blocking query has"),
+    (.tenants, .unfilteredResults, "a tenant sees"), (.tenants, .forgetfulStreams, "of the cache goes back"),
+    (.tenants, .sleepingQueries, "of the cache has"), (.tenants, .lostCalls, "is never answered"),
+    (.tenants, .generousMaxAge, "despite max-age"), (.tenants, .generousStaleIfError, "despite stale-if-error"),
   ])
   func faultsOfZonesAndTenantsAreDetected(_ scenario: Scenario, _ lie: DatacenterSimulation.Lie, complaint: String)
     throws

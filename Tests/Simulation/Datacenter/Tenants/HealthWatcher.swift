@@ -8,7 +8,7 @@ import NIOCore
 @testable import ProconsulSimulation
 @testable import ProconsulStore
 
-/// Keeps a tenant's view of the service current with blocking queries at any server, as an agent's cache does.
+/// Keeps a tenant's view of the service current with blocking queries at any server.
 final class HealthWatcher: SimulatedClient, @unchecked Sendable {
   // Sendable: a simulation has one thread.
 

@@ -137,8 +137,8 @@ final class Tenant: SimulatedClient {
 
 extension DatacenterSimulation {
   /// - Parameter first: the number of the first one.
-  func tenantClients(from first: Int) -> [any SimulatedClient] {
-    var clients: [any SimulatedClient] = []
+  func tenantClients(from first: Int, _ cachingAgent: CachingAgent) -> [any SimulatedClient] {
+    var clients: [any SimulatedClient] = [cachingAgent]
     var next: Int { first + clients.count }
     for node in Tenant.nodes {
       let agent = SyncingAgent(self)
@@ -149,6 +149,7 @@ extension DatacenterSimulation {
       clients.append(tenant)
       clients.append(Subscriber(number: next, tenant))
       clients.append(HealthWatcher(number: next, tenant))
+      for kind in CacheReader.Kind.allCases { clients.append(cachingAgent.addReader(number: next, kind, tenant)) }
     }
     return clients
   }
