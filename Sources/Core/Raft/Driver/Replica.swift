@@ -311,7 +311,7 @@ final class Replica {
     logQueue = LogQueue()
     let completions = cache.takeCompletions(after: submittedIndex) + waitingChanges.map { $0.2 }
     waitingChanges = []
-    let waiting = verifications.values + confirmed.map { $0.completion } + [transferCompletion].compactMap { $0 }
+    let waiting = Array(verifications.values) + confirmed.map { $0.completion } + [transferCompletion].compactMap { $0 }
     verifications = [:]
     confirmed = []
     transferCompletion = nil

@@ -19,11 +19,12 @@ package struct CRC32C: Sendable {
       let count = bytes.count
       while offset + 8 <= count {
         let word = UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)) ^ UInt64(crc)
-        crc =
-          table[1792 + Int(word & 0xff)] ^ table[1536 + Int(word >> 8 & 0xff)]
-          ^ table[1280 + Int(word >> 16 & 0xff)] ^ table[1024 + Int(word >> 24 & 0xff)]
-          ^ table[768 + Int(word >> 32 & 0xff)] ^ table[512 + Int(word >> 40 & 0xff)]
-          ^ table[256 + Int(word >> 48 & 0xff)] ^ table[Int(word >> 56)]
+        @inline(__always) func share(ofByte place: Int) -> UInt32 {
+          let byte = UInt8(truncatingIfNeeded: word >> (8 * place))
+          return table[256 * (7 - place) + Int(byte)]
+        }
+        crc = share(ofByte: 0) ^ share(ofByte: 1) ^ share(ofByte: 2) ^ share(ofByte: 3)
+        crc ^= share(ofByte: 4) ^ share(ofByte: 5) ^ share(ofByte: 6) ^ share(ofByte: 7)
         offset += 8
       }
       while offset < count {
