@@ -34,7 +34,7 @@ final class ServerChannel {
     }
   }
 
-  private static let isLibraryReady = ares_library_init(ARES_LIB_INIT_NONE) == ARES_SUCCESS
+  private static let isLibraryReady = ares_library_init(ARES_LIB_INIT_NONE) == proconsul_ares_success
   /// In bytes. An answer of this size fits into a packet on any IPv6 link.
   private static let extendedPayloadMax: Int32 = 1232
 
@@ -54,7 +54,7 @@ final class ServerChannel {
       ares_set_local_dev(handle, InterfaceAddress.all.first { "\($0.index)" == parts[1] }?.name ?? parts[1])
     }
     let address = parts[0].contains(":") ? "[\(parts[0])]" : parts[0]
-    guard ares_set_servers_ports_csv(handle, "\(address):\(route.port)") == ARES_SUCCESS else { return nil }
+    guard ares_set_servers_ports_csv(handle, "\(address):\(route.port)") == proconsul_ares_success else { return nil }
   }
 
   deinit { ares_destroy(handle) }
@@ -75,7 +75,7 @@ final class ServerChannel {
         options.lookups = UnsafeMutablePointer(mutating: lookups)
         options.resolvconf_path = UnsafeMutablePointer(mutating: path)
         var handle: ares_channel?
-        return ares_init_options(&handle, &options, mask) == ARES_SUCCESS ? handle : nil
+        return ares_init_options(&handle, &options, mask) == proconsul_ares_success ? handle : nil
       }
     }
   }
@@ -127,11 +127,11 @@ final class ServerChannel {
   private func ended(_ question: Question, _ status: Int32, _ message: UnsafeBufferPointer<UInt8>) {
     let reply: NameSearch.Reply =
       switch status {
-      case ARES_SUCCESS: Self.addresses(in: message, question.family)
-      case ARES_ENODATA: Self.isReferral(message) ? .failed(.serverFailure) : .addresses([])
-      case ARES_ENOTFOUND: .noSuchName
-      case ARES_ETIMEOUT: .failed(.timeout)
-      case ARES_ECONNREFUSED: .failed(.other(whyUnreachable))
+      case proconsul_ares_success: Self.addresses(in: message, question.family)
+      case proconsul_ares_no_data: Self.isReferral(message) ? .failed(.serverFailure) : .addresses([])
+      case proconsul_ares_not_found: .noSuchName
+      case proconsul_ares_timeout: .failed(.timeout)
+      case proconsul_ares_refused: .failed(.other(whyUnreachable))
       default: .failed(.serverFailure)
       }
     questionCount -= 1
@@ -170,8 +170,9 @@ final class ServerChannel {
       packed = records.prefix(Int(count)).map { withUnsafeBytes(of: $0.ip6addr) { ByteBuffer(bytes: $0) } }
     }
     switch status {
-    case ARES_SUCCESS: return .addresses(packed.compactMap { try? SocketAddress(packedIPAddress: $0, port: 0) })
-    case ARES_ENODATA: return .addresses([])
+    case proconsul_ares_success:
+      return .addresses(packed.compactMap { try? SocketAddress(packedIPAddress: $0, port: 0) })
+    case proconsul_ares_no_data: return .addresses([])
     default: return .failed(.serverFailure)
     }
   }

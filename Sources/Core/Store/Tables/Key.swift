@@ -12,8 +12,8 @@ extension [UInt8] {
     _ first: String, _ second: String? = nil, _ third: String? = nil, _ fourth: String? = nil, closed: Bool = false
   ) -> Key {
     var key = Key()
-    key.reserveCapacity(
-      first.utf8.count + (second?.utf8.count ?? 0) + (third?.utf8.count ?? 0) + (fourth?.utf8.count ?? 0) + 4)
+    func length(_ part: String?) -> Int { part?.utf8.count ?? 0 }
+    key.reserveCapacity(first.utf8.count + length(second) + length(third) + length(fourth) + 4)
     key.append(folded: first)
     if let second { key.append(next: second) }
     if let third { key.append(next: third) }

@@ -60,7 +60,7 @@ struct SubscribeRequest: ProtobufMessage {
   }
 }
 
-struct StreamEvent: ProtobufMessage {
+struct StreamEvent: ProtobufMessage, Sendable {
   var index: UInt64 = 0
   var endOfSnapshot = false
   var newSnapshotToFollow = false
@@ -83,7 +83,7 @@ struct StreamEvent: ProtobufMessage {
   }
 }
 
-struct EventBatch: ProtobufMessage {
+struct EventBatch: ProtobufMessage, Sendable {
   var events: [StreamEvent] = []
 
   static let layout = ProtobufLayout<EventBatch> { $0.field(1, \.events) }

@@ -84,8 +84,8 @@ package struct EnrolledDatacenter: Record {
 
   /// The CAs whose certificates agents accept, the signing CA first.
   var trustedAuthorities: [String] {
-    [authority.certificate] + [nextAuthority?.certificate].compactMap(\.self)
-      + formerAuthorities.prefix(trustsFormerAuthority ? 1 : 0)
+    let former = trustsFormerAuthority ? formerAuthorities.first : nil
+    return [authority.certificate, nextAuthority?.certificate, former].compactMap(\.self)
   }
 
   /// The trusted CAs and the former CAs, which older join tokens pin.
