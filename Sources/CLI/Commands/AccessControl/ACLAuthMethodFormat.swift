@@ -4,7 +4,8 @@ import Model
 enum ACLAuthMethodFormat {
   private static func indexes(_ create: UInt64, _ modify: UInt64, width: Int = 13, indent: String = "") -> [String] {
     [("Create Index:", create), ("Modify Index:", modify)].map { name, value in
-      indent + name + String(repeating: " ", count: max(width + 1 - name.count, 1)) + String(value)
+      let padding = String(repeating: " ", count: max(width + 1 - name.count, 1))
+      return "\(indent)\(name)\(padding)\(value)"
     }
   }
 

@@ -89,6 +89,6 @@ enum SnapshotCommands {
     let suffix = facts.filter { wanted.contains($0.0) }.compactMap(\.1).map { "-\($0)" }.joined()
     let folderEnd = file.lastIndex(of: "/").map { file.index(after: $0) } ?? file.startIndex
     guard let dot = file[folderEnd...].lastIndex(of: "."), dot > folderEnd else { return file + suffix }
-    return file[..<dot] + suffix + file[dot...]
+    return "\(file[..<dot])\(suffix)\(file[dot...])"
   }
 }
