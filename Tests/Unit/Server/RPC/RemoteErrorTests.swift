@@ -30,7 +30,7 @@ struct RemoteErrorTests {
       (StateError.invalidSession(id: name).serverError, "rejected", 500),
       (StateError.incompleteNode.serverError, "rejected", 500),
       (ServerError(RaftError.leadershipLost), "rejected", 500), (ServerError(RPCError.timeout), "rejected", 500),
-      (ServerError(RPCError.connecting(name)), "rejected", 500),
+      (ServerError(RPCError.connecting("dial tcp 192.0.2.1:8300: connection refused")), "rejected", 500),
       (.unknownMethod(RPCFailure.unknownMethod(name).text), "rejected", 500),
       (.unknownField(name: "SyncEpoch", "unknown field \"SyncEpoch\" in \(quoted)"), "rejected", 500),
       (.unknownEntryKind("\(MatchedPhrase.unknownEntryKind): \(name)"), "invalid", 500),
