@@ -71,6 +71,14 @@ export class Failure extends Error {
   ) {
     super(message);
   }
+
+  /** Consul's routes give status 500 to a refused write and to an interrupted one, so only the text tells them apart. */
+  get mayHaveApplied(): boolean {
+    if (this.status !== 500) return this.status < 400 || (this.status > 500 && this.status !== 507);
+    return /leader|timeout|timed out|deadline|may not have been applied|shut(ting)? ?down|EOF|connection/i.test(
+      this.message,
+    );
+  }
 }
 
 export interface Answer<Value> {

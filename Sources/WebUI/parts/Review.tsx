@@ -41,8 +41,7 @@ async function perform(steps: Step[]): Promise<unknown[]> {
           ));
         if (!isUndone) kept.unshift(title);
       }
-      const isRefused =
-        error instanceof Failure && error.status >= 400 && !/leader|timeout|timed out/i.test(error.message);
+      const isRefused = error instanceof Failure && !error.mayHaveApplied;
       const fate = isRefused ? "Nothing was saved." : "It is unknown whether this step was saved.";
       throw new Error(
         `${step.title}: ${reasonOf(error)}\n${kept.length ? `Already saved: ${kept.join("; ")}.` : fate}`,
