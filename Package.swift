@@ -431,8 +431,9 @@ if BuildKind.current != nil {
 }
 
 @MainActor func library(_ name: String, at path: String, _ imports: [Target.Dependency]) {
-  module(name, at: path, imports)
-  package.products.append(.library(name: name, targets: [name] + ownModules(in: package.targets.last!.dependencies)))
+  let target = Target.target(name: name, dependencies: imports, path: path)
+  add(target)
+  package.products.append(.library(name: name, targets: [name] + ownModules(in: target.dependencies)))
 }
 
 @MainActor func program(
@@ -496,7 +497,7 @@ func swiftSettings(of target: Target, _ options: [TargetOption]) -> [SwiftSettin
   if !options.contains(.hiddenMembers) { settings.append(.enableUpcomingFeature("MemberImportVisibility")) }
   // The next release of the compiler or of a library may warn. That is for CI to notice, and must not break anybody's clone.
   if BuildKind.current != nil, Context.environment["CI"] != nil { settings.append(.treatAllWarnings(as: .error)) }
-  let flags = compilerFlags(options, isTest: target.path!.hasPrefix("Tests/"))
+  let flags = compilerFlags(options, isTest: target.path?.hasPrefix("Tests/") == true)
   return flags.isEmpty ? settings : settings + [.unsafeFlags(flags, .when(configuration: .release))]
 }
 
