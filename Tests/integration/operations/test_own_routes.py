@@ -38,6 +38,14 @@ def test_no_mistake_is_blamed_on_the_server(agent):
     assert not blamed, "\n".join(blamed.values())
 
 
+def test_a_token_that_no_server_can_look_up_is_not_explained(binary):
+    config = {"acl": {"enabled": True, "default_policy": "deny", "tokens": {"agent_recovery": UNKNOWN}}}
+    question = {"SecretID": ROOT_TOKEN, "Resource": "key", "Access": "read", "Segment": "a"}
+    with Agent(binary, "127.0.0.2", config, mode="client", token=UNKNOWN) as lonely:
+        response = lonely.request("POST", "/v1/acl/explain", question)
+    assert (response.status, "acl.down_policy" in response.text) == (503, True)
+
+
 @pytest.mark.parametrize(("line", "status"), [
     ("GET health/services?filter=(", 400), ("GET health/service/web?filter=(", 500),
     ("GET kv-list/?%zz", 400), ("GET kv/a?%zz", 500),

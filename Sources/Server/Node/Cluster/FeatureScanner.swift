@@ -25,7 +25,7 @@ final class FeatureScanner: FeatureScanning {
   func scan(_ completion: @escaping @Sendable (Result<FeaturesInUse, ServerError>) -> Void) {
     guard let raft = raft.withLock({ $0 }) else { return completion(.failure(.shuttingDown)) }
     if isScanning.exchange(true, ordering: .acquiring) {
-      return completion(.failure(.rejected("another downgrade check is running; try again when it has finished")))
+      return completion(.failure(.invalid("another downgrade check is running; try again when it has finished")))
     }
     SystemThread.detached(name: "feature-scan") { [self] in
       let state = store.current

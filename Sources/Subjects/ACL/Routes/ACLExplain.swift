@@ -88,6 +88,11 @@ enum ACLExplain {
     guard let authorizer = found as? PolicyAuthorizer else {
       return exchange.fail(.server("this token's permissions do not come from policy rules"))
     }
+    // Only the stand-in for a token that could not be fetched has no accessor.
+    if authorizer.accessorID.isEmpty {
+      let text = "no server has answered, so the token's rules are unknown and acl.down_policy decides"
+      return exchange.fail(HTTPError(.serviceUnavailable, text))
+    }
     show(authorizer, asked, exchange)
   }
 

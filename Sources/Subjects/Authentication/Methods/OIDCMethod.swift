@@ -146,7 +146,9 @@ package struct OIDCMethod: Sendable {
       let answer = try? Dynamic(json: response.body)
       guard response.isSuccess else {
         let reason = answer?["error_description"]?.string ?? answer?["error"]?.string ?? response.statusText
-        throw .provider("error exchanging oidc code: \(reason)")
+        let text = "error exchanging oidc code: \(reason)"
+        // RFC 6749, 5.2: the code is wrong, has expired or was used already.
+        throw answer?["error"]?.string == "invalid_grant" ? .unknownLogin(text) : .provider(text)
       }
       guard let token = answer?["id_token"]?.string else {
         throw .provider("error exchanging oidc code: no id_token found in response")

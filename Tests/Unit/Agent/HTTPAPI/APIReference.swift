@@ -31,7 +31,8 @@ enum APIReference {
     <!-- Generated from the route table by `make docs`; manual changes are lost. -->
 
     Every agent serves the API, by default on `127.0.0.1:8500`. Bodies are JSON with Consul's field names; errors are plain
-    text. Routes marked † are not in Consul's community edition; they give a mistake status 4xx, not 500. See also
+    text. Routes marked † are not in Consul's community edition; they respond to a mistake with 4xx, not 500,
+    except to an unknown datacenter, which may only be cut off. See also
     [Differences from Consul](differences.md) and [Limits](limits.md#http-api-requests).
 
     ## Conventions

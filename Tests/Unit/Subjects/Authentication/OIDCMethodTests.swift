@@ -81,6 +81,17 @@ import Testing
     #expect(exchange.headers.contains { $0 == ("Authorization", "Basic " + Base64.encode(Array("client:hush".utf8))) })
   }
 
+  @Test(arguments: [
+    ("invalid_grant", AuthenticationError.unknownLogin("error exchanging oidc code: invalid_grant")),
+    ("invalid_client", .provider("error exchanging oidc code: invalid_client")),
+  ])
+  func `Only a refused code is the fault of the user`(_ error: String, _ expected: AuthenticationError) throws {
+    var script = script("")
+    script.answers.removeAll { $0.method == .post }
+    script.answer(.post, "http://idp/token", #"{"error":"\#(error)"}"#, status: 400)
+    #expect(script.run(try method().finish(login, code: "c", ProviderMemory(), now: now)).0.failure == expected)
+  }
+
   private func exchangeForm(of method: OIDCMethod) throws -> [String: String] {
     let asked = script(try claims()).run(method.finish(login, code: "c", ProviderMemory(), now: now)).1
     let exchange = try #require(asked.first { $0.url == "http://idp/token" })
