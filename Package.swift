@@ -3,8 +3,8 @@ import PackageDescription
 
 // docs/architecture.md describes the modules, and docs/internals/builds.md the flags.
 //
-// A target follows the targets that it depends on, and may import what they depend on, too. Its name begins with `Proconsul`
-// unless users of the client library import it, because names must be unique among all packages of a build.
+// A target is declared after the targets that it depends on, and may import what they depend on, too. A module's name begins with
+// `Proconsul` unless users of the client library import it, because names must be unique among all packages of a build.
 
 let package = Package(
   name: "proconsul",
@@ -481,11 +481,11 @@ enum TargetOption {
   case cold
   /// Test code in which simulations and random tests spend their time. Other test code is not optimised.
   case hot
-  /// Small, and on the path of every request: other modules inline its functions and specialise its generic code.
+  /// Small, and on the path of every request: other modules specialise its generic code, and inline any of its functions.
   case specialised
   /// On the path of every request, but its generic code has too many uses to specialise. Small functions are inlined.
   case inlined
-  /// Its imports have no access level, since no function is inlined elsewhere if it uses a type from a `package import`.
+  /// Uses `import` where others use `package import`, which would keep its functions from being inlined in other modules.
   case plainImports
   /// Uses fields of C structures that the compiler attributes to a private module of NIO, which must not be imported.
   case hiddenMembers

@@ -12,7 +12,8 @@ if [ "${1:-}" != --in-clone ]; then
   trap 'rm -rf "$work"' EXIT
   git -c advice.detachedHead=false clone --quiet . "$work/main"
   cd "$work/main"
-  swift package resolve > "$work/log" 2>&1 || fail "$(cat "$work/log")"
+  # In /tmp, SwiftPM would leave lock files that only root can open.
+  TMPDIR=$work swift package resolve > "$work/log" 2>&1 || fail "$(cat "$work/log")"
   chown -R nobody "$work"
   # All processes end with their namespace.
   unshare --net --pid --fork --kill-child --mount-proc sh -c 'ip link set lo up && exec "$@"' - \
