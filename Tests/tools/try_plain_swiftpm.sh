@@ -27,8 +27,8 @@ log=$HOME/log
 timed() {
   local TIMEFORMAT="$*: %0R s, %0U s of CPU in user mode"
   if ! time timeout 3600 "$@" > "$log" 2>&1; then
-    grep -E '^✘|error:|Fatal error' "$log" | head -n 40 || true
-    fail "$(tail -n 20 "$log")"
+    tail -n 5 "$log"
+    fail "$(grep -E '^✘|^error: |: error: |: Fatal error' "$log" | head -n 40)"
   fi
   echo "  $(tail -n 1 "$log")"
 }
