@@ -417,7 +417,8 @@ if BuildKind.current != nil {
 
 /// Fixes the version of a package that only our dependencies import.
 @MainActor func pin(_ name: String, _ version: Version, product: String) {
-  package.dependencies.append(.package(url: "https://github.com/apple/\(name).git", exact: version))
+  let url = "https://github.com/apple/\(name).git"
+  package.dependencies.append(.package(url: url, exact: version))
   // SwiftPM warns about a package that no target names. Under this condition, naming it compiles and links nothing.
   package.targets[0].dependencies.append(.product(name: product, package: name, condition: .when(platforms: [.wasi])))
 }
