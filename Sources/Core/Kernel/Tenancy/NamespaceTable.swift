@@ -83,7 +83,7 @@ package enum NamespaceRefusal: ServerFailure, Equatable, CustomStringConvertible
       "\(MatchedPhrase.overBudget) \(tenant): its quota of \(name) is \(limit). "
         + "Remove some, or ask an operator to raise the quota"
     case .overWriteRate(let tenant, let limit):
-      "\(MatchedPhrase.overWriteRate) \(tenant): it may write \(limit) times a second. "
+      "\(MatchedPhrase.overWriteRate) \(tenant): its quota of writes per second is \(limit). "
         + "Slow down, or ask an operator to raise the quota"
     }
   }
