@@ -96,8 +96,9 @@ else
 $(error BUILD must be quick or release)
 endif
 
-# TEST_ARGUMENTS='--filter NAME' runs some.
+# TEST_ARGUMENTS='--filter NAME' runs some. The tests that need one of the peers are skipped without it, except in CI.
 test: test-programs
+	@[ "$$CI" != true ] || .ci/install-system-packages peers
 	.ci/unit_tests.py $(TESTED)/$(TESTS).xctest $(TEST_ARGUMENTS)
 	$(if $(TEST_ARGUMENTS),,$(TESTED)/simulate --seeds $(TEST_SEEDS) --jobs $$(nproc))
 
