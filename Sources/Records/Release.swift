@@ -2,7 +2,7 @@
 public enum Release {
   /// The program's own name and version.
   public static let product = "Proconsul"
-  public static let productVersion = "0.4.3"
+  public static let productVersion = "0.5.0"
   /// The Consul release whose interfaces the program implements. Clients use it to detect features.
   public static let version = "1.21.4"
   /// Takes the place of Consul's commit hash in `build`.
