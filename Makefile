@@ -33,7 +33,8 @@ MINUTES ?= 60
 SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swift examples/swift/Sources
 
 .PHONY: build quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
-  $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist dist-test test-dist \
+  $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist deb glibc-source dist-programs \
+  dist-test test-dist systems systems-tests older-debian-tests \
   package-tests package-programs format kubernetes kubernetes-tests manifests lint lint-swift lint-python lint-ui sources bundle \
   lint-prose programs python system clean speed speed-tests rig rig-tests planted former twin limits
 
@@ -64,9 +65,29 @@ endif
 install: build
 	packaging/install $(BINARY) $(DESTDIR)$(PREFIX)
 
-# A tarball and a Debian package: docs/start/installing.md.
-dist: build
-	packaging/build $(BINARY) .build/dist
+# The files of a release: docs/internals/releasing.md. The image's base is made anew, so that it has Debian's latest fixes.
+dist: build dist-programs
+	rm -rf .build/dist
+	HELM=$(HELM) packaging/build $(BINARY) .build/dist
+
+# Needs none of the tools for the other formats.
+deb: build
+	rm -rf .build/dist
+	packaging/build $(BINARY) .build/dist deb
+
+# Whoever distributes the binary has to offer the source of the C library in it.
+glibc-source:
+	packaging/glibc-source .build/dist
+	packaging/checksums .build/dist
+
+# Debian has no Helm.
+HELM ?= $(or $(shell command -v helm),$(CURDIR)/.build/helm/bin/helm)
+dist-programs: $(HELM)
+	@.ci/install-system-packages dist
+
+$(CURDIR)/.build/helm/bin/helm:
+	@command -v micromamba > /dev/null || { echo 'Packaging the chart needs Helm. Install helm or micromamba.' >&2; exit 1; }
+	micromamba create --yes --quiet --prefix $(CURDIR)/.build/helm --override-channels --channel conda-forge kubernetes-helm
 
 # A service mesh to try out: examples/NAME/README.md.
 NAME ?= web-api-postgres
@@ -200,40 +221,59 @@ library-examples: system
 library-tests: python
 	$(PYTEST) -m library
 
-# The package under systemd, and the image under runc, on a Debian that debootstrap has installed.
+# The packages under systemd, on a Debian that debootstrap has installed; the image under runc; the zip in an empty root.
 DEBIAN ?= bookworm
-DEBIAN_PACKAGES = ca-certificates,curl,iproute2,iputils-ping,jq,nftables,procps,systemd,tini
+DEBIAN_PACKAGES = ca-certificates,curl,iproute2,iputils-ping,jq,procps,rpm,systemd
 # Only downloaded, into the root's /root, for the tests that install them.
 DEBIAN_DOWNLOADS = systemd-resolved
 DEBIAN_ROOT = .build/debian-$(DEBIAN)-$(shell echo $(DEBIAN_PACKAGES) $(DEBIAN_DOWNLOADS) | cksum | cut -d' ' -f1)
+TEST_BASE = .build/image-base-$(shell cat packaging/docker/base packaging/docker/Dockerfile | cksum | cut -d' ' -f1).tar
+# The folder whose files are tested.
+PACKAGES = .build/test-dist
+PACKAGE_PYTEST = $(PYTHON) -m pytest -q --durations=10 --debian=$(DEBIAN_ROOT) --packages=$(PACKAGES) $(PYTEST_ARGUMENTS)
 dist-test: build
 	$(MAKE) test-dist package-tests
 
-# Like `dist`, but of the binary as it is, and compressed in a hurry.
-test-dist:
+# Like `dist`, but of the binary as it is, compressed in a hurry, and with an image's base that is kept.
+test-dist: dist-programs $(TEST_BASE)
 	rm -rf .build/test-dist
-	GZIP_LEVEL=1 packaging/build $(BINARY) .build/test-dist
+	HELM=$(HELM) GZIP_LEVEL=1 IMAGE_BASE=$(TEST_BASE) packaging/build $(BINARY) .build/test-dist
+
+$(TEST_BASE): | dist-programs
+	rm -f .build/image-base-*
+	packaging/docker/base > $@.new
+	mv $@.new $@
 
 package-tests: package-programs
-	$(PYTHON) -m pytest -q --durations=10 -m package --debian=$(DEBIAN_ROOT) $(PYTEST_ARGUMENTS)
+	$(PACKAGE_PYTEST) -m 'package and not other_systems'
 
-# The chart on a real Kubernetes of one node, with that image.
+# The zip and the packages on Debian 11, whose systemd-resolved is no package of its own.
+systems: build
+	$(MAKE) test-dist systems-tests
+
+systems-tests:
+	$(MAKE) older-debian-tests DEBIAN=bullseye DEBIAN_DOWNLOADS=
+
+older-debian-tests: package-programs
+	$(PACKAGE_PYTEST) -m package $(patsubst %,Tests/integration/package/test_%.py,zip debian replacing_consul rpm)
+
+# The packaged chart on a real Kubernetes of one node, with that image.
 kubernetes: build
 	$(MAKE) test-dist kubernetes-tests
 
 kubernetes-tests: package-programs
-	$(PYTHON) -m pytest -q --durations=10 -m kubernetes --debian=$(DEBIAN_ROOT) $(PYTEST_ARGUMENTS)
+	$(PACKAGE_PYTEST) -m kubernetes
 
 package-programs: programs
 	@.ci/install-system-packages package
-	@$(MAKE) --silent $(DEBIAN_ROOT)
+	@$(MAKE) --silent $(DEBIAN_ROOT) $(TEST_BASE)
 
 # From the mirror that this machine's apt uses. The mounts of debootstrap end with its namespace, even if it is interrupted.
 .build/debian-%:
 	rm -rf $@.new
 	unshare --mount debootstrap --variant=minbase --include=$(DEBIAN_PACKAGES) $(DEBIAN) $@.new \
 	  $$(apt-get indextargets --format '$$(REPO_URI)' 'Label: Debian' | head -1) > /dev/null
-	cd $@.new/root && apt-get -qq -o APT::Sandbox::User=root download $(DEBIAN_DOWNLOADS:%=%/$(DEBIAN))
+	$(if $(DEBIAN_DOWNLOADS),cd $@.new/root && apt-get -qq -o APT::Sandbox::User=root download $(DEBIAN_DOWNLOADS:%=%/$(DEBIAN)))
 	rm -f $@.new/var/cache/apt/archives/*.deb $@.new/var/lib/apt/lists/*_*
 	: > $@.new/etc/apt/sources.list
 	mv $@.new $@
