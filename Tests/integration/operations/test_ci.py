@@ -1,4 +1,4 @@
-"""The scripts that decide what is tested, and the workflow for GitHub Actions."""
+"""The scripts that decide what is tested, and the workflows for GitHub Actions."""
 import importlib
 import json
 import os
@@ -50,9 +50,13 @@ def test_a_run_that_is_told_to_stop_ends_its_stages(start, tmp_path):
     wait_until("make has ended", lambda: not Path(f"/proc/{make}/exe").exists())
 
 
-def test_actionlint_accepts_the_workflow_that_runs_all_stages():
-    done = subprocess.run([conda_program("actionlint"), WORKFLOW], cwd=PROJECT, capture_output=True, text=True, check=False)
+@pytest.mark.parametrize("workflow", sorted(WORKFLOW.parent.iterdir()), ids=lambda path: path.stem)
+def test_actionlint_accepts_the_workflow(workflow):
+    done = subprocess.run([conda_program("actionlint"), workflow], cwd=PROJECT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_workflow_runs_all_stages():
     job = yaml.safe_load(WORKFLOW.read_text())["jobs"]["all"]
     assert job["steps"][-1]["run"].splitlines()[-1] == ".ci/${{ matrix.script }}"
     assert """'["run", "extended"]' || '["run"]'""" in job["strategy"]["matrix"]["script"]
