@@ -10,13 +10,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from harness import PROJECT, Process, namespaces, program, wait_until
+from harness import Process, namespaces, program, wait_until
 from harness.programs import conda_program
-from package.containers import Image
+from package.release import Release, read_member
 from package.sandbox import Sandbox
 
-CHART = PROJECT / "packaging/kubernetes/chart"
-IMAGE = (CHART / "values.yaml").read_text().partition("\nimage: ")[2].split()[0]
 # Pods start one after the other on two cores.
 PATIENCE = 240.0
 
@@ -24,11 +22,15 @@ Object = dict[str, Any]
 
 
 class Kubernetes:
-    def __init__(self, sandbox: Sandbox, folder: Path) -> None:
+    """Its scripts find the packaged chart at $CHART."""
+
+    def __init__(self, sandbox: Sandbox, folder: Path, chart: Path) -> None:
+        self.image: str = read_member(chart, "proconsul/values.yaml")["image"]
         self.sandbox = sandbox
         self.folder = folder
         programs = Path(conda_program("kubelet")).resolve().parent
-        self.environment = {"PATH": f"{folder}/bin:{os.environ['PATH']}", "KUBECONFIG": f"{folder}/kubeconfig", "HOME": str(folder)}
+        self.environment = {"PATH": f"{folder}/bin:{os.environ['PATH']}", "KUBECONFIG": f"{folder}/kubeconfig", "HOME": str(folder),
+                            "CHART": str(chart)}
         # Only these: the folder has other versions of programs that the system has, too.
         (folder / "bin").mkdir()
         for name in [path.name for path in programs.glob("kube*")] + ["coredns", "etcd", "helm"]:
@@ -117,13 +119,12 @@ class Servers:
 
 
 @contextlib.contextmanager
-def running_kubernetes(debian: Path, package: Path, folder: Path) -> Iterator[Kubernetes]:
-    for name, source in [("containerd", "containerd"), ("busybox", "busybox-static"), ("nft", "nftables")]:
+def running_kubernetes(release: Release, folder: Path) -> Iterator[Kubernetes]:
+    for name, source in [("buildah", "buildah"), ("containerd", "containerd"), ("busybox", "busybox-static"), ("nft", "nftables")]:
         program(name, source)
     with namespaces.own_network(), Sandbox(folder) as sandbox:
-        kubernetes = Kubernetes(sandbox, folder)
-        Image(sandbox, debian, package, folder)
-        script = f"PATH={folder}/bin:$PATH exec {Path(__file__).with_name('node.sh')} {folder} {IMAGE}"
+        kubernetes = Kubernetes(sandbox, folder, release.chart)
+        script = f"PATH={folder}/bin:$PATH exec {Path(__file__).with_name('node.sh')} {folder} {release.image}"
         node = Process(sandbox.command(script), folder / "node.log")
         try:
             wait_until("Kubernetes", lambda: not node.is_running or (folder / "ready").exists(), PATIENCE)

@@ -1,12 +1,12 @@
 import pytest
-from package.conftest import debian, package  # noqa: F401
+from package.conftest import release  # noqa: F401
 
 from .cluster import running_kubernetes
 
 
 @pytest.fixture(scope="module")
-def kubernetes(debian, package, tmp_path_factory):  # noqa: F811
-    with running_kubernetes(debian, package, tmp_path_factory.mktemp("kubernetes")) as cluster:
+def kubernetes(release, tmp_path_factory):  # noqa: F811
+    with running_kubernetes(release, tmp_path_factory.mktemp("kubernetes")) as cluster:
         yield cluster
 
 

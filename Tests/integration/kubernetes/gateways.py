@@ -11,7 +11,7 @@ from typing import Any
 
 from harness import SHARED, wait_until, wait_until_passes
 
-from .cluster import CHART, Kubernetes, Object
+from .cluster import Kubernetes, Object
 from .workloads import GATEWAY_API, pod, service
 
 CONTROLLER = "consul.hashicorp.com/gateway-controller"
@@ -32,7 +32,7 @@ def install_definitions(kubernetes: Kubernetes) -> None:
 
 def install(kubernetes: Kubernetes, settings: str = "") -> None:
     install_definitions(kubernetes)
-    kubernetes.run(f"""helm install consul {CHART} --namespace=consul --create-namespace {settings} \\
+    kubernetes.run(f"""helm install consul $CHART --namespace=consul --create-namespace {settings} \\
                          --set server.replicas=1,controller.replicas=1,gatewayAPI.enabled=true,gatewayAPI.serviceType=NodePort""")
     kubernetes.await_installation()
 

@@ -1,9 +1,9 @@
 #!/bin/bash
-# A Kubernetes of one node, with running pods. It runs in a Sandbox (package/sandbox.py) that has the image `proconsul`.
-#   node.sh FOLDER IMAGE_NAME     writes FOLDER/kubeconfig and a log for each program
+# A Kubernetes of one node, with running pods. It runs in a Sandbox (package/sandbox.py).
+#   node.sh FOLDER IMAGE_ARCHIVE     writes FOLDER/kubeconfig and a log for each program
 # The API server is started again whenever it ends, unless FOLDER/pause exists.
 set -eu
-[ -d /run/built ] || { echo 'This changes mounts and networks, and must run in a sandbox.' >&2; exit 1; }
+[ -e /run/sandbox ] || { echo 'This changes mounts and networks, and must run in a sandbox.' >&2; exit 1; }
 cd "$1"
 address=10.88.0.1
 export KUBECONFIG=$PWD/kubeconfig
@@ -80,11 +80,8 @@ chroot "$root" /bin/busybox --install -s /bin
 install -d -m 1777 "$root/tmp"
 buildah config --env PATH=/bin --cmd 'sleep inf' "$container"
 buildah commit --quiet --rm --disable-compression "$container" busybox > /dev/null
-for image in busybox:1.36 "$2"; do
-  buildah push --quiet --disable-compression "${image%:*}" "oci-archive:/run/image.tar:docker.io/library/$image"
-  ctr --namespace k8s.io images import /run/image.tar
-  rm /run/image.tar
-done
+buildah push --quiet --disable-compression busybox oci-archive:/run/busybox.tar:docker.io/library/busybox:1.36
+for archive in /run/busybox.tar "$2"; do ctr --namespace k8s.io images import "$archive"; done
 
 until kubectl get --raw /readyz > /dev/null 2>&1; do sleep 0.5; done
 start kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 --root-ca-file tls.crt \

@@ -4,10 +4,10 @@ import json
 import os
 
 import pytest
-from harness import PROJECT, Agent, wait_until, wait_until_passes
+from harness import Agent, wait_until, wait_until_passes
 from operations.pages import Shell
 
-from .cluster import CHART, PATIENCE
+from .cluster import PATIENCE
 from .gateways import api_object, install_definitions
 from .outside import CONSUL, GOSSIP_KEY, MACHINE, PEER, SERVER, surroundings
 from .traffic import call
@@ -56,7 +56,7 @@ def machine(outside, server, binary):
 @pytest.fixture(scope="module")
 def shell(kubernetes, server, machine, binary):
     (kubernetes.folder / "bin/consul").symlink_to(os.path.abspath(binary))
-    variables = {**kubernetes.environment, **server.cli_environment(), "SOURCE": str(PROJECT), "SERVERS": SERVER}
+    variables = {**kubernetes.environment, **server.cli_environment(), "SERVERS": SERVER}
     with Shell(kubernetes.folder, variables) as bash:
         yield bash
 
@@ -67,7 +67,7 @@ def room_for_others(kubernetes):
 
 
 def upgrade(kubernetes, settings):
-    kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --force-conflicts {settings}")
+    kubernetes.run(f"helm upgrade consul $CHART --namespace=consul --reuse-values --force-conflicts {settings}")
     kubernetes.await_rollout("deployment/consul-controller", "consul")
 
 
@@ -78,7 +78,7 @@ def join_another(kubernetes, server, name, settings=""):
         kubectl label namespace {name} apart=true
         kubectl -n {name} create secret generic authority --from-file=pem={server.config["ca_file"]}
         kubectl -n {name} create secret generic access --from-literal=token={server.token} --from-literal=gossip={GOSSIP_KEY}
-        helm install {name} {CHART} --namespace={name} --values - {settings}""", json.dumps({
+        helm install {name} $CHART --namespace={name} --values - {settings}""", json.dumps({
             "clusterName": name, "customResources": False, "controller": {"replicas": 1},
             "sidecar": {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": name}}},
             "global": {"tls": {"caCert": {"secretName": "authority", "secretKey": "pem"}},

@@ -8,7 +8,7 @@ import pytest
 from harness import wait_until, wait_until_passes
 
 from . import precedence
-from .cluster import CHART, Servers
+from .cluster import Servers
 from .gateways import (
     EVERYBODY,
     SETTLING,
@@ -148,7 +148,7 @@ def test_backends_without_a_sidecar_need_the_operators_consent_and_never_lead_in
     api.apply(route("blog", "front", to("blog", "/blog"), namespace="team"))
     api.expect("front", {"/blog": 500})
     assert "gatewayAPI.backendsWithoutSidecar" in kubernetes.run("kubectl --namespace=team describe httproute blog")
-    kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --force-conflicts --set gatewayAPI.backendsWithoutSidecar=true")
+    kubernetes.run("helm upgrade consul $CHART --namespace=consul --reuse-values --force-conflicts --set gatewayAPI.backendsWithoutSidecar=true")
     api.expect("front", {"/blog": "blog"})
 
     # A rollout that adds a sidecar is stuck, and the former pod keeps serving.

@@ -5,7 +5,7 @@ import urllib.request
 
 from harness import wait_until, wait_until_passes
 
-from .cluster import CHART, PATIENCE, Servers
+from .cluster import PATIENCE, Servers
 from .workloads import PREFIX, account, allow, alone, pod, resource, within
 
 PRIMARY = """
@@ -50,7 +50,7 @@ def unannotated(name):
 
 
 def test_a_file_in_the_style_of_the_tutorials_installs_and_does_what_it_says(kubernetes):
-    notes = kubernetes.run(f"helm install consul {CHART} --namespace=consul --create-namespace --values=-", PRIMARY)
+    notes = kubernetes.run("helm install consul $CHART --namespace=consul --create-namespace --values=-", PRIMARY)
     assert "- global.imageK8S: " in notes and "- apiGateway.enabled: " in notes
     kubernetes.await_installation()
     servers = Servers(kubernetes)
@@ -77,7 +77,7 @@ def test_a_file_in_the_style_of_the_tutorials_installs_and_does_what_it_says(kub
     wait_until("the node's agent has registered", lambda: "host-ip" in fetch("https://10.88.0.1:8501/v1/catalog/node/node"))
 
     def warnings(settings):
-        preview = kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --dry-run=server {settings}")
+        preview = kubernetes.run(f"helm upgrade consul $CHART --namespace=consul --reuse-values --dry-run=server {settings}")
         return "- acls: WARNING" in preview, "- tls: WARNING" in preview
 
     assert warnings("--set global.acls.manageSystemACLs=false") == (True, False)
@@ -90,7 +90,7 @@ def test_a_secondary_datacenter_joins_with_the_primarys_secret(kubernetes):
     kubernetes.run("kubectl create namespace second")
     secret = kubernetes.get("--namespace=consul secret/consul-federation")
     kubernetes.apply({**secret, "metadata": {"name": "consul-federation", "namespace": "second"}})
-    kubernetes.run(f"helm install consul {CHART} --namespace=second --values=-", SECONDARY)
+    kubernetes.run("helm install consul $CHART --namespace=second --values=-", SECONDARY)
     kubernetes.await_rollout("deployment/consul-gateway-mesh-gateway", "second")
     servers = Servers(kubernetes)
     assert wait_until_passes("a call through the gateways", lambda: servers.instances("mesh-gateway", "dc=dc2"), PATIENCE)

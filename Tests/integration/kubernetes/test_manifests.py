@@ -5,7 +5,7 @@ from datetime import datetime
 
 from harness import PROJECT, wait_until
 
-from .cluster import CHART, PATIENCE, Servers
+from .cluster import PATIENCE, Servers
 from .workloads import allow, alone, pod, service
 
 MANIFESTS = PROJECT / "packaging/kubernetes/consul.yaml"
@@ -18,7 +18,8 @@ def test_the_manifests_are_those_of_the_chart(kubernetes):
 
 
 def test_one_apply_installs_a_mesh_in_which_every_new_pod_gets_requests(kubernetes):
-    kubernetes.run(f"kubectl apply -f {MANIFESTS}")
+    # Between releases, the image has another tag than that in the manifests.
+    kubernetes.run(f"""sed -E 's,([ "=])proconsul:[0-9.]+,\\1{kubernetes.image},' {MANIFESTS} | kubectl apply -f -""")
     kubernetes.await_installation()
     kubernetes.apply(*service("api", pod("api"), replicas=PODS - 2), *service("shop", pod("shop")), allow("*", "shop"),
                      *service("single", pod("single"), replicas=0))
@@ -65,7 +66,7 @@ def test_the_chart_also_works_without_acls_and_tls(kubernetes):
         kubectl wait --for=delete namespace/consul --timeout={PATIENCE:g}s
         for number in 1 2 3; do kubectl patch pv volume-$number --patch='{{"spec": {{"claimRef": null}}}}'; done""")
     kubernetes.sandbox.run("rm -rf /var/lib/volume-?/*")
-    kubernetes.run(f"helm install other {CHART} --namespace=other --create-namespace "
+    kubernetes.run("helm install other $CHART --namespace=other --create-namespace "
                    "--set acls=false,tls=false,gossipEncryption=false,server.replicas=1,controller.replicas=1")
     kubernetes.await_rollout("statefulset/consul-server", "other")
     kubernetes.await_rollout("deployment/consul-controller", "other")

@@ -8,10 +8,10 @@ import textwrap
 import urllib.error
 
 import pytest
-from harness import PROJECT, SHARED, wait_until, wait_until_passes
+from harness import SHARED, wait_until, wait_until_passes
 from operations.pages import Shell
 
-from .cluster import CHART, IMAGE, PATIENCE, Servers
+from .cluster import PATIENCE, Servers
 from .traffic import call, traffic_without_failure
 from .workloads import PREFIX, account, allow, alone, pod, resource, service
 
@@ -23,7 +23,7 @@ PROBES = {
 
 @pytest.fixture(scope="module")
 def servers(kubernetes):
-    with Shell(kubernetes.folder, {**kubernetes.environment, "SOURCE": str(PROJECT)}) as shell:
+    with Shell(kubernetes.folder, kubernetes.environment) as shell:
         try:
             shell.follow("docs/guides/kubernetes.md")
         except BaseException:
@@ -89,7 +89,7 @@ def test_the_guide_installs_with_acls_tls_and_a_gossip_key(servers):
 def test_the_seeds_deployment_gets_a_sidecar_a_token_and_an_identity(kubernetes, servers, binary):
     text = (SHARED / "seeds/001_8aee5d2f3c6c2c89.txt").read_text().partition("\n5.3.1 ")[2].partition("\n6. ")[0]
     commands = re.findall(r"^(?:K8S_\w+=.*|consul (?:.*\\\n)*.*)", text, re.MULTILINE)
-    deployment = text[text.index("apiVersion"):].replace("hashicorp/consul:latest", IMAGE).replace("my-web-app:latest", "busybox:1.36")
+    deployment = text[text.index("apiVersion"):].replace("hashicorp/consul:latest", kubernetes.image).replace("my-web-app:latest", "busybox:1.36")
     # What the document takes for granted.
     kubernetes.apply(account("web"), account("consul-auth"), {
         "apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
@@ -227,10 +227,10 @@ class TestMesh:
 
         ready = []
         with traffic_without_failure(kubernetes, "shop"):
-            kubernetes.run(f"""helm upgrade consul {CHART} --namespace=consul --force-conflicts --set server.config.log_json=true \
+            kubernetes.run("""helm upgrade consul $CHART --namespace=consul --force-conflicts --set server.config.log_json=true \
                                  --set server.certificateLifetime=60s,controller.certificateLifetime=60s,server.caLifetime=1000h \
                                  --set backups.enabled=true,backups.volumeClaim=backups,backups.schedule='0 0 31 2 *' \
-                                 --set syncCatalog.enabled=true,syncCatalog.default=false --set 'sidecar.namespaces={{default,shop}}'""")
+                                 --set syncCatalog.enabled=true,syncCatalog.default=false --set 'sidecar.namespaces={default,shop}'""")
             wait_until("the new servers", has_rolled, PATIENCE)
             kubernetes.await_installation()
         assert min(ready) == 2
@@ -260,12 +260,12 @@ class TestMesh:
 
     @pytest.mark.parametrize(("setting", "reason"), [("server.storage=20Gi", "Enlarge each claim"), ("datacenter=dc2", "every certificate")])
     def test_a_value_that_cannot_change_is_refused_with_its_reason(self, kubernetes, setting, reason):
-        refusal = kubernetes.attempt(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --set {setting}").stderr
+        refusal = kubernetes.attempt(f"helm upgrade consul $CHART --namespace=consul --reuse-values --set {setting}").stderr
         assert f"{setting.partition('=')[0]} cannot change" in refusal and reason in refusal
 
     def test_replacing_the_release_keeps_the_secrets_and_a_server_without_them_waits(self, kubernetes, servers):
         authority = kubernetes.secret("consul-ca-cert", "tls.crt")
-        kubernetes.run(f"helm upgrade consul {CHART} --namespace=consul --reuse-values --server-side=false --force-replace")
+        kubernetes.run("helm upgrade consul $CHART --namespace=consul --reuse-values --server-side=false --force-replace")
         assert kubernetes.secret("consul-bootstrap-acl-token", "token") == servers.token
         assert kubernetes.secret("consul-ca-cert", "tls.crt") == authority
 

@@ -1,12 +1,12 @@
 """An installation that mirrors Kubernetes namespaces."""
 from harness import wait_until
 
-from .cluster import CHART, PATIENCE, Servers
+from .cluster import PATIENCE, Servers
 from .workloads import pod, resource, service, within
 
 
 def test_services_of_one_name_in_two_namespaces_stay_apart(kubernetes):
-    kubernetes.run(f"""helm install consul {CHART} --namespace=consul --create-namespace \\
+    kubernetes.run("""helm install consul $CHART --namespace=consul --create-namespace \\
                          --set mirrorNamespaces.enabled=true,server.replicas=1,controller.replicas=1
                        kubectl create namespace red
                        kubectl create namespace blue""")

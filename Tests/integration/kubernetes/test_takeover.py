@@ -1,9 +1,9 @@
 """The page that takes over from consul-k8s, with an installation of this chart in that one's place."""
 import pytest
-from harness import PROJECT, wait_until
+from harness import wait_until
 from operations.pages import Example, Shell
 
-from .cluster import CHART, PATIENCE, Servers
+from .cluster import PATIENCE, Servers
 from .gateways import (
     CONTROLLER,
     Gateways,
@@ -64,7 +64,7 @@ def test_the_page_replaces_an_installation_without_a_failed_request(kubernetes):
         return [tuple(line.split()) for line in kubernetes.sandbox.attempt(f"cat {ANSWERS}/all").stdout.splitlines()]
 
     (kubernetes.folder / "values.yaml").write_text(VALUES)
-    kubernetes.run(f"helm install consul {CHART} --namespace=consul --create-namespace --values=values.yaml --set server.replicas=1")
+    kubernetes.run("helm install consul $CHART --namespace=consul --create-namespace --values=values.yaml --set server.replicas=1")
     kubernetes.await_installation()
     kubernetes.apply(*service("api", pod("api", readinessProbe={"httpGet": {"port": 8080}, "periodSeconds": 1, "timeoutSeconds": 5})),
                      *caller(), allow("api", "shop", "front"))
@@ -72,7 +72,7 @@ def test_the_page_replaces_an_installation_without_a_failed_request(kubernetes):
     wait_until("a call", lambda: answers()[-1][-1].startswith("api-"), PATIENCE)
     start = len(answers())
 
-    variables = {**kubernetes.environment, "SOURCE": str(PROJECT), "VALUES": "values.yaml", "OLD_INJECTOR": "consul-controller",
+    variables = {**kubernetes.environment, "VALUES": "values.yaml", "OLD_INJECTOR": "consul-controller",
                  "GATEWAY": "front", "NAMESPACE": "default"}
     with Shell(kubernetes.folder, variables) as shell:
         shell.follow("docs/guides/kubernetes-takeover.md")

@@ -5,10 +5,9 @@ import subprocess
 
 import pytest
 import yaml
-from harness import conda_program
+from harness import PROJECT, conda_program
 
-from .cluster import CHART
-
+CHART = PROJECT / "packaging/kubernetes/chart"
 EXTERNAL = {"enabled": True, "hosts": ["10.0.0.1"], "k8sAuthMethodHost": "https://10.0.0.2"}
 
 

@@ -3,6 +3,7 @@ from pathlib import Path
 import pytest
 from harness import Missing, wait_until
 
+from .release import Release
 from .sandbox import Sandbox
 
 
@@ -15,11 +16,13 @@ def debian(pytestconfig):
 
 
 @pytest.fixture(scope="session")
-def package(pytestconfig):
-    found = list(Path(pytestconfig.getoption("packages")).resolve().glob("proconsul_*.deb"))
-    if len(found) != 1:
-        raise Missing("there is not exactly one package to test: run `make dist-test`, or pass --packages")
-    return found[0]
+def release(pytestconfig):
+    return Release(Path(pytestconfig.getoption("packages")).resolve())
+
+
+@pytest.fixture(scope="session")
+def package(release):
+    return release.file("proconsul_*.deb")
 
 
 @pytest.fixture(scope="session")

@@ -1,4 +1,4 @@
-"""Builds the image with buildah, and runs it with runc and the settings that Docker would use."""
+"""Runs the image with runc and the settings that Docker would use."""
 import itertools
 import json
 import shlex
@@ -6,11 +6,10 @@ import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from harness import PROJECT, Process, program
+from harness import Process, program
 
 from .sandbox import Sandbox
 
-BASE = "docker.io/library/debian:bookworm-slim"
 DOCKER_CAPABILITIES = [f"CAP_{name}" for name in [
     "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "NET_RAW", "SETFCAP", "SETGID",
     "SETPCAP", "SETUID", "SYS_CHROOT"]]
@@ -35,24 +34,14 @@ class Container:
 
 
 class Image:
-    """The last stage of the Dockerfile. `debian` stands in for its base, and `package` for the result of the first stage."""
-
-    def __init__(self, sandbox: Sandbox, debian: Path, package: Path, logs: Path) -> None:
+    def __init__(self, sandbox: Sandbox, archive: Path, logs: Path) -> None:
         program("buildah", "buildah")
         program("runc", "runc")
         self._sandbox = sandbox
         self._logs = logs
         self._numbers = itertools.count()
         self.containers: list[Container] = []
-        # The root has no sources for apt, so the Dockerfile can install only what DEBIAN_PACKAGES of the Makefile lists.
-        sandbox.run(f"""
-            base=$(buildah from scratch)
-            cp -a {debian}/. "$(buildah mount $base)"
-            buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin $base
-            buildah commit --quiet --rm --disable-compression $base {BASE}
-            install -Dt /run/built/source/.build/dist {package}
-            buildah build --pull-never --runtime=runc --network=host --ulimit=nofile=1024:1024 --ulimit=nproc=1024:1024 \\
-              --build-context=build=/run/built --tag=proconsul --file={PROJECT}/packaging/docker/Dockerfile {PROJECT}""")
+        sandbox.run(f"buildah tag $(buildah pull --quiet oci-archive:{archive}) proconsul")
         self.config = json.loads(sandbox.run("buildah inspect --type=image proconsul"))["OCIv1"]["config"]
 
     def run(self, arguments: Sequence[str] = (), *, variables: Mapping[str, str] | None = None, mounts: Mapping[str, Path] | None = None,

@@ -17,6 +17,8 @@ if [ $# = 1 ]; then
   # Where images and containers are stored.
   for folder in /var/lib /var/tmp; do mount -t tmpfs none $folder; done
   mount_kernel_folders ''
+  # By this file, scripts that would harm a real machine know where they are.
+  touch /run/sandbox
   echo ready > "$1"
   while :; do sleep 3600 & wait; done
 fi

@@ -1,4 +1,4 @@
-"""The image, built from the Dockerfile and run as containers."""
+"""The image of a release, run as containers."""
 import json
 import shlex
 import subprocess
@@ -14,10 +14,10 @@ SERVER = ["agent", "-server", "-bootstrap-expect=1", "-bind=127.0.0.1"]
 
 
 @pytest.fixture(scope="module")
-def built(debian, package, tmp_path_factory):
+def built(release, tmp_path_factory):
     folder = tmp_path_factory.mktemp("image")
     with Sandbox(folder) as sandbox:
-        yield Image(sandbox, debian, package, folder)
+        yield Image(sandbox, release.image, folder)
 
 
 @pytest.fixture
