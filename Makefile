@@ -32,7 +32,7 @@ MINUTES ?= 60
 
 SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swift examples/swift/Sources
 
-.PHONY: build quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
+.PHONY: build dynamic quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist dist-test test-dist \
   package-tests package-programs format kubernetes kubernetes-tests manifests lint lint-swift lint-python lint-ui sources bundle \
   lint-prose programs python system clean speed speed-tests rig rig-tests planted former twin limits
@@ -42,6 +42,10 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
 # The one binary that is tested, measured and packaged.
 build: sources
 	.ci/swift release --product proconsul
+
+# The same objects with the machine's C library, for the tests that set the clock: docs/internals/builds.md.
+dynamic: build
+	.ci/swift release --product proconsul-dynamic
 
 # Without optimisation: for a first look and for trying a change.
 quick:
@@ -133,11 +137,11 @@ simulator: build
 	.ci/swift release --product $(TESTS)
 
 # Looks for failures that nobody knows yet, with new seeds and inputs.
-search: build simulator test-programs fuzzer programs former
+search: dynamic simulator test-programs fuzzer programs former
 	.ci/search.py $(MINUTES)
 
 # Real agents beside real programs. The targets that end in -tests take the binary as it is.
-integration: build
+integration: dynamic
 	$(MAKE) integration-tests
 
 integration-tests: programs
@@ -148,6 +152,7 @@ $(SUITES): build programs
 
 # Some of their tests plant bugs, which only the unoptimised build has.
 cluster ui: quick
+enrollment: dynamic
 
 # The limits of docs/reference/limits.md whose tests take long.
 limits: build programs
@@ -159,7 +164,7 @@ twin: build programs
 	$(PYTHON) -m pytest -q $(PYTEST_ARGUMENTS) Tests/integration/twin
 
 # A real datacenter under faults, against models: docs/internals/rig.md. RIG_ARGUMENTS=--help lists the options.
-rig: build programs
+rig: dynamic programs
 	PYTHONPATH=Tests/integration $(PYTHON) -m rig $(RIG_ARGUMENTS)
 
 # The fixed seeds of CI. Each is a datacenter under load, so there is one for each core.
@@ -167,7 +172,7 @@ rig-tests: programs
 	$(PYTEST) -m 'not planted' -n $$(nproc) Tests/integration/rig
 
 # Shows that the checks find bugs, which only the unoptimised build has.
-planted: build quick programs
+planted: dynamic quick programs
 	$(PYTEST) -m planted -n $$(nproc)
 
 former: .build/former/$(FORMER)
@@ -288,7 +293,7 @@ manifests: programs
 library-docs: build
 	mkdir -p .build/symbols
 	swift symbolgraph-extract -module-name ConsulClient -target $$(uname -m)-unknown-linux-gnu -output-dir .build/symbols \
-	  -I .build/release/Modules $$(find .build/release/ .build/checkouts -name module.modulemap | grep -E '/(CNIO|_Atomics)' | sed 's/^/-Xcc -fmodule-map-file=/')
+	  -I .build/release/Modules $$(find .build/release/ .build/checkouts -name module.modulemap | grep -E '/(CNIO|_Atomics|ProconsulCLibrary)' | sed 's/^/-Xcc -fmodule-map-file=/')
 	docc convert Sources/Client/ConsulClient/ConsulClient.docc --additional-symbol-graph-dir .build/symbols --output-path .build/library-docs \
 	  --disable-parameters-and-returns-validation
 

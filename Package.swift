@@ -36,10 +36,14 @@ let package = Package(
 
 // MARK: The client library, and what it shares with the agent
 
+add(.target(name: "ProconsulCLibrary", path: "Sources/System/C/Library"))
 module(
   "ProconsulSystem", at: "Sources/System",
-  [.product(name: "NIOCore", package: "swift-nio"), .product(name: "SystemPackage", package: "swift-system")],
-  options: [.specialised, .hiddenMembers])
+  [
+    "ProconsulCLibrary", .product(name: "NIOCore", package: "swift-nio"),
+    .product(name: "SystemPackage", package: "swift-system"),
+  ], exclude: ["C"], options: [.specialised, .hiddenMembers])
+let systemModule = package.targets[1]
 module("Basics", at: "Sources/Support/Basics", ["ProconsulSystem"], options: [.specialised])
 module("ProconsulCodec", at: "Sources/Support/Codec", ["Basics"], options: [.inlined])
 module("ProconsulFiles", at: "Sources/Support/Files", ["ProconsulCodec"])
@@ -139,14 +143,18 @@ module(
   add(.systemLibrary(name: "ProconsulLibYAML", path: "Sources/Support/LibYAML/Darwin", providers: [.brew(["libyaml"])]))
 #endif
 
-// The executable's own resolver. On macOS, only the system's resolver knows the name servers.
+// The executable's own resolver and crash reports. On macOS, only the system's resolver knows the name servers.
 #if os(Linux)
   add(.systemLibrary(name: "ProconsulCAres", path: "Sources/Support/CAres", providers: [.apt(["libc-ares-dev"])]))
   module(
     "ProconsulNameLookup", at: "Sources/Support/NameLookup", ["ProconsulCAres", "ProconsulDialing", "ProconsulFiles"])
-  let ownResolver: [Target.Dependency] = ["ProconsulNameLookup"]
+  add(
+    .target(
+      name: "ProconsulExecutable", path: "Sources/System/C/Executable",
+      linkerSettings: [.linkedLibrary("z"), .unsafeFlags(["-Xlinker", "--wrap=open", "-Xlinker", "--build-id"])]))
+  let executableImports: [Target.Dependency] = ["ProconsulCLI", "ProconsulExecutable", "ProconsulNameLookup"]
 #else
-  let ownResolver: [Target.Dependency] = []
+  let executableImports: [Target.Dependency] = ["ProconsulCLI"]
 #endif
 
 // MARK: Consensus, gossip, and what subjects are made of
@@ -256,7 +264,7 @@ module(
   ["ConsulClient", "ProconsulCertificates", "ProconsulHTTPServer", "ProconsulMeshRules"], options: [.cold])
 module(
   "ProconsulCLI", at: "Sources/CLI", ["ProconsulAgent", "ProconsulKubernetes", "ProconsulTextDiff"], options: [.cold])
-program("proconsul", at: "Sources/proconsul", ["ProconsulCLI"] + ownResolver, linking: staticRuntime())
+program("proconsul", at: "Sources/proconsul", executableImports, linking: staticRuntime() + staticCLibrary())
 
 // MARK: What tests share, the simulation and the load generator
 
@@ -280,6 +288,10 @@ module(
   ],
   options: [.hot])
 program("simulate", at: "Tests/Simulation/Main", ["ProconsulSimulatedDatacenter"], options: [.hot])
+if BuildKind.current == .release {
+  // The same objects with the machine's C library, for the tests that set the clock through `LD_PRELOAD`.
+  program("proconsul-dynamic", at: "Tests/DynamicExecutable", executableImports, linking: staticRuntime())
+}
 program(
   "fleet", at: "Benchmarks/Fleet", ["ProconsulGossip", "ProconsulLocalAgent", "ProconsulRPC"], linking: staticRuntime(),
   options: [.hiddenMembers])
@@ -396,7 +408,7 @@ if hasAgent {
   package.products.append(.executable(name: "proconsul", targets: ["proconsul"]))
 } else {
   package.targets = libraryTargets
-  package.targets[0].exclude = ["Agent"]
+  systemModule.exclude.append("Agent")
 }
 
 // MARK: The tested versions
@@ -420,7 +432,7 @@ if BuildKind.current != nil {
   let url = "https://github.com/apple/\(name).git"
   package.dependencies.append(.package(url: url, exact: version))
   // SwiftPM warns about a package that no target names. Under this condition, naming it compiles and links nothing.
-  package.targets[0].dependencies.append(.product(name: product, package: name, condition: .when(platforms: [.wasi])))
+  systemModule.dependencies.append(.product(name: product, package: name, condition: .when(platforms: [.wasi])))
 }
 
 // MARK: Declaring targets
@@ -493,7 +505,7 @@ enum TargetOption {
 }
 
 func swiftSettings(of target: Target, _ options: [TargetOption]) -> [SwiftSetting] {
-  var settings: [SwiftSetting] = [.define("OWN_RESOLVER", .when(platforms: [.linux]))]
+  var settings: [SwiftSetting] = [.define("LINUX_EXECUTABLE", .when(platforms: [.linux]))]
   if !options.contains(.plainImports) { settings.append(.enableUpcomingFeature("InternalImportsByDefault")) }
   if !options.contains(.hiddenMembers) { settings.append(.enableUpcomingFeature("MemberImportVisibility")) }
   // The next release of the compiler or of a library may warn. That is for CI to notice, and must not break anybody's clone.
@@ -532,4 +544,10 @@ func staticRuntime() -> [LinkerSetting] {
   // The runtime's flags would export every symbol, and so keep the linker from dropping unused code.
   let flags = ["-static-stdlib", "-use-ld=lld"] + group + ["-Xlinker", "--no-export-dynamic"]
   return [.unsafeFlags(flags, .when(platforms: [.linux]))]
+}
+
+/// The binary that ships needs no library at all. The Swift driver's own `-pie` is then an unused argument.
+func staticCLibrary() -> [LinkerSetting] {
+  let flags = ["-Xclang-linker", "-static-pie", "-Xclang-linker", "-Qunused-arguments"]
+  return BuildKind.current == .release ? [.unsafeFlags(flags, .when(platforms: [.linux]))] : []
 }

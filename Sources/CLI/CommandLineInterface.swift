@@ -11,6 +11,7 @@
 // hence the small `FlagParser`.
 
 import Model
+import NIOCore
 import ProconsulSystem
 import ProconsulTelemetry
 
@@ -20,10 +21,22 @@ package enum CommandLineInterface {
     // Ignoring SIGPIPE turns a closed socket, pipe or log into an error of one write. `StandardStreams` decides whether that
     // error ends the process.
     Signal.brokenPipe.ignore()
+    sizeSharedPools()
     let code = await run(
       arguments: CurrentProcess.arguments.map { String(wire: $0) }, environment: .ofProcess(), console: .standard)
     LogOutput.flush()
     CurrentProcess.exit(code == 0 && StandardStreams.hasLostOutput ? 1 : code)
+  }
+
+  /// NIO would count all of the machine's processors, unless the process is at the root of its control groups.
+  private static func sizeSharedPools() {
+    if CurrentProcess.variable("NIO_SINGLETON_GROUP_LOOP_COUNT") == nil {
+      NIOSingletons.groupLoopCountSuggestion = HostMachine.usableProcessors
+    }
+    if CurrentProcess.variable("NIO_SINGLETON_BLOCKING_POOL_THREAD_COUNT") == nil {
+      // One thread that waits for the disk must not hold up all other work.
+      NIOSingletons.blockingPoolThreadCountSuggestion = max(HostMachine.usableProcessors, 2)
+    }
   }
 
   /// Runs one command.

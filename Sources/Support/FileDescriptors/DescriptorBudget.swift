@@ -66,7 +66,7 @@ package final class DescriptorBudget: Sendable {
 
   /// The number of descriptors to reserve out of `limit`: some for files and RPCs, and enough for an event loop group created
   /// on first use. A library that cannot create one aborts the process.
-  static func reserve(of limit: UInt64, cores: Int = System.coreCount) -> UInt64 {
+  static func reserve(of limit: UInt64, cores: Int = HostMachine.usableProcessors) -> UInt64 {
     min(limit / 2, min(max(limit / 16, 8), 64) + UInt64(cores * descriptorsPerLoop))
   }
 

@@ -1,3 +1,5 @@
+import ProconsulCLibrary
+
 #if canImport(Darwin)
   import Darwin
 #else
@@ -39,12 +41,29 @@ package enum HostMachine {
   /// The id from machine-id(5).
   package static var installationID: String { String(ProcFile.text("/etc/machine-id").prefix { !$0.isWhitespace }) }
 
+  /// On Linux, only the users of passwd(5) are found. The C library would load the machine's modules for other sources,
+  /// which do not fit a static binary.
   package static func userID(named name: String) -> UInt32? {
-    var entry = passwd()
-    var found: UnsafeMutablePointer<passwd>?
-    var buffer = [CChar](repeating: 0, count: 16 << 10)
-    guard getpwnam_r(name, &entry, &buffer, buffer.count, &found) == 0, found != nil else { return nil }
-    return entry.pw_uid
+    #if canImport(Darwin)
+      var entry = passwd()
+      var found: UnsafeMutablePointer<passwd>?
+      var buffer = [CChar](repeating: 0, count: 16 << 10)
+      guard getpwnam_r(name, &entry, &buffer, buffer.count, &found) == 0, found != nil else { return nil }
+      return entry.pw_uid
+    #else
+      return userID(named: name, in: ProcFile.bytes("/etc/passwd"))
+    #endif
+  }
+
+  /// - Parameter entries: lines of the form `name:password:id:…`.
+  package static func userID(named name: String, in entries: [UInt8]) -> UInt32? {
+    for line in entries.split(separator: UInt8(ascii: "\n")) {
+      let fields = line.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
+      if fields.count > 2, fields[0].elementsEqual(name.utf8) {
+        return UInt32(String(decoding: fields[2], as: UTF8.self))
+      }
+    }
+    return nil
   }
 
   // MARK: Booting
@@ -76,7 +95,7 @@ package enum HostMachine {
 
   /// Sizes in bytes, by their names in proc_meminfo(5). Other systems have `MemTotal`, `MemAvailable` and `MemFree`.
   package static var memory: [String: Double] {
-    if SystemInterface.isLinux { return ProcFile.sizes("/proc/meminfo") }
+    if ProcFile.isAvailable { return ProcFile.sizes("/proc/meminfo") }
     let page = Double(sysconf(Int32(_SC_PAGESIZE)))
     #if canImport(Darwin)
       let free = Double(setting("vm.page_free_count", UInt32(0)))
@@ -92,23 +111,25 @@ package enum HostMachine {
     ]
   }
 
-  /// The machine's memory in bytes, or the limit of this process's control group if that is lower (cgroups(7)).
+  /// The machine's memory in bytes, or the limit of this process's control groups if that is lower.
   package static var memoryLimit: Int? {
-    let group =
-      ProcFile.text("/proc/self/cgroup").split(separator: "\n").first { $0.hasPrefix("0::") }?.dropFirst(3) ?? ""
-    let limits = ["\(group)/memory.max", "/memory.max", "/memory/memory.limit_in_bytes"].map {
-      Int(ProcFile.text("/sys/fs/cgroup" + $0).prefix { $0.isNumber })
-    }
-    return (limits + [memory["MemTotal"].flatMap { Int(exactly: $0) }]).compactMap(\.self).min()
+    [ControlGroup.ofProcess.memoryLimit, memory["MemTotal"].flatMap { Int(exactly: $0) }].compactMap(\.self).min()
   }
 
   // MARK: Processors
 
   package static var processorCount: Int { sysconf(Int32(_SC_NPROCESSORS_ONLN)) }
 
+  /// How many processors this process could keep busy when it started, given its affinity and its control groups. Pools
+  /// of threads are sized by it.
+  package static let usableProcessors: Int = {
+    let counts = [processorCount, Int(proconsul_allowed_processors()), ControlGroup.ofProcess.processorLimit ?? 0]
+    return counts.filter { $0 > 0 }.min() ?? 1
+  }()
+
   /// The facts of each processor, by their names in proc_cpuinfo(5). Other systems have only `processor`, its number.
   package static var processors: [[String: String]] {
-    guard SystemInterface.isLinux else { return (0..<max(processorCount, 1)).map { ["processor": String($0)] } }
+    guard ProcFile.isAvailable else { return (0..<max(processorCount, 1)).map { ["processor": String($0)] } }
     return ProcFile.text("/proc/cpuinfo").split(separator: "\n\n").map { block in
       var facts: [String: String] = [:]
       for line in block.split(separator: "\n") {

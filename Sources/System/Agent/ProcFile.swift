@@ -1,5 +1,8 @@
 /// Files that Linux generates on reading (proc(5)).
 enum ProcFile {
+  /// False on other systems, and in a container or chroot without /proc.
+  static let isAvailable = SystemInterface.isLinux && FileSystem.kind(of: "/proc/self") == .directory
+
   /// The file's text; "" if it cannot be read, or the interface is not that of Linux.
   static func text(_ path: String) -> String {
     String(decoding: SystemInterface.isLinux ? bytes(path) : [], as: UTF8.self)

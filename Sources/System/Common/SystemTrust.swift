@@ -11,12 +11,14 @@ package struct SystemTrust: Sendable, Equatable {
   /// Directories of PEM files, which all count.
   package let directories: [String]
 
-  package static let debianBundle = "/etc/ssl/certs/ca-certificates.crt"
-  /// The bundles of Debian and Ubuntu, Fedora and Amazon Linux, openSUSE, RHEL, and Alpine.
+  /// The bundles of Debian and Ubuntu, Fedora and Amazon Linux, openSUSE, RHEL, and Alpine and macOS.
   private static let bundles = [
-    debianBundle, "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
     "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/cert.pem",
   ]
+
+  /// This machine's bundle, for programs that need a path. Without any it is Debian's, which another machine may have.
+  package static let bundle = bundles.first { access($0, F_OK) == 0 } ?? bundles[0]
 
   /// As in Go, `SSL_CERT_FILE` replaces only the files, and `SSL_CERT_DIR` only the directories.
   package init(file: String = "", directories list: String = "") {

@@ -3,21 +3,32 @@
 // ../bundle writes the files. SwiftPM skips their folder, since it is hidden.
 #if __has_include(".bundle/app.js.gz")
 
-#define EMBED(symbol, file)                                  \
-  extern const char symbol[], symbol##_gzip[], symbol##_end[]; \
-  __asm__(".pushsection .rodata\n"                           \
-          #symbol ": .incbin \".bundle/" file "\"\n"         \
-          #symbol "_gzip: .incbin \".bundle/" file ".gz\"\n" \
-          #symbol "_end: .popsection")
+// Unlike the assembler's .incbin, #embed does not depend on the format of object files.
+#pragma clang diagnostic ignored "-Wc23-extensions"
 
-EMBED(script, "app.js");
-EMBED(styles, "app.css");
-EMBED(icon, "icon.svg");
+static const unsigned char script[] = {
+#embed ".bundle/app.js"
+};
+static const unsigned char script_gzip[] = {
+#embed ".bundle/app.js.gz"
+};
+static const unsigned char styles[] = {
+#embed ".bundle/app.css"
+};
+static const unsigned char styles_gzip[] = {
+#embed ".bundle/app.css.gz"
+};
+static const unsigned char icon[] = {
+#embed ".bundle/icon.svg"
+};
+static const unsigned char icon_gzip[] = {
+#embed ".bundle/icon.svg.gz"
+};
 
 static const webui_asset assets[] = {
-    {"app.js", script, script_gzip, script_end},
-    {"app.css", styles, styles_gzip, styles_end},
-    {"icon.svg", icon, icon_gzip, icon_end},
+    {"app.js", script, sizeof script, script_gzip, sizeof script_gzip},
+    {"app.css", styles, sizeof styles, styles_gzip, sizeof styles_gzip},
+    {"icon.svg", icon, sizeof icon, icon_gzip, sizeof icon_gzip},
 };
 
 #else

@@ -6,7 +6,7 @@ import time
 import pytest
 from harness import server_certificate, wait_until
 from harness.enrolled import credentials
-from rig.machines.clock import Clock
+from rig.machines.clock import Clock, with_dynamic_libraries
 
 from .tools import (
     answers_ping,
@@ -104,7 +104,7 @@ def test_a_whole_datacenter_returns_after_two_months(datacenter, tmp_path):
     for agent in agents:
         agent.kill()
     for agent in reversed(agents):
-        agent.wrapper = ["env"]
+        agent.binary = with_dynamic_libraries(agent.binary)
         agent.environment |= {"LD_PRELOAD": clock.library, **clock.environment}
         agent.start()
     for agent in agents:

@@ -58,6 +58,8 @@ def test_programs_that_were_idle_during_the_recording_work_after_a_restart(binar
         wait_until("the node has left", lambda: not server.get("/v1/catalog/service/api"))
         client.start()
         wait_until("its services are back", lambda: len(server.get("/v1/catalog/services")) == 5)
+        # A session needs this check. The leader adds it once gossip has told it of the return, which may be later.
+        wait_until("the node is a member", lambda: "serfHealth" in {check["CheckID"] for check in server.get(f"/v1/health/node/{client.name}")})
         start("second")
         assert server.call("GET", "/v1/query/rare/execute", token="")["Nodes"]
         assert {client.request("GET", "/v1/kv/secret/key", token=token).status for token in tokens.values()} == {403}

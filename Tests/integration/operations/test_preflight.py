@@ -234,15 +234,16 @@ def test_a_downgrade_is_blocked_by_newer_records_and_log_entries_until_the_remed
         client.cli("config", "apply", str(tmp_path / "web.hcl"))
         client.cli("intention", "create", "-deny", "-audit", "web", "db")
         batch = {"log": ["an atomic change of config entries"]}
-        assert downgrade(client) == (2, {"state": ["a denial in audit mode"]} | batch)
-        assert downgrade(client, "-to=0.4.2") == (2, batch)
+        assert downgrade(client, "-to=0.3.0") == (2, {"state": ["a denial in audit mode"]} | batch)
+        assert downgrade(client) == (2, batch)
+        assert downgrade(client, "-to=0.4.3") == (0, {})
 
         client.cli("intention", "delete", "web", "db")
-        assert downgrade(client) == (2, {"log": ["a denial in audit mode", *batch["log"]]})
+        assert downgrade(client, "-to=0.3.0") == (2, {"log": ["a denial in audit mode", *batch["log"]]})
         for verb in "save", "restore":
             client.cli("snapshot", verb, str(tmp_path / "state.snap"))
-        assert downgrade(client) == (0, {})
-        assert "blocks going back to 0.3.0" in client.cli("operator", "preflight", "-downgrade").stdout
+        assert downgrade(client, "-to=0.3.0") == (0, {})
+        assert "blocks going back to 0.4.0" in client.cli("operator", "preflight", "-downgrade").stdout
 
         for wrong in "99.0.0", "0.0.1", "latest":
             refused = preflight(binary, {"CONSUL_HTTP_ADDR": client.url}, "-downgrade", f"-to={wrong}")

@@ -39,7 +39,8 @@ def test_the_notices_cover_every_kind_of_bundled_code(usr):
     notices = (usr / "share/proconsul/NOTICES").read_text()
     packages = re.findall(r'\.package\(url: "([^"]+)"', (PROJECT / "Package.swift").read_text())
     phrases = ["The SwiftNIO Project", "The BoringSSL Authors", "Fedor Indutny", "WIDE Project", "Jean-loup Gailly", "Runtime Library Exception",
-               "UNICODE LICENSE", "Marijn Haverbeke", "node-react-dom", "node-lodash", "Envoy Project Authors", "2008 Google Inc.", "c-ares"]
+               "UNICODE LICENSE", "Marijn Haverbeke", "node-react-dom", "node-lodash", "Envoy Project Authors", "2008 Google Inc.", "c-ares",
+               "GNU LESSER GENERAL PUBLIC LICENSE", "link Proconsul with your version", "GCC RUNTIME LIBRARY EXCEPTION"]
     assert [expected for expected in packages + phrases if expected not in notices] == []
 
 

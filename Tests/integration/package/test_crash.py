@@ -32,7 +32,7 @@ def crash(machine, debug_file):
 
 
 def crashed_thread(report):
-    return report.rpartition(" crashed:\n\n")[2].partition("\n\n")[0]
+    return report.rpartition('" crashed:\n')[2].partition("Thread ")[0]
 
 
 def test_the_report_of_a_crash_leads_to_functions_and_lines(machine, package, symbols_package):
@@ -40,7 +40,7 @@ def test_the_report_of_a_crash_leads_to_functions_and_lines(machine, package, sy
     machine.run(f"{INSTALL}; {AS_SINGLE_SERVER}; systemctl start consul")
     journal = crash(machine, debug_file)
     assert "Illegal instruction" in journal
-    assert "Registers" not in journal
+    assert "static KV.get(_:_:_:)" in crashed_thread(journal)
 
     # On another machine, with nothing but the journal and the file.
     symbolize = [machine.path("/usr/lib/proconsul/symbolize"), debug_file]
@@ -58,7 +58,8 @@ def test_the_report_of_a_crash_leads_to_functions_and_lines(machine, package, sy
     # The machine has no binutils, which only `symbolize` needs.
     machine.copy_in(symbols_package, "/root/symbols.deb")
     machine.run("dpkg --ignore-depends=binutils -i /root/symbols.deb")
-    assert "static KV.get(_:_:_:)" in crashed_thread(crash(machine, debug_file))
+    build = re.search(r"Build ID: (..)(\w+)", journal)
+    assert machine.path(f"/usr/lib/debug/.build-id/{build[1]}/{build[2]}.debug").exists()
 
 
 def test_an_agent_that_the_watchdog_finds_stuck_is_replaced(machine):
@@ -68,4 +69,4 @@ def test_an_agent_that_the_watchdog_finds_stuck_is_replaced(machine):
     agent = unit(machine, "MainPID")
     machine.run(f"kill -STOP {agent}")
     wait_until("another agent", lambda: unit(machine, "MainPID") not in (agent, "0"), seconds=45)
-    assert "Thread 0" in machine.run("journalctl --unit=consul --output=cat")
+    assert "Stacks requested: Aborted" in machine.run("journalctl --unit=consul --output=cat")

@@ -1,5 +1,4 @@
 import Model
-import ProconsulSystem
 
 // Service mesh, Raft, gossip, telemetry, and options of Consul Enterprise.
 extension SettingTable {
@@ -57,10 +56,10 @@ extension SettingTable {
       "tracing.otlp.headers", .stringMap, traits: [.ours, .secret],
       "Headers to add to OTLP requests. Every proxy receives these headers."),
     Setting(
-      "tracing.ca_file", .string, default: .string(SystemTrust.debianBundle), traits: [.ours],
+      "tracing.ca_file", .string, traits: [.ours],
       """
-      File with the CA certificates that verify an HTTPS collector. Proxies read it on their own machines. With the \
-      default, the agent trusts the system's CAs.
+      File with the CA certificates that verify an HTTPS collector. Proxies read it on their own machines. Without \
+      it, the agent trusts the system's CAs, and gives proxies the path of its own system's bundle.
       """),
     Setting(
       "tracing.sample_ratio", .double, default: 1, traits: [.ours],
@@ -216,8 +215,8 @@ extension SettingTable {
     Setting("telemetry.otlp.headers", .stringMap, traits: [.ours, .secret], "Headers to add to OTLP requests."),
     Setting("telemetry.otlp.interval", .duration, default: "10s", traits: [.ours], "Time between two exports."),
     Setting(
-      "telemetry.otlp.ca_file", .string, default: .string(SystemTrust.debianBundle), traits: [.ours],
-      "File with the CA certificates that verify an HTTPS collector. The default stands for the system's CAs."),
+      "telemetry.otlp.ca_file", .string, traits: [.ours],
+      "File with the CA certificates that verify an HTTPS collector. Without it, the system's CAs are trusted."),
     Setting(
       "telemetry.certificate.enabled", .bool, default: true,
       "Logs certificates that expire soon, and reports the expiry of each leaf certificate to Prometheus and OTLP."),

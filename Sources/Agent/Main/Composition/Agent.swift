@@ -257,7 +257,7 @@ package final class Agent: Sendable {
     for port in configuration.portsWithoutCertificate(security) {
       logger.warning("refusing all TLS connections: no certificate configured", metadata: ["port": "\(port)"])
     }
-    let permissions = try SocketPermissions(configuration)
+    let permissions = try await SocketPermissions(configuration)
     // Before the API can fire an event, which would otherwise find no handler.
     try startRemoteExec()
     // Nothing is synced until all sockets are open. Clients that register something earlier wait for the catalog.

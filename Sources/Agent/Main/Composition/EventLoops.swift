@@ -1,10 +1,11 @@
 import NIOCore
 import NIOPosix
+import ProconsulSystem
 
 /// An agent's event loops. They are separate, so that client load cannot make the agent look dead to the cluster.
 struct EventLoops: Sendable {
   /// HTTP, DNS, proxies and checks.
-  let clients = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
+  let clients = MultiThreadedEventLoopGroup(numberOfThreads: HostMachine.usableProcessors)
   let gossip = MultiThreadedEventLoopGroup(numberOfThreads: 1)
   /// Raft's connections to other servers. With thousands of members, a step of gossip can take longer than a leader's lease.
   let cluster: MultiThreadedEventLoopGroup
@@ -22,8 +23,8 @@ struct EventLoops: Sendable {
     }
     let raft = group(threads: 1)
     cluster = raft ?? gossip
-    serverPort = group(threads: System.coreCount)
-    peers = group(threads: min(System.coreCount, 4))
+    serverPort = group(threads: HostMachine.usableProcessors)
+    peers = group(threads: min(HostMachine.usableProcessors, 4))
     peering = group(threads: 1)
     groups = [peering, serverPort, peers, raft, gossip, clients].compactMap(\.self)
   }

@@ -9,8 +9,8 @@ extension UISettings {
   private static let embedded: [String: Asset] = (0..<webui_asset_count()).reduce(into: [:]) { assets, index in
     assets[String(cString: webui_asset_at(index).name)] = Asset { isCompressed in
       let asset = webui_asset_at(index)
-      if isCompressed { return UnsafeRawBufferPointer(start: asset.gzip, count: asset.end - asset.gzip) }
-      return UnsafeRawBufferPointer(start: asset.plain, count: asset.gzip - asset.plain)
+      if isCompressed { return UnsafeRawBufferPointer(start: asset.gzip, count: asset.gzip_size) }
+      return UnsafeRawBufferPointer(start: asset.plain, count: asset.plain_size)
     }
   }
 

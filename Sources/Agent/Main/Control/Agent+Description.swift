@@ -115,13 +115,14 @@ extension Agent {
 
   private var runtimeStatistics: [(String, String)] {
     let cores = String(HostMachine.processorCount)
+    let usable = String(HostMachine.usableProcessors)
     #if arch(x86_64)
       let architecture = "amd64"
     #else
       let architecture = "arm64"
     #endif
     return [
-      ("arch", architecture), ("cpu_count", cores), ("goroutines", "0"), ("max_procs", cores),
+      ("arch", architecture), ("cpu_count", cores), ("goroutines", "0"), ("max_procs", usable),
       ("os", SystemInterface.operatingSystem),
       ("version", "swift"),
     ]

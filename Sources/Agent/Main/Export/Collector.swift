@@ -30,15 +30,14 @@ final class Collector: Sendable {
 
   /// Nil for an empty URL.
   ///
-  /// - Parameter authorities: a PEM file or a directory of such files. Debian's bundle, the default, stands for the
-  ///   system's CAs on any distribution.
+  /// - Parameter authorities: a PEM file or a directory of such files; empty for the system's CAs.
   init?(_ url: String, _ interface: Interface, headers: [String: String], authorities path: String) {
     guard let address = WebAddress(url) else { return nil }
     self.address = address
     self.interface = interface
     self.headers = headers.map { ($0.lowercased(), $1) }
     var route = OutboundRoute()
-    if path != SystemTrust.debianBundle {
+    if !path.isEmpty {
       route.trust = FileSystem.kind(of: path) == .directory ? .files(file: "", directory: path) : .files(file: path)
     }
     self.route = route

@@ -1,5 +1,8 @@
 import ProconsulAgentConfiguration
+import ProconsulProcesses
 import ProconsulSystem
+import Subprocess
+import Synchronization
 
 /// Permissions of the agent's Unix sockets (`unix_sockets`).
 struct SocketPermissions: Equatable {
@@ -10,8 +13,25 @@ struct SocketPermissions: Equatable {
   var group: UInt32?
 
   /// Ignores the settings if the agent has no Unix sockets.
-  init(_ configuration: RuntimeConfiguration) throws(AgentError) {
-    if let settings = Self.settings(inEffect: configuration) { self = try SocketPermissions(settings) }
+  init(_ configuration: RuntimeConfiguration) async throws(AgentError) {
+    guard var settings = Self.settings(inEffect: configuration) else { return }
+    if let id = await Self.directoryUserID(settings.user) { settings.user = String(id) }
+    self = try SocketPermissions(settings)
+  }
+
+  /// Asks the machine's own C library for a user that only LDAP, SSSD or systemd knows.
+  private static func directoryUserID(_ name: String) async -> UInt32? {
+    guard !name.isEmpty, UInt32(name) == nil, HostMachine.userID(named: name) == nil else { return nil }
+    let entry = Mutex<[UInt8]>([])
+    let status = try? await ChildProgram(["getent", "--", "passwd", name]).run(input: []) { output in
+      let bytes = Array(output)
+      entry.withLock { $0 += bytes }
+    }
+    guard status?.isSuccess == true else { return nil }
+    // A directory may spell the name differently, such as in lowercase.
+    return entry.withLock { entry in
+      HostMachine.userID(named: String(decoding: entry.prefix { $0 != UInt8(ascii: ":") }, as: UTF8.self), in: entry)
+    }
   }
 
   /// Checks all but the user, who need not exist on the machine that validates a configuration.

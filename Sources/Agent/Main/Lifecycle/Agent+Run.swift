@@ -52,6 +52,9 @@ extension Agent {
       logger.info(
         "file descriptors", metadata: ["limit": "\(current.soft)", "limit_at_start": "\(initial.soft)"])
     }
+    logger.info(
+      "usable resources",
+      metadata: ["cores": "\(HostMachine.usableProcessors)", "memory_mib": "\((HostMachine.memoryLimit ?? 0) >> 20)"])
     agent.checkDescriptorLimit()
     agent.warnAboutInertOptions(configuration)
     if !configuration.pidFile.isEmpty {

@@ -16,6 +16,7 @@ import ProconsulServer
 import ProconsulStore
 import ProconsulTelemetry
 import Synchronization
+import ProconsulSystem
 
 extension Agent {
   /// Serves the configuration of proxies, and the public gRPC services.
@@ -139,7 +140,7 @@ extension ProxyTracing {
     } else {
       return nil
     }
-    authorities = settings.caFile
+    authorities = settings.caFile.isEmpty ? SystemTrust.bundle : settings.caFile
     sampleRatio = settings.sampleRatio
   }
 }

@@ -129,7 +129,7 @@ actor ManagedProxies {
       // The agent's own program, also after an upgrade has replaced its file.
       let result = try await Subprocess.run(
         CurrentProcess.executable.map(Executable.file) ?? .name("consul"),
-        arguments: Arguments(executablePathOverride: CommandLine.arguments.first, remainingValues: words),
+        arguments: Arguments(executablePathOverride: CurrentProcess.name, remainingValues: words),
         environment: .custom(environment.compactMapValues(\.self)), platformOptions: platform,
         output: .currentStandardOutput, error: .currentStandardError)
       return "\(result.terminationStatus)"

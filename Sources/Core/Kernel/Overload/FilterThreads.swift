@@ -3,13 +3,14 @@ import Model
 import NIOCore
 import NIOPosix
 import Synchronization
+import ProconsulSystem
 
 /// The threads for filters that take too long for an event loop. They have half of the cores and no other work, and callers take
 /// turns, so a caller's expensive filters delay little but its own.
 package enum FilterThreads {
   private static let queue = Mutex(FairQueue<@Sendable () -> Void>())
   private static let pool: NIOThreadPool = {
-    let pool = NIOThreadPool(numberOfThreads: max(System.coreCount / 2, 1))
+    let pool = NIOThreadPool(numberOfThreads: max(HostMachine.usableProcessors / 2, 1))
     pool.start()
     return pool
   }()

@@ -266,16 +266,22 @@ private final class LeafEntry: SweptEntry, Sendable {
     var renewal: Scheduled<Void>?
   }
 
+  /// `weak let` would need Swift 6.3.
+  private struct Owner: Sendable {
+    weak var certificates: LeafCertificates?
+  }
+
   let key: LeafCertificates.Key
   let condition = Mutex<LeafCertificates.Condition?>(nil)
-  private weak let owner: LeafCertificates?
+  private let weakOwner: Owner
+  private var owner: LeafCertificates? { weakOwner.certificates }
   private let box: NIOLoopBoundBox<Confined>
   private var confined: Confined { box.value }
   private let waiters = Mutex<[LeafWaiter]>([])
 
   init(_ key: LeafCertificates.Key, owner: LeafCertificates) {
     self.key = key
-    self.owner = owner
+    weakOwner = Owner(certificates: owner)
     box = .makeBoxSendingValue(Confined(), eventLoop: owner.timers)
   }
 

@@ -1,3 +1,5 @@
+import ProconsulCLibrary
+
 #if canImport(Darwin)
   package import Darwin
   import MachO
@@ -16,9 +18,20 @@ package enum CurrentProcess {
   package static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
 
   /// The environment variables, each as `NAME=value`. They need not be valid UTF-8.
-  package static var environment: [[UInt8]] {
+  package static var environment: [[UInt8]] { strings(at: environ) }
+
+  /// The name by which the program was started.
+  package static var name: String? { words.first.map { String(decoding: $0, as: UTF8.self) } }
+
+  /// The raw arguments, without the program name. `CommandLine.arguments` would alter invalid UTF-8.
+  package static var arguments: [[UInt8]] { Array(words.dropFirst()) }
+
+  private static var words: [[UInt8]] { strings(at: proconsul_arguments() ?? CommandLine.unsafeArgv) }
+
+  /// Copies an array of C strings that ends with a null pointer.
+  private static func strings(at start: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> [[UInt8]] {
     var entries: [[UInt8]] = []
-    var next = environ
+    var next = start
     while let entry = next.pointee {
       entries.append(Array(UnsafeRawBufferPointer(start: entry, count: strlen(entry))))
       next += 1
@@ -26,22 +39,15 @@ package enum CurrentProcess {
     return entries
   }
 
-  /// The raw arguments, without the program name. `CommandLine.arguments` would alter invalid UTF-8.
-  package static var arguments: [[UInt8]] {
-    UnsafeBufferPointer(start: CommandLine.unsafeArgv, count: Int(CommandLine.argc)).dropFirst().compactMap { word in
-      word.map { Array(UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
-    }
-  }
-
-  /// A path that starts this program again. On Linux it does so even after the file was replaced.
+  /// A path that starts this program again. With /proc, it does so even after the file was replaced.
   package static var executable: String? {
     #if canImport(Darwin)
       var path = [CChar](repeating: 0, count: Int(PATH_MAX))
       var size = UInt32(path.count)
       return _NSGetExecutablePath(&path, &size) == 0 ? path.withUnsafeBytes { String(nullTerminated: $0) } : nil
     #else
-      if SystemInterface.isLinux { return "/proc/self/exe" }
-      guard let name = CommandLine.arguments.first else { return nil }
+      if ProcFile.isAvailable { return "/proc/self/exe" }
+      guard let name else { return nil }
       if name.contains("/") { return name }
       return variable("PATH")?.split(separator: ":").map { "\($0)/\(name)" }.first(where: FileSystem.isExecutable)
     #endif
@@ -62,24 +68,20 @@ package enum CurrentProcess {
 
   /// Returns free memory to the system; nil where the C library cannot. glibc keeps free blocks between used ones.
   package static let trimHeap: (@Sendable () -> Void)? = {
-    guard SystemInterface.isLinux, let symbol = dlsym(nil, "malloc_trim") else { return nil }
-    let trim = unsafeBitCast(symbol, to: (@convention(c) (_ padding: Int) -> Int32).self)
-    return { _ = trim(0) }
+    guard SystemInterface.isLinux, proconsul_can_tune_heap() else { return nil }
+    return { proconsul_trim_heap() }
   }()
 
   /// Sets the two thresholds of glibc's allocator to fixed values (mallopt(3)). By default they rise with the largest
   /// block ever freed, until each thread's heap may keep 64 MiB free at its end, which `trimHeap` does not return.
   package static func limitFreeHeap() {
-    guard SystemInterface.isLinux, let symbol = dlsym(nil, "mallopt") else { return }
-    let setOption = unsafeBitCast(symbol, to: (@convention(c) (_ option: Int32, _ value: Int32) -> Int32).self)
-    // M_TRIM_THRESHOLD and M_MMAP_THRESHOLD of <malloc.h>.
-    let trimThreshold: Int32 = -1
-    let mapThreshold: Int32 = -3
+    guard SystemInterface.isLinux else { return }
     // Each thread's heap eventually retains this much. A smaller value would make buffers of ordinary size cause system
     // calls.
-    _ = setOption(trimThreshold, 512 << 10)
+    let trimThreshold: Int32 = 512 << 10
     // This is larger than the largest KV value.
-    _ = setOption(mapThreshold, 1 << 20)
+    let mapThreshold: Int32 = 1 << 20
+    proconsul_set_heap_thresholds(trimThreshold, mapThreshold)
   }
 }
 

@@ -15,7 +15,7 @@ package struct ProcessEntry: Sendable {
   package let start: UInt64
   package let hasEnded: Bool
 
-  /// The ids of all processes; nil with plain POSIX, which cannot list them.
+  /// The ids of all processes; nil with plain POSIX or without /proc, where they cannot be listed.
   package static var allIDs: [Int32]? {
     #if canImport(Darwin)
       // Leave room for processes that start before the second call.
@@ -23,7 +23,7 @@ package struct ProcessEntry: Sendable {
       let count = ids.withUnsafeMutableBytes { proc_listallpids($0.baseAddress, Int32($0.count)) }
       return Array(ids.prefix(Int(max(count, 0))))
     #else
-      guard SystemInterface.isLinux else { return nil }
+      guard ProcFile.isAvailable else { return nil }
       return ((try? FileSystem.names(in: "/proc")) ?? []).compactMap { Int32($0) }
     #endif
   }
@@ -40,7 +40,7 @@ package struct ProcessEntry: Sendable {
       start = info.pbi_start_tvsec * 1_000_000 + info.pbi_start_tvusec
       hasEnded = info.pbi_status == UInt32(SZOMB)
     #else
-      guard SystemInterface.isLinux else {
+      guard ProcFile.isAvailable else {
         group = getpgid(id)
         if group < 0 { return nil }
         parent = 0
@@ -65,7 +65,7 @@ package struct ProcessEntry: Sendable {
 
   /// Whether the process was started with this environment variable. Only Linux reports this.
   package func hasVariable(_ name: String) -> Bool {
-    guard SystemInterface.isLinux else { return false }
+    guard ProcFile.isAvailable else { return false }
     return ProcFile.bytes("/proc/\(id)/environ").split(separator: 0).contains { $0.starts(with: "\(name)=".utf8) }
   }
 }

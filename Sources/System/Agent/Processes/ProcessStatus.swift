@@ -21,10 +21,10 @@ package struct ProcessStatus: Sendable {
       status.readUsage()
       status.readTask()
     #else
-      if SystemInterface.isLinux { status.readProcFile() } else { status.readUsage() }
+      if ProcFile.isAvailable { status.readProcFile() } else { status.readUsage() }
     #endif
     // The list includes the descriptor that is opened to read it.
-    let descriptors = try? FileSystem.names(in: SystemInterface.isLinux ? "/proc/self/fd" : "/dev/fd")
+    let descriptors = try? FileSystem.names(in: ProcFile.isAvailable ? "/proc/self/fd" : "/dev/fd")
     status.openDescriptors = descriptors.map { $0.count - 1 } ?? 0
     status.descriptorLimit = Double(ResourceLimit.descriptors.current?.soft ?? 0)
     return status
@@ -32,7 +32,7 @@ package struct ProcessStatus: Sendable {
 
   /// The resident and reserved bytes of the process's data. Only Linux distinguishes data from code and mapped files.
   package static var dataBytes: (resident: Double, reserved: Double) {
-    guard SystemInterface.isLinux else {
+    guard ProcFile.isAvailable else {
       let status = read()
       return (status.residentBytes, status.virtualBytes)
     }

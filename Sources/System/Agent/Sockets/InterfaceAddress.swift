@@ -51,7 +51,7 @@ package struct InterfaceAddress: Sendable {
 
   /// The name of the interface that the default route of IPv4 uses.
   package static var defaultInterface: String? {
-    guard SystemInterface.isLinux else {
+    guard ProcFile.isAvailable else {
       let source = defaultSourceAddress
       return all.first { $0.address == source }?.name
     }

@@ -1,9 +1,13 @@
 // The files of the web interface, as parts of the program.
 #pragma once
 
-/// A file as it is from `plain` to `gzip`, and compressed from there to `end`.
+/// A file as it is, and compressed.
 typedef struct {
-  const char *_Nonnull name, *_Nonnull plain, *_Nonnull gzip, *_Nonnull end;
+  const char *_Nonnull name;
+  const unsigned char *_Nonnull plain;
+  long plain_size;
+  const unsigned char *_Nonnull gzip;
+  long gzip_size;
 } webui_asset;
 
 /// 0 in a program that was built without the interface.

@@ -46,17 +46,18 @@ import Testing
       ("user = \"12\"", nil, 12, nil),
       ("", nil, nil, nil),
     ] as [(String, UInt32?, UInt32?, UInt32?)])
-  func socketsGetTheConfiguredOwnerAndMode(text: String, mode: UInt32?, user: UInt32?, group: UInt32?) throws {
-    let permissions = try SocketPermissions(
+  func socketsGetTheConfiguredOwnerAndMode(text: String, mode: UInt32?, user: UInt32?, group: UInt32?) async throws {
+    let permissions = try await SocketPermissions(
       configuration("addresses { http = \"unix:///tmp/s\" } unix_sockets { \(text) }"))
     #expect(permissions.mode == mode && permissions.user == user && permissions.group == group)
   }
 
   @Test(arguments: ["mode = \"rw\"", "mode = \"99\"", "user = \"no such user\"", "group = \"staff\""])
-  func invalidSocketPermissionsAreRejected(text: String) throws {
+  func invalidSocketPermissionsAreRejected(text: String) async throws {
     let sockets = try configuration("addresses { http = \"unix:///tmp/s\" } unix_sockets { \(text) }")
-    #expect(throws: AgentError.self) { try SocketPermissions(sockets) }
-    #expect(try SocketPermissions(configuration("unix_sockets { \(text) }")) == SocketPermissions(configuration("")))
+    await #expect(throws: AgentError.self) { try await SocketPermissions(sockets) }
+    #expect(
+      try await SocketPermissions(configuration("unix_sockets { \(text) }")) == SocketPermissions(configuration("")))
   }
 
   @Test func hostIDIsStableAndDoesNotRevealTheMachineID() throws {

@@ -1,9 +1,7 @@
-"""The wall clock of one process, by libfaketime. Its monotonic clock stays as it is, as on a real machine.
-
-The first process that loads the library gets a new variable, after which a Swift program cannot find its arguments. So another
-program has to come first, as `nsenter` does.
-"""
+"""The wall clock of one process, by libfaketime. Its monotonic clock stays as it is, as on a real machine."""
 from pathlib import Path
+
+from harness import Missing
 
 from .system import library, run
 
@@ -13,6 +11,18 @@ UNSHIFTED_TIMERS = """
     #include <unistd.h>
     int timerfd_settime(int timer, int flags, const void *next, void *last) { return syscall(SYS_timerfd_settime, timer, flags, next, last); }
 """
+
+
+def with_dynamic_libraries(binary: str) -> str:
+    """A static binary ignores LD_PRELOAD, so the same objects are linked a second time. Any other binary is returned as it is."""
+    with Path(binary).open("rb") as file:
+        # The path of the dynamic linker comes right after the headers.
+        if b"/ld-linux" in file.read(4096):
+            return binary
+    dynamic = Path(f"{binary}-dynamic")
+    if not dynamic.exists() or dynamic.stat().st_mtime < Path(binary).stat().st_mtime:
+        raise Missing(f"{dynamic} is missing or outdated: run `make dynamic`")
+    return str(dynamic)
 
 
 class Clock:

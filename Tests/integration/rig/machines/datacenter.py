@@ -8,6 +8,7 @@ from harness import NoAnswer, wait_until_passes
 
 from ..plan import Members, Plan
 from ..record import RIG, Outcome, Record
+from .clock import with_dynamic_libraries
 from .configuration import DNS_TOKEN, Configuration
 from .machine import Machine
 from .network import RIG_ADDRESS, Host, create_networks
@@ -33,6 +34,8 @@ class Unsettled(Exception):
 class Datacenter:
     def __init__(self, plan: Plan, binaries: Binaries, folder: Path, record: Record) -> None:
         self.plan = plan
+        if "clock-jump" in plan.faults:
+            binaries = binaries._replace(current=with_dynamic_libraries(binaries.current))
         self.binaries = binaries
         self.record = record
         self.restores = 0

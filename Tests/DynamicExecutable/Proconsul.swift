@@ -1,0 +1,1 @@
+../../Sources/proconsul/Proconsul.swift

@@ -1,0 +1,147 @@
+"""The binary needs nothing from the machine, and keeps within the share of it that it is given."""
+import os
+import re
+import shlex
+import signal
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from harness import PROJECT, Agent, program, wait_until
+
+IP = "127.152.0.1"
+
+
+def after_mounting(script):
+    """A wrapper that runs its command in a mount namespace of its own."""
+    return ["unshare", "--mount", "sh", "-ec", f'{script}; exec "$@"', "sh"]
+
+
+WITHOUT_PROC = after_mounting("mount -t tmpfs none /proc; mount -t tmpfs none /sys")
+
+
+def event_loops(agent):
+    return sum(file.read_text().startswith("NIO-ELT") for file in Path(f"/proc/{agent.process.pid}/task").glob("*/comm"))
+
+
+def test_the_binary_is_static_and_position_independent(binary):
+    headers = subprocess.check_output([program("readelf", "Debian: binutils"), "--file-header", "--segments", "--dynamic", binary], text=True)
+    assert re.search(r"Type: +DYN", headers)
+    assert "INTERP" not in headers and "NEEDED" not in headers
+
+
+def test_users_and_hosts_are_found_without_loading_a_library(binary, tmp_path):
+    calls = tmp_path / "calls"
+    socket = tmp_path / "http.sock"
+    config = {"addresses": {"http": f"{IP} unix://{socket}"}, "unix_sockets": {"user": "nobody"}, "retry_join": ["nobody.invalid"],
+              "check": {"name": "by-name", "tcp": "localhost:http", "interval": "1s"}}
+    strace = [program("strace", "Debian: strace"), "--daemonize", "--follow-forks", "--seccomp-bpf", "--trace=openat", f"--output={calls}"]
+    with Agent(binary, IP, config, wrapper=strace) as agent:
+        wait_until("the check has run", lambda: agent.get("/v1/agent/checks")["by-name"]["Output"])
+        assert socket.owner() == "nobody"
+    opened = calls.read_text()
+    assert "/etc/passwd" in opened
+    assert re.findall(r'"[^"]*(?:\.so\b|nsswitch|gconv)[^"]*"', opened) == []
+
+
+def test_the_owner_of_a_socket_may_come_from_a_directory(binary, tmp_path):
+    getent = tmp_path / "getent"
+    getent.write_text('#!/bin/sh\n[ "$*" = "-- passwd Directory-User" ] && echo directory-user:*:4711:4711:::\n')
+    getent.chmod(0o755)
+    socket = tmp_path / "http.sock"
+    config = {"addresses": {"http": f"{IP} unix://{socket}"}, "unix_sockets": {"user": "Directory-User"}}
+    with Agent(binary, IP, config, environment={"PATH": f"{tmp_path}:{os.environ['PATH']}"}):
+        assert socket.stat().st_uid == 4711
+
+
+@pytest.mark.parametrize("variables", [{}, {"SWIFT_BACKTRACE": "color=no"}])
+def test_child_processes_inherit_the_runtime_settings_of_the_user(binary, variables):
+    with Agent(binary, IP) as agent:
+        command = [binary, "lock", f"-http-addr={agent.url}", "-shell=false", "key", "/usr/bin/env"]
+        inherited = subprocess.check_output(command, env=variables, text=True).splitlines()
+    assert dict(line.split("=", 1) for line in inherited if line.startswith("SWIFT_")) == variables
+
+
+def test_logs_are_in_utc_whatever_the_time_zone(binary):
+    with Agent(binary, IP, environment={"TZ": "XYZ-9"}) as agent:
+        logged = re.findall(r"^(\S+)\.\d+Z \[", agent.log.read_text(), re.MULTILINE)[0]
+    assert logged in {time.strftime("%FT%T", time.gmtime(time.time() - age)) for age in range(120)}
+
+
+def test_a_server_and_its_commands_work_without_proc(binary, tmp_path):
+    child = tmp_path / "child"
+    with Agent(binary, IP, {"enable_script_checks": True}, mode="server", wrapper=WITHOUT_PROC) as agent:
+        subprocess.run([*WITHOUT_PROC, binary, "kv", "put", f"-http-addr={agent.url}", "color", "blue"], check=True)
+        agent.restart()
+        assert agent.request("GET", "/v1/kv/color?raw").text == "blue"
+        assert agent.get("/v1/agent/host")["Memory"]["total"] > 0
+        script = f"sleep 600 & [ -e {child} ] || echo $! > {child}; wait"
+        agent.put("/v1/agent/check/register", {"Name": "hangs", "Interval": "1s", "Timeout": "1s", "Args": ["sh", "-c", script]})
+        wait_until("the check has timed out", lambda: agent.get("/v1/agent/checks")["hangs"]["Output"])
+        status = Path(f"/proc/{child.read_text().strip()}/stat")
+        wait_until("its child has ended", lambda: ") S " not in subprocess.run(["cat", status], capture_output=True, text=True, check=False).stdout)
+
+
+@pytest.mark.duration(10)
+def test_an_agent_without_proc_survives_a_backlog_of_tasks(binary):
+    """libdispatch looks at its threads once a second, but only while tasks are waiting for one."""
+    with Agent(binary, IP, {"enable_script_checks": True}, wrapper=["taskset", "--cpu-list", str(min(os.sched_getaffinity(0))), *WITHOUT_PROC]) as agent:
+        for number in range(50):
+            agent.put("/v1/agent/check/register", {"Name": f"check-{number}", "Interval": "1s", "Args": ["true"]})
+        deadline = time.monotonic() + 6
+
+        def reload_until_the_deadline(_):
+            while time.monotonic() < deadline:
+                agent.put("/v1/agent/reload")
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(reload_until_the_deadline, range(8)))
+        agent.assert_running()
+
+
+@pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="one core is the least that an agent uses")
+@pytest.mark.parametrize("limit", ["affinity", "quota"])
+def test_event_loops_and_memory_follow_the_limits_of_the_process(binary, tmp_path, limit):
+    # The kernel's files for a service whose slice has the limits.
+    (tmp_path / "small.slice/consul.service").mkdir(parents=True)
+    (tmp_path / "small.slice/memory.max").write_text(f"{300 << 20}\n")
+    (tmp_path / "small.slice/cpu.max").write_text("50000 100000\n" if limit == "quota" else "max 100000\n")
+    (tmp_path / "membership").write_text("0::/small.slice/consul.service\n")
+    folder = shlex.quote(str(tmp_path))
+    wrapper = after_mounting(f"mount --bind {folder} /sys/fs/cgroup; mount --bind {folder}/membership /proc/$$/cgroup")
+    if limit == "affinity":
+        wrapper += ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
+    with Agent(binary, IP, mode="server", wrapper=wrapper) as agent:
+        assert "usable resources: cores=1 memory_mib=300" in agent.log.read_text()
+        assert agent.get("/v1/agent/self")["Stats"]["runtime"]["max_procs"] == "1"
+        # One of each kind in docs/reference/ports-and-threads.md.
+        assert event_loops(agent) == 6
+
+
+@pytest.fixture(scope="module")
+def installed(binary, tmp_path_factory):
+    prefix = tmp_path_factory.mktemp("prefix")
+    subprocess.run([PROJECT / "packaging/install", binary, prefix], env=os.environ | {"GZIP_LEVEL": "1"}, check=True)
+    return str(prefix / "bin/consul")
+
+
+@pytest.mark.parametrize("wrapper", [[], WITHOUT_PROC], ids=["with proc", "without proc"])
+def test_the_one_file_reports_its_stacks_on_request_and_when_it_crashes(installed, tmp_path, wrapper):
+    log = tmp_path / "log"
+    with log.open("w") as output, subprocess.Popen([*wrapper, installed, "agent", "-dev", f"-bind={IP}", f"-client={IP}"], stdout=output,
+                                                    stderr=output, cwd=tmp_path) as agent:
+        try:
+            wait_until("the agent runs", lambda: "agent running" in log.read_text())
+            for count, request in enumerate([signal.SIGQUIT, signal.SIGABRT, signal.SIGQUIT], 1):
+                agent.send_signal(request)
+                wait_until("the report has ended", lambda count=count: log.read_text().count("End of the report") == count)
+            subprocess.run([installed, "kv", "put", f"-http-addr={IP}:8500", "still", "running"], check=True)
+            agent.send_signal(signal.SIGSEGV)
+            assert agent.wait(30) == -signal.SIGSEGV
+        finally:
+            agent.kill()
+    report = log.read_text().partition("*** Program crashed: Segmentation fault (SIGSEGV) ***")[2]
+    assert re.search(r'" crashed:\n  0x\w+ \S', report) and "did not answer" not in report
+    assert (report.count("\nThread ") > 5 and "SelectableEventLoop.run()" in report) == (not wrapper)
