@@ -35,7 +35,7 @@ def start(tmp_path):
     return start
 
 
-@pytest.mark.parametrize(("command", "target"), [("run", "build"), ("run", "lint"), ("run", "test"), ("extended library planted", "library")])
+@pytest.mark.parametrize(("command", "target"), [("run", "dynamic"), ("run", "lint"), ("run", "test"), ("extended library planted", "library")])
 @pytest.mark.parametrize(("ending", "status"), [("exit 0", 0), ("exit 2", 1), ("kill -KILL $$", 1), ('rm -r "${TMPDIR:?}"/*; exit 2', 1)])
 def test_a_run_passes_only_if_every_stage_has_passed(start, command, target, ending, status):
     assert start(command, f'[ "$1" = {target} ] || exit 0; {ending}').wait(60) == status
