@@ -14,8 +14,6 @@ semantic_version=$(echo "$version" | sed 's/~\([0-9]*\)\./-\1-/')
 architecture=$(dpkg --print-architecture)
 
 name=proconsul_${version}_$architecture
-# Tools that install Consul choose its options by the first part of this version, and notice an upgrade by the whole of it.
-consul_name=consul_$(release_constant version)-proconsul.$semantic_version
 image=${IMAGE_NAME:-proconsul}:$semantic_version
 
 maintainer="${DEBFULLNAME:-The Proconsul maintainers} <${DEBEMAIL:-maintainers@proconsul.example}>"

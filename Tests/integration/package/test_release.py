@@ -94,23 +94,25 @@ def test_the_checksums_are_signed_if_there_is_a_key(tmp_path):
     keys, folder = tmp_path / "keys", tmp_path / "release"
     keys.mkdir(0o700)
     folder.mkdir()
-    (folder / "file.zip").write_text("first")
+    (folder / "consul_7_linux_amd64.zip").write_text("first")
     assert gpg("--passphrase=", "--quick-generate-key", "release@example.org", "ed25519") == 0
     assert write_checksums("release@example.org") == 0
-    sums, signature = sorted(folder.glob("consul_*"))
-    assert signature.name == f"{sums.name}.sig" and gpg("--verify", signature, sums) == 0
-    sums.write_text(sums.read_text().replace("file", "other"))
+    sums, signature = folder / "consul_7_SHA256SUMS", folder / "consul_7_SHA256SUMS.sig"
+    assert gpg("--verify", signature, sums) == 0
+    sums.write_text(sums.read_text().replace("amd64", "arm64"))
     assert gpg("--verify", signature, sums) != 0
 
     assert write_checksums("absent@example.org") != 0
     # No signature of earlier checksums stays behind.
     assert write_checksums("") == 0
-    assert not signature.exists() and sums.read_text().split()[1:] == ["file.zip"]
+    assert not signature.exists() and sums.read_text().split()[1:] == ["consul_7_linux_amd64.zip"]
+
+    (folder / "consul_8_linux_arm64.zip").touch()
+    assert write_checksums("") == 1
 
 
 def test_the_workflow_writes_one_signed_file_of_checksums_for_both_architectures(tmp_path):
     def bash(script, **variables):
-        variables |= {"PACKAGE_VERSION": "0.7.0"}
         return subprocess.check_output(["bash", "-euo", "pipefail", "-c", script], cwd=tmp_path, env=os.environ | variables, text=True)
 
     workflow = yaml.safe_load((PROJECT / ".github/workflows/release.yml").read_text())
@@ -118,9 +120,13 @@ def test_the_workflow_writes_one_signed_file_of_checksums_for_both_architectures
     (tmp_path / "packaging").symlink_to(PROJECT / "packaging")
     key = bash("""
         mkdir -m 0700 owner runner
-        for part in amd64 arm64; do mkdir -p parts/$part; touch parts/$part/{$part.zip,chart.tgz}; packaging/checksums parts/$part; done
+        for part in amd64 arm64; do
+          mkdir -p parts/$part
+          touch parts/$part/{consul_7_linux_$part.zip,chart.tgz}
+          packaging/checksums parts/$part
+        done
         gpg --homedir owner --batch --passphrase= --quick-generate-key release@example.org ed25519
         gpg --homedir owner --armor --export-secret-keys""")
     bash(step["run"], PRIVATE_KEY=key, GNUPGHOME=str(tmp_path / "runner"))
     checked = bash("cd dist; gpg --homedir ../owner --verify *_SHA256SUMS.sig *_SHA256SUMS; sha256sum --check *_SHA256SUMS")
-    assert checked == "amd64.zip: OK\narm64.zip: OK\nchart.tgz: OK\n"
+    assert checked == "chart.tgz: OK\nconsul_7_linux_amd64.zip: OK\nconsul_7_linux_arm64.zip: OK\n"
