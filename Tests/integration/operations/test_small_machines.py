@@ -1,11 +1,11 @@
 """The binary needs nothing from the machine, and keeps within the share of it that it is given."""
+import json
 import os
 import re
 import shlex
 import signal
 import subprocess
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -84,21 +84,34 @@ def test_a_server_and_its_commands_work_without_proc(binary, tmp_path):
         wait_until("its child has ended", lambda: ") S " not in subprocess.run(["cat", status], capture_output=True, text=True, check=False).stdout)
 
 
+BACKLOG = """
+    #include <dispatch/dispatch.h>
+    #include <sys/resource.h>
+    #include <unistd.h>
+    static void block(void *context) { pause(); }
+    int main(int count, char **words) {
+      for (int task = 0; task < 1000; task++) dispatch_async_f(dispatch_get_global_queue(0, 0), NULL, block);
+      usleep(500000);
+      if (count > 1) setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, 0});
+      sleep(2);
+    }
+"""
+
+
 @pytest.mark.duration(10)
-def test_an_agent_without_proc_survives_a_backlog_of_tasks(binary):
-    """libdispatch looks at its threads once a second, but only while tasks are waiting for one."""
-    with Agent(binary, IP, {"enable_script_checks": True}, wrapper=["taskset", "--cpu-list", str(min(os.sched_getaffinity(0))), *WITHOUT_PROC]) as agent:
-        for number in range(50):
-            agent.put("/v1/agent/check/register", {"Name": f"check-{number}", "Interval": "1s", "Args": ["true"]})
-        deadline = time.monotonic() + 6
-
-        def reload_until_the_deadline(_):
-            while time.monotonic() < deadline:
-                agent.put("/v1/agent/reload")
-
-        with ThreadPoolExecutor(8) as pool:
-            list(pool.map(reload_until_the_deadline, range(8)))
-        agent.assert_running()
+def test_a_backlog_of_tasks_is_survived_without_proc_and_without_descriptors(binary, tmp_path):
+    """No request makes tasks wait for a thread for long, so a small program stands in for the agent."""
+    assert " __wrap_open\n" in subprocess.check_output(["nm", binary], text=True)
+    toolchain = Path(json.loads(subprocess.check_output(["swiftc", "-print-target-info"]))["paths"]["runtimeResourcePath"])
+    wrapped = [PROJECT / "Sources/System/C/Executable/thread_states.c", "-Wl,--wrap=open"]
+    (tmp_path / "backlog.c").write_text(BACKLOG)
+    runs = []
+    for name, additions in ("plain", []), ("wrapped", wrapped):
+        subprocess.run(["clang", f"-I{toolchain}", f"-L{toolchain}_static/linux", "backlog.c", *additions, "-ldispatch", "-lBlocksRuntime",
+                        "-lstdc++", "-o", name], cwd=tmp_path, check=True)
+        runs += [subprocess.Popen([*WITHOUT_PROC, tmp_path / name]), subprocess.Popen([tmp_path / name, "without descriptors"])]
+    # Once the plain program survives, too, the wrapper can go.
+    assert [run.wait(30) == 0 for run in runs] == [False, False, True, True]
 
 
 @pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="one core is the least that an agent uses")
