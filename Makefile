@@ -70,7 +70,7 @@ install: build
 	packaging/install $(BINARY) $(DESTDIR)$(PREFIX)
 
 # The files of a release: docs/internals/releasing.md. The image's base is made anew, so that it has Debian's latest fixes.
-dist: build dist-programs
+dist: dist-programs build
 	rm -rf .build/dist
 	HELM=$(HELM) packaging/build $(BINARY) .build/dist
 
