@@ -21,7 +21,7 @@ def crash(machine, debug_file):
     offsets = [int(offset, 16) for offset in re.findall(rf"^(\w+) [tT] {HANDLER}$", symbols, re.MULTILINE)]
     assert offsets, "the handler has another name now"
     process = machine.path(f"/proc/{agent}")
-    start = int((process / "maps").read_text().split("-")[0], 16)
+    start = int(re.search(r"^(\w+)-.*/proconsul$", (process / "maps").read_text(), re.MULTILINE)[1], 16)
     with (process / "mem").open("r+b", buffering=0) as memory:
         for offset in offsets:
             memory.seek(start + offset)
