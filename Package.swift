@@ -151,7 +151,10 @@ module(
   add(
     .target(
       name: "ProconsulExecutable", path: "Sources/System/C/Executable",
-      linkerSettings: [.linkedLibrary("z"), .unsafeFlags(["-Xlinker", "--wrap=open", "-Xlinker", "--build-id"])]))
+      linkerSettings: [
+        .linkedLibrary("z"),
+        .unsafeFlags(["--wrap=open", "--wrap=setpriority", "--build-id"].flatMap { ["-Xlinker", $0] }),
+      ]))
   let executableImports: [Target.Dependency] = ["ProconsulCLI", "ProconsulExecutable", "ProconsulNameLookup"]
 #else
   let executableImports: [Target.Dependency] = ["ProconsulCLI"]

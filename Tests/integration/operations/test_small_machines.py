@@ -133,6 +133,12 @@ def test_event_loops_and_memory_follow_the_limits_of_the_process(binary, tmp_pat
         assert event_loops(agent) == 6
 
 
+def test_every_thread_keeps_the_nice_value_that_the_agent_was_started_with(binary):
+    with Agent(binary, IP, wrapper=["nice", "--adjustment=3"]) as agent:
+        values = subprocess.check_output(["ps", "-T", "-o", "nice=", str(agent.process.pid)], text=True).split()
+    assert len(values) > 5 and set(values) == {str(min(os.nice(0) + 3, 19))}
+
+
 @pytest.fixture(scope="module")
 def installed(binary, tmp_path_factory):
     prefix = tmp_path_factory.mktemp("prefix")
