@@ -46,7 +46,7 @@ def test_the_report_of_a_crash_leads_to_functions_and_lines(machine, package, sy
     symbolize = [machine.path("/usr/lib/proconsul/symbolize"), debug_file]
     frames = crashed_thread(subprocess.check_output(symbolize, input=journal, text=True))
     print(frames)
-    file, line = re.search(r"KVO3get\w+ at (\S+\.swift):(\d+)", frames).groups()
+    file, line = re.search(r"KV\.get\(.*\n +at (\S+\.swift):(\d+)", frames).groups()
     (source,) = (PROJECT / "Sources/Subjects").rglob(file)
     assert "func get(" in source.read_text().splitlines()[int(line) - 1]
     assert len(re.findall(r"\.swift:[1-9]", frames)) > 5
