@@ -3,6 +3,7 @@ import ConsulClient
 import Model
 import ProconsulAgentConfiguration
 import ProconsulFiles
+import ProconsulProcesses
 import ProconsulSystem
 import ProconsulTelemetry
 import Subprocess
@@ -63,7 +64,9 @@ struct DebugHistory {
       "--lines=\(Self.journalLinesMax)", "--output=short-iso", "--quiet", "--no-pager",
     ]
     let result = try? await Subprocess.run(
-      .name("journalctl"), arguments: Arguments(arguments), output: .bytes(limit: Self.bytesMax * 4), error: .discarded)
+      .name("journalctl"), arguments: Arguments(arguments), input: .nullDevice(),
+      output: .bytes(limit: Self.bytesMax * 4),
+      error: .discarded)
     return result.map { Array($0.standardOutput.suffix(Self.bytesMax)) } ?? []
   }
 }

@@ -53,7 +53,7 @@ struct ChildProcess: Sendable {
     do {
       let status = try await program.run { configuration, began in
         switch input {
-        case .none: try await Self.start(configuration, input: .none, began)
+        case .none: try await Self.start(configuration, input: .nullDevice(), began)
         case .inherited: try await Self.start(configuration, input: .currentStandardInput, began)
         case .bytes(let bytes): try await Self.start(configuration, writing: bytes, began)
         }

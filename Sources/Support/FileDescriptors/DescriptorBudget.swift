@@ -59,7 +59,9 @@ package final class DescriptorBudget: Sendable {
   ///   - number: Descriptors from this number up are not available to clients.
   ///   - own: From this number up, not to other agents either.
   func setReserve(from number: CInt, own: CInt) {
-    if sample.load() == nil, let file = try? OpenFile("/dev/null", .read) { _ = sample.storeIfNil(file) }
+    if sample.load() == nil, let file = (try? OpenFile("/dev/null", .read)) ?? (try? OpenFile("/", .read)) {
+      _ = sample.storeIfNil(file)
+    }
     ownStart.store(own, ordering: .relaxed)
     agentStart.store(number, ordering: .releasing)
   }

@@ -67,6 +67,7 @@ package struct ChildProgram: Sendable {
         birth.finish()
         event.finish()
       }
+      try ChildStreams.requireDescriptors()
       return try await start(configuration) { process in
         family.began(process.value)
         birth.finish()

@@ -19,7 +19,13 @@ package struct ControlGroup {
   package var memoryLimit: Int? {
     let files =
       folders(of: "").map { $0 + "/memory.max" } + folders(of: "memory").map { "/memory\($0)/memory.limit_in_bytes" }
-    return files.compactMap { numbers(in: $0).first }.min()
+    return (files.compactMap { numbers(in: $0).first } + inheritedMemoryLimit).min()
+  }
+
+  /// Version 1 also tells a container the limit of the parents that it cannot see.
+  private var inheritedMemoryLimit: [Int] {
+    let lines = read("/memory/memory.stat").split(separator: "\n").map { $0.split(separator: " ") }
+    return lines.filter { $0.count == 2 && $0[0] == "hierarchical_memory_limit" }.compactMap { Int($0[1]) }
   }
 
   /// How many processors the quota of processor time can keep busy, rounded up.

@@ -5,6 +5,15 @@
 #endif
 
 package enum Syslog {
+  /// The socket of the daemon, if it does not exist. The C library drops lines silently until it does.
+  package static var missingSocket: String? {
+    #if canImport(Darwin)
+      nil
+    #else
+      FileSystem.exists("/dev/log") ? nil : "/dev/log"
+    #endif
+  }
+
   /// Sends a line to syslog. May block.
   ///
   /// - Parameter priority: the facility times eight, plus the severity (RFC 5424, section 6.2.1).

@@ -15,6 +15,7 @@ import Testing
       (version1, ["/memory/system.slice/memory.limit_in_bytes": "8192\n"], 8192),
       // A container has its own group mounted as the root.
       ("4:memory:/docker/1f\n", ["/memory/memory.limit_in_bytes": "8192\n"], 8192),
+      ("4:memory:/\n", ["/memory/memory.stat": "cache 7\nhierarchical_memory_limit 8192\nrss 9\n"], 8192),
       ("0::/\n", ["/memory.max": "8192\n"], 8192),
       ("", ["/memory.max": "8192\n"], 8192),
     ] as [(String, [String: String], Int?)])

@@ -84,6 +84,27 @@ def test_a_server_and_its_commands_work_without_proc(binary, tmp_path):
         wait_until("its child has ended", lambda: ") S " not in subprocess.run(["cat", status], capture_output=True, text=True, check=False).stdout)
 
 
+def test_without_dev_a_script_check_fails_and_syslog_is_reported_missing(binary):
+    config = {"enable_local_script_checks": True, "enable_syslog": True, "check": {"name": "script", "args": ["true"], "interval": "1s"}}
+    with Agent(binary, IP, config, wrapper=after_mounting("mount -t tmpfs none /dev")) as agent:
+        wait_until("the check has run", lambda: "/dev/null: no such file" in agent.get("/v1/agent/checks")["script"]["Output"])
+        assert "lines for syslog are dropped until its daemon runs: missing=/dev/log" in agent.log.read_text()
+
+
+@pytest.mark.parametrize("limit", [140, 141, 142])
+def test_scripts_that_use_up_the_descriptors_fail_and_the_agent_goes_on(binary, limit):
+    """The limits differ in which of a script's streams is the first that cannot be opened."""
+    checks = [{"name": f"c{number}", "args": ["sleep", "2"], "interval": "1s"} for number in range(80)]
+    with Agent(binary, IP, {"enable_local_script_checks": True, "checks": checks}, wrapper=["prlimit", f"--nofile={limit}"]) as agent:
+        wait_until("a script is refused", lambda: "too many open files" in agent.log.read_text())
+        wait_until("another has run", lambda: agent.get("/v1/agent/checks?filter=Status==passing"))
+
+
+def test_the_deepest_filter_is_evaluated_whatever_the_limit_of_the_stack(binary):
+    with Agent(binary, IP, wrapper=["prlimit", f"--stack={256 << 10}"]) as agent:
+        assert len(agent.get(f"/v1/catalog/nodes?filter={'(' * 250}Node!=other{')' * 250}")) == 1
+
+
 BACKLOG = """
     #include <dispatch/dispatch.h>
     #include <sys/resource.h>

@@ -50,7 +50,7 @@ final class ScriptRun: Sendable {
     do {
       let result = try await child.run { configuration, began in
         let result = try await Subprocess.run(
-          configuration, input: .none, output: .sequence, error: .combinedWithOutput
+          configuration, input: .nullDevice(), output: .sequence, error: .combinedWithOutput
         ) { execution in
           began(execution.processIdentifier)
           var output = TailBuffer(limit: outputLimit)

@@ -1,6 +1,7 @@
 import Basics
 import ProconsulCloudJoin
 import ProconsulProcesses
+import ProconsulSystem
 import Subprocess
 
 /// Runs a program for `exec=` or for a kubeconfig. Cancelling the task kills it and its children.
@@ -19,12 +20,15 @@ enum DiscoveryProgram {
     } catch let error as SubprocessError {
       let reason = error.systemMessage ?? "\(error)"
       throw DiscoveryError("cannot run \(name): \(reason)")
+    } catch let error as SystemError {
+      throw DiscoveryError("cannot run \(name): \(error)")
     }
   }
 
   private static func run(_ configuration: Configuration, began: ChildProgram.Began) async throws -> ProgramResult {
-    let result = try await Subprocess.run(configuration, input: .none, output: .sequence, error: .sequence) {
-      execution in
+    let result = try await Subprocess.run(
+      configuration, input: .nullDevice(), output: .sequence, error: .sequence
+    ) { execution in
       began(execution.processIdentifier)
       async let errors = beginning(of: execution.standardError)
       var output: [UInt8] = []

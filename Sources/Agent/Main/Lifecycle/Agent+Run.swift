@@ -26,8 +26,9 @@ extension Agent {
     let console = DescriptorSink(
       to: .standardOutput, level: level,
       json: configuration.logging.json)
+    LogOutput.shared.add(console)
     let sinks: [any AdjustableLogSink] = [console] + (try LogSetup.sinks(configuration.logging, level: level))
-    for sink in sinks { LogOutput.shared.add(sink) }
+    for sink in sinks.dropFirst() { LogOutput.shared.add(sink) }
     // Flush, so that a fatal error is the last line of the output.
     defer { LogOutput.flush() }
     // Before opening anything that clients can connect to.

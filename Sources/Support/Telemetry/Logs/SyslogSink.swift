@@ -1,3 +1,4 @@
+import Logging
 package import ProconsulCodec
 import ProconsulSystem
 import Synchronization
@@ -21,6 +22,10 @@ package final class SyslogSink: AdjustableLogSink {
     guard let number = Self.facilities[facility.uppercased()] else { return nil }
     queue = SinkQueue(json: json) { line, record in Self.send(line, record.level, facility: number << 3) }
     current = Mutex(level)
+    if let socket = Syslog.missingSocket {
+      LogOutput.logger("syslog").warning(
+        "lines for syslog are dropped until its daemon runs", metadata: ["missing": "\(socket)"])
+    }
   }
 
   package var level: LogLevel {

@@ -1,4 +1,5 @@
 import ProconsulCLibrary
+import SystemPackage
 
 #if canImport(Darwin)
   package import Darwin
@@ -51,6 +52,18 @@ package enum CurrentProcess {
       if name.contains("/") { return name }
       return variable("PATH")?.split(separator: ":").map { "\($0)/\(name)" }.first(where: FileSystem.isExecutable)
     #endif
+  }
+
+  /// Throws unless the limit leaves room for so many more descriptors. Opens none.
+  package static func requireFreeDescriptors(_ count: Int) throws(SystemError) {
+    guard let limit = ResourceLimit.descriptors.current?.soft else { return }
+    // The kernel gives out the lowest number, so the search ends soonest from the top.
+    var missing = count
+    for descriptor in (0..<Int32(clamping: limit)).reversed() {
+      if missing == 0 { break }
+      if fcntl(descriptor, F_GETFD) == -1 { missing -= 1 }
+    }
+    if missing > 0 { throw SystemError("open", code: .tooManyOpenFiles) }
   }
 
   /// Replaces this process with another program, with no signal blocked or ignored.

@@ -21,7 +21,7 @@ struct EnvoyProgram {
     do {
       output =
         try await Subprocess.run(
-          .file(path), arguments: ["--version"], output: .string(limit: 4096), error: .discarded
+          .file(path), arguments: ["--version"], input: .nullDevice(), output: .string(limit: 4096), error: .discarded
         ).standardOutput
     } catch {
       let isMissing = (error as? SubprocessError)?.code == .executableNotFound
