@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from harness import Process, namespaces, program, wait_until
+from harness import Process, namespaces, program, wait_until, wait_until_passes
 from harness.programs import conda_program
 from package.release import Release, read_member
 from package.sandbox import Sandbox
@@ -101,6 +101,8 @@ class Servers:
         self.authority = kubernetes.secret("consul-ca-cert", "tls.crt", namespace)
         self._tls = ssl.create_default_context(cadata=self.authority)
         self._tls.check_hostname = False
+        # kube-proxy refuses connections to the Service for a moment after its first pod has become ready.
+        wait_until_passes("the Service of the servers", lambda: self.get("/v1/status/leader"))
 
     def call(self, method: str, path: str, body: object = None) -> Any:
         data = None if body is None else json.dumps(body).encode()
