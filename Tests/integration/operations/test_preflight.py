@@ -263,7 +263,7 @@ def test_namespaces_block_a_downgrade_but_a_disabled_token_is_not_taken_for_one(
     config = {"tenancy": {"enabled": True}, "acl": {"enabled": True, "tokens": {"initial_management": ROOT_TOKEN}}}
     with Agent(binary, "127.125.11.1", config, token=ROOT_TOKEN) as agent:
         def stored():
-            return agent.put("/v1/operator/downgrade/check")["InState"]
+            return agent.put("/v1/operator/downgrade/check?to=0.3.0")["InState"]
 
         agent.cli("acl", "token", "disable", "-accessor-id", agent.put("/v1/acl/token", {})["AccessorID"])
         assert stored() == ["a disabled token"]
