@@ -112,6 +112,7 @@ BACKLOG = """
     static void block(void *context) { pause(); }
     int main(int count, char **words) {
       for (int task = 0; task < 1000; task++) dispatch_async_f(dispatch_get_global_queue(0, 0), NULL, block);
+      // libdispatch looks at its workers once a second, and gives no sign of it. The first look has to find no descriptor left.
       usleep(500000);
       if (count > 1) setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, 0});
       sleep(2);
