@@ -9,7 +9,6 @@ import ProconsulEnrollment
 import ProconsulGossip
 import ProconsulKernel
 import ProconsulLocalAgent
-import ProconsulOperator
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
@@ -34,13 +33,13 @@ actor EnrollmentKeeper {
   /// The earliest time at which a request may be sent, for any reason.
   private var earliestRefresh = ContinuousClock.now
   private var failures = 0
-  private var problem: String?
+  private(set) var problem: String?
   /// False while the stored credentials could not be applied, for example because a configured TLS file has
   /// disappeared.
   private var usesStoredCredentials = true
   private var acknowledged: (revision: String, at: ContinuousClock.Instant)?
   /// The settings from the servers that a client agent started with.
-  private let initialSettings: AutoConfigSettings?
+  let initialSettings: AutoConfigSettings?
   private var serversBeingJoined: Set<String> = []
   /// Used only on servers.
   var ownState = OwnStateProgress()
@@ -261,39 +260,5 @@ actor EnrollmentKeeper {
   private func note(_ new: String?) {
     guard exchange(&problem, with: new) != new, let new else { return }
     logger.warning("cannot update the credentials of this machine, will retry", metadata: ["error": "\(new)"])
-  }
-
-  private var outdatedSettings: Diagnosis.Finding? {
-    guard let initial = initialSettings, let present = credentials?.grant?.settings,
-      initial.acl?.enabled != present.acl?.enabled || initial.acl?.defaultPolicy != present.acl?.defaultPolicy
-        || initial.hasTenancy != present.hasTenancy
-    else { return nil }
-    return Diagnosis.Finding(
-      "enrollment", .warning,
-      "The servers have changed their ACL or tenancy settings since \(agent.nodeName) started.",
-      remedy: "Restart all client agents. Until then, they protect their own endpoints with the previous settings.")
-  }
-
-  private func report() {
-    guard let certificate = agent.installer.certificate else { return }
-    let lifetime = Double(max(certificate.agentLifetime.components.seconds, 1))
-    let used = 1 - Double(certificate.notAfter - WallClock.seconds) / lifetime
-    MetricsRegistry.shared.gauge("enrollment.certificate.used").set(max(used, 0))
-    var findings = [stalledChange, outdatedSettings].compactMap(\.self)
-    if let problem {
-      let expiry = Timestamp(unixSeconds: certificate.notAfter)
-      findings.append(
-        Diagnosis.Finding(
-          "enrollment", used > 0.9 ? .critical : .warning,
-          "\(agent.nodeName) cannot update its credentials: \(problem). Its certificate \(used < 1 ? "expires" : "expired") at \(expiry).",
-          remedy:
-            """
-            The agent keeps trying, and needs to reach at least one server at ports.server. If the servers are down, \
-            leave this agent as it is. Only if running servers report that they do not know the machine, delete \
-            enrollment.json in its data directory, and start it with a new join token.
-            """))
-    }
-    if findings.isEmpty { findings = [Diagnosis.Finding("enrollment", .passing, "Certificates renew themselves.")] }
-    agent.findings.set(findings, for: "enrollment")
   }
 }
