@@ -35,6 +35,8 @@ package struct GossipSettings: Sendable {
   package var deadNodeReclaimTime = GoDuration.zero
   /// The tag that identifies a node when its address changes. "": none.
   package var identityTag = ""
+  /// Whether two live nodes with different names are refused if they have the same identity.
+  package var hasUniqueIdentities = false
 
   // MARK: Dissemination
 
@@ -133,6 +135,7 @@ package struct GossipSettings: Sendable {
     var settings = lan(name: name, advertised: advertised)
     settings.adaptToAgents()
     settings.resolvesNameConflicts = !isServer
+    settings.hasUniqueIdentities = true
     return settings
   }
 

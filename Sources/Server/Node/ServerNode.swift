@@ -157,9 +157,8 @@ package final class ServerNode: Sendable {
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
       holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters },
       comparer: comparer, scanner: featureScanner, releases: members.releases)
-    let memberReconciler = MemberReconciler(settings: settings, store: store, members: members, loop: loop) {
-      proposals.propose($0)
-    }
+    let memberReconciler = MemberReconciler(
+      settings: settings, store: store, members: members, loop: loop, propose: { proposals.propose($0) })
     self.store = store
     self.leaderTasks = leaderTasks
     self.memberReconciler = memberReconciler

@@ -30,6 +30,8 @@ extension DatacenterSimulation: GossipCarriage {
     let agent = agents.randomElement(using: &random)
     switch Int.random(in: 0..<100, using: &random) {
     case 0..<12 where plan.hasZones: disturbZone()
+    case 0..<6 where plan.hasStrangers: try recoverAgain()
+    case 56..<90 where plan.hasStrangers: try copyMachine()
     case 0..<40: try disturb()
     case 40..<44 where plan.reinstalls: try reinstallServer()
     case 40..<50:

@@ -35,6 +35,8 @@ final class DatacenterSimulation: @unchecked Sendable {
     var moves = false
     /// Whether machines are reinstalled, one server at a time.
     var reinstalls = false
+    /// Whether agents are copied, and the datacenter is recovered a second time on another machine.
+    var hasStrangers = false
     /// Whether an operator restores earlier states, and that of another datacenter.
     var restores = false
     /// Whether another cluster is peered with this one.
@@ -96,6 +98,10 @@ final class DatacenterSimulation: @unchecked Sendable {
     case generousMaxAge
     /// The cache is told a longer `stale-if-error` than its reader wants.
     case generousStaleIfError
+    /// Servers have no cluster ID.
+    case namelessClusters
+    /// The copy of an agent gets no answer from the original.
+    case trustedCopies
     /// Two zones are given the same name.
     case mergedZones
     /// Some writes of a team go into the namespace of the other.
@@ -143,6 +149,8 @@ final class DatacenterSimulation: @unchecked Sendable {
   private(set) var moved = 0
   /// Number of reinstalled machines.
   var reinstalled = 0
+  var copies = 0
+  var recoveries = 0
   /// The operator's archives and restores.
   var archives: [Archive] = []
   var restorations: [Restoration] = []
@@ -239,6 +247,7 @@ final class DatacenterSimulation: @unchecked Sendable {
         if Int.random(in: 0..<90, using: &random) == 0 { try disturb() }
       }
     }
+    removeStrangers()
     try mend()
     if pool != nil {
       if plan.hasZones { try checkZones() } else { try checkMembers() }
@@ -260,9 +269,11 @@ final class DatacenterSimulation: @unchecked Sendable {
       agenda.removeFirst()
       next.action()
     }
-    for server in cluster.servers where server.isRunning && server.pausedUntil <= cluster.now {
+    checkStrangers()
+    for server in cluster.everyone where server.isRunning && server.pausedUntil <= cluster.now {
+      announceCluster(of: server)
       if isLater { server.machine.advance() }
-      if isLater { checkFreshness(server) }
+      if isLater, !cluster.strangers.contains(where: { $0 === server }) { checkFreshness(server) }
       if let index = server.replica?.core.lag.firstCaughtUpIndex, index <= server.machine.lastIndex {
         server.machine.answersStaleReads = true
       }
@@ -284,8 +295,8 @@ final class DatacenterSimulation: @unchecked Sendable {
     {
       consensus.change(.removeServer(id: id)) { _ in }
     }
-    for transfer in consensus.takeTransfers() {
-      server.handle(transfer, now: cluster.now)
+    for input in consensus.takeInputs() {
+      server.handle(input, now: cluster.now)
       cluster.route(server)
     }
     let requests = consensus.takeRequests()
@@ -326,6 +337,7 @@ final class DatacenterSimulation: @unchecked Sendable {
     judge.returned(server.id)
     guard pool != nil, let replica = server.replica else { return }
     server.machine.start(SimulatedConsensus(replica, id: server.id), losesMemberChanges: plan.lie == .forgottenMembers)
+    announceCluster(of: server)
     pool?.start(server.name, table: server.machine.members, place: places.number(of: server.name))
   }
 

@@ -13,6 +13,8 @@ enum Scenario: String, CaseIterable, Sendable {
   case addresses
   /// The same, with reinstalled machines.
   case reinstalled
+  /// The same, with copies of agents, and with servers that recover the datacenter a second time.
+  case strangers
   /// An operator restores snapshots.
   case restore
   /// Threads are stuck, disks hang and servers are cut off, with time enough for elections, leases and sessions to run out.
@@ -69,7 +71,8 @@ enum Scenario: String, CaseIterable, Sendable {
       plan.duration = 150_000_000_000
       plan.calm = 1000...15_000
       plan.pause = 200_000_000...2_000_000_000
-    case .agents, .addresses, .reinstalled:
+    case .agents, .addresses, .reinstalled, .strangers:
+      plan.hasStrangers = self == .strangers
       plan.moves = self == .addresses
       plan.reinstalls = self == .reinstalled
       // In a mixed batch every sixteenth seed is one of these.
@@ -96,6 +99,7 @@ enum Scenario: String, CaseIterable, Sendable {
     case 10: self = .tenants
     case 12: self = .namespaces
     case 14 where seed / 16 % 3 == 0: self = .zones
+    case 14 where seed / 16 % 3 == 1: self = .strangers
     default: self = frequent[Int(seed % 4)]
     }
   }
@@ -122,6 +126,8 @@ struct Figures: Sendable, CustomStringConvertible {
   var removed = 0
   var moved = 0
   var reinstalled = 0
+  var copies = 0
+  var recoveries = 0
   var restored = 0
   var dials = 0
   var demoted = 0
@@ -143,6 +149,8 @@ struct Figures: Sendable, CustomStringConvertible {
     sum.removed += figures.removed
     sum.moved += figures.moved
     sum.reinstalled += figures.reinstalled
+    sum.copies += figures.copies
+    sum.recoveries += figures.recoveries
     sum.restored += figures.restored
     sum.dials += figures.dials
     sum.demoted += figures.demoted
@@ -157,7 +165,8 @@ struct Figures: Sendable, CustomStringConvertible {
     "\(seeds) seeds: \(answered) requests answered, \(silent) not, \(counts) counts behind a lock, "
       + "\(watches) watches answered, \(expired) sessions expired, \(snapshots) snapshots installed, "
       + "\(promoted) servers given a vote, \(removed) taken out, \(moved) moved, "
-      + "\(reinstalled) machines set up anew, \(restored) archives restored, \(dials) streams dialed by a peer, "
+      + "\(reinstalled) machines set up anew, \(copies) copied, \(recoveries) second recoveries, "
+      + "\(restored) archives restored, \(dials) streams dialed by a peer, "
       + "\(demoted) votes taken away, \(histories) histories transferred, \(expiredKeys) keys expired, \(views) views of tenants, "
       + "\(vacated) namespaces emptied in steps; \(cache)"
   }
@@ -168,7 +177,8 @@ extension DatacenterSimulation {
     Figures(
       seeds: 1, answered: answered, silent: silent, counts: locks.counts.count, watches: oversight.watchesAnswered,
       expired: oversight.expiredCount, snapshots: cluster.snapshotsInstalled, promoted: judge.promoted,
-      removed: judge.removed, moved: moved, reinstalled: reinstalled, restored: effectiveRestorations.count,
+      removed: judge.removed, moved: moved, reinstalled: reinstalled, copies: copies, recoveries: recoveries,
+      restored: effectiveRestorations.count,
       dials: peer?.dials ?? 0, demoted: judge.demoted, histories: changeReader.inherited,
       expiredKeys: oversight.expiredKeys, views: oversight.views, vacated: oversight.vacated,
       cache: cachingAgent?.figures ?? CacheFigures())

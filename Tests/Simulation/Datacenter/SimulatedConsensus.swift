@@ -15,7 +15,7 @@ final class SimulatedConsensus: RaftControl, @unchecked Sendable {
   let ownID: ServerID
   private let replica: Replica
   private(set) var requests: [Request] = []
-  private var transfers: [ReplicaInput] = []
+  private var inputs: [ReplicaInput] = []
 
   init(_ replica: Replica, id: ServerID) {
     self.replica = replica
@@ -30,10 +30,14 @@ final class SimulatedConsensus: RaftControl, @unchecked Sendable {
   }
 
   func transferLeadership(to target: ServerID?, completion: @escaping @Sendable (Result<Void, RaftError>) -> Void) {
-    transfers.append(.transferLeadership(to: target, completion: completion))
+    inputs.append(.transferLeadership(to: target, completion: completion))
   }
 
-  func takeTransfers() -> [ReplicaInput] { exchange(&transfers, with: []) }
+  func identify(as identity: HistoryIdentity, completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void) {
+    inputs.append(.propose(Proposal(identity, completion: completion)))
+  }
+
+  func takeInputs() -> [ReplicaInput] { exchange(&inputs, with: []) }
 
   func takeRequests() -> [Request] {
     defer { requests = [] }

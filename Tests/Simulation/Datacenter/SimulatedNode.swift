@@ -122,12 +122,13 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
       settings: settings, store: store, proposals: log, loop: loop, now: now, wallClock: { wallClock.timestamp },
       holdsLease: { leadership.isLeading })
     self.leaderTasks = leaderTasks
-    members = member.map { _ in MemberTable(datacenter: "dc1") }
+    members = member.map { _ in MemberTable(datacenter: "dc1", now: now) }
     if let member, let members {
       members.put(member)
       memberReconciler = MemberReconciler(
         settings: settings, store: store, members: members, loop: loop,
-        now: { Timestamp(unixNanoseconds: Int64(clamping: now())) }, propose: { log.propose($0) })
+        now: { Timestamp(unixNanoseconds: Int64(clamping: now())) },
+        newIdentity: { HistoryIdentity(createdAt: .unset, random: now()) }, propose: { log.propose($0) })
     } else {
       memberReconciler = nil
     }
@@ -199,6 +200,8 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
   }
 
   func address(of server: ServerID) -> ServerAddress? { members?.server(id: server)?.rpcAddress }
+
+  func isElsewhere(_ sender: RaftHeader) -> Bool { members?.isElsewhere(sender) ?? false }
 
   func leadershipChanged(_ change: LeadershipChange) {
     switch change {

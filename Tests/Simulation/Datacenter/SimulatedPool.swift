@@ -17,6 +17,7 @@ protocol GossipCarriage: AnyObject {
   /// Until when a host is paused.
   func pause(of name: String) -> UInt64?
   func anySeed() -> UInt64
+  func report(_ error: String)
 }
 
 /// The LAN pool of a datacenter: the production gossip core of each agent, on the simulated network.
@@ -31,6 +32,9 @@ final class SimulatedPool: @unchecked Sendable {
     // Sendable: a simulation has one thread.
 
     let name: String
+    /// The name of its agent. Only the copy of a machine may have that of another host.
+    fileprivate(set) var nodeName: String
+    fileprivate(set) var isStranger = false
     /// The node id of the installed agent.
     fileprivate(set) var nodeID: String
     fileprivate(set) var address: NodeAddress
@@ -51,6 +55,7 @@ final class SimulatedPool: @unchecked Sendable {
 
     init(name: String, address: NodeAddress, isServer: Bool) {
       self.name = name
+      nodeName = name
       nodeID = name
       self.address = address
       self.isServer = isServer
@@ -62,7 +67,9 @@ final class SimulatedPool: @unchecked Sendable {
     func status(of name: String) -> MemberStatus? { core?.members[name]?.member.status }
   }
 
-  let hosts: [Host]
+  private(set) var hosts: [Host]
+  /// A host whose pings over TCP fail, which the checkers have to notice.
+  var unansweredPings: Host?
   private unowned let carriage: any GossipCarriage
   private var random: SeededRandom
 
@@ -118,19 +125,44 @@ final class SimulatedPool: @unchecked Sendable {
     host.alarm = nil
     host.hasJoined = false
     host.left = nil
-    var settings = GossipSettings.agents(name: name, advertised: host.address, isServer: host.isServer)
-    settings.tags = Self.tags(host.nodeID, isServer: host.isServer)
+    var settings = GossipSettings.agents(name: host.nodeName, advertised: host.address, isServer: host.isServer)
+    settings.tags = tags(of: host)
     settings.compresses = false
     let snapshot = SerfSnapshot(host.snapshot, rejoinsAfterLeave: false)
     host.core = SerfCore(
       settings, seed: carriage.anySeed(), snapshot: snapshot,
-      refusal: Admission.agents(name: name, nodeID: host.nodeID, datacenter: "dc1"))
+      refusal: Admission.agents(name: host.nodeName, nodeID: host.nodeID, datacenter: "dc1"))
     table?.setForceLeave { [weak self, weak host] name in
       guard let self, let host else { return }
       change(host) { $0.forceLeave(name, prune: false, self.now) }
     }
     change(host) { try? $0.start(self.now) }
     join(host, life: host.life)
+  }
+
+  private func tags(of host: Host) -> [String: String] {
+    let tags = Self.tags(host.nodeID, isServer: host.isServer)
+    return host.table?.tags(tags) ?? tags
+  }
+
+  func updateTags(of name: String) {
+    guard let host = host(name) else { return }
+    change(host) { try? $0.setTags(tags(of: host), self.now) }
+  }
+
+  /// Adds a host that is not part of the datacenter.
+  func addStranger(_ name: String, as nodeName: String, nodeID: String, isServer: Bool, place: Int) {
+    guard let address = Self.address(place) else { return }
+    let host = Host(name: name, address: address, isServer: isServer)
+    host.nodeName = nodeName
+    host.nodeID = nodeID
+    host.isStranger = true
+    hosts.append(host)
+  }
+
+  func remove(_ name: String) {
+    stop(name)
+    hosts.removeAll { $0.name == name }
   }
 
   /// The process crashes.
@@ -231,6 +263,9 @@ final class SimulatedPool: @unchecked Sendable {
       // The agent stops, and its supervisor restarts it.
       let life = host.life
       carriage.later(0) { [self] in if host.isUp, host.life == life { start(host.name, table: host.table) } }
+    case .copy(let original, _):
+      if !host.isStranger { carriage.report("\(host.name) stops as a copy of \(original)") }
+      carriage.later(anyDelay) { [self] in stop(host.name) }
     case .flapped, .userEvent, .query: break
     }
   }
@@ -250,6 +285,9 @@ final class SimulatedPool: @unchecked Sendable {
     case .open(let stream, let recipient, let message, let timeout):
       let address = recipient.address
       let life = host.life
+      if case .ping = message, host === unansweredPings {
+        return carriage.later(anyDelay) { [self] in fail(stream, host, life: life) }
+      }
       guard let to = self.host(at: address),
         let bytes = try? codec.sealStream(message.encoded, opens: true, using: &random),
         to.isUp, carriage.reaches(from: host.name, to: to.name), carriage.reaches(from: to.name, to: host.name)

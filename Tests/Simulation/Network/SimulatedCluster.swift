@@ -26,6 +26,8 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
   var network: SimulatedNetwork
   let checker: SafetyChecker
   private(set) var servers: [SimulatedServer<Machine>]
+  /// Servers that share the network, but that neither faults nor checks concern.
+  var strangers: [SimulatedServer<Machine>] = []
   private let founders: RaftConfiguration
   private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
   private(set) var step = 0
@@ -62,6 +64,7 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
   func violation(_ what: String) -> Violation { Violation(seed: seed, step: step, what: what) }
 
   var running: [SimulatedServer<Machine>] { servers.filter { $0.isRunning } }
+  var everyone: [SimulatedServer<Machine>] { strangers.isEmpty ? servers : servers + strangers }
   var leaders: [SimulatedServer<Machine>] { servers.filter { $0.replica?.core.isLeader == true } }
 
   // MARK: One step
@@ -78,15 +81,14 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
       var next = now + 50_000_000
       if let limit { next = min(next, limit) }
       if let delivery = network.nextDelivery { next = min(next, delivery) }
-      for server in servers { if let deadline = server.nextDeadline { next = min(next, deadline) } }
+      for server in everyone { if let deadline = server.nextDeadline { next = min(next, deadline) } }
       now = max(now + 1, next)
     }
     try check()
   }
 
   private mutating func act() -> Bool {
-    for position in servers.indices.shuffled(using: &random) where servers[position].isRunning {
-      let server = servers[position]
+    for server in everyone.shuffled(using: &random) where server.isRunning {
       guard server.pausedUntil <= now, server.act(now: now, random: &random) else { continue }
       route(server)
       return true
@@ -96,7 +98,7 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
 
   /// Sends the output of a server.
   mutating func route(_ server: SimulatedServer<Machine>) {
-    let header = RaftHeader(id: server.id, address: server.address)
+    guard let header = server.replica?.header else { return }
     for output in server.takeOutputs() {
       switch output {
       case .request(let request, let to, let context):
@@ -124,17 +126,20 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
     to: RaftServer, _ context: RequestContext
   ) {
     let address = server.peers.address(of: to, told: server.machine.address(of: to.id)) ?? ""
-    let there = servers.first { $0.isRunning && $0.address == address }
+    let there = everyone.first { $0.isRunning && $0.address == address }
     network.send(
       request, content: content, from: from, host: server.name, life: server.life, asked: to.id, at: address,
       to: there?.name, context: context, now: now)
   }
 
   private mutating func deliver(_ message: SimulatedNetwork.Message, _ exchange: SimulatedNetwork.Exchange) {
-    guard let server = servers.first(where: { $0.name == message.to }), server.isRunning else { return }
+    guard let server = everyone.first(where: { $0.name == message.to }), server.isRunning else { return }
     if server.pausedUntil > now { return network.postpone(message, until: server.pausedUntil) }
     switch message.payload {
     case .request(let request, let from, let content):
+      if server.machine.isElsewhere(from) {
+        return network.reply(.error("alive at another address"), to: message.exchange, by: server.id, now: now)
+      }
       server.peers.heard(from.id, at: from.address)
       nextToken += 1
       tokens[nextToken] = message.exchange

@@ -9,6 +9,8 @@ protocol SimulatedMachine: StateMachine {
   func leadershipChanged(_ change: LeadershipChange)
   /// The address of another server in gossip; nil if unknown.
   func address(of server: ServerID) -> ServerAddress?
+  /// Whether gossip reports the sender of a request as alive at another address.
+  func isElsewhere(_ sender: RaftHeader) -> Bool
   var lease: LeaderLease? { get }
   /// Adds what travels with a snapshot.
   func toSend(_ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID)
@@ -20,6 +22,7 @@ protocol SimulatedMachine: StateMachine {
 
 extension SimulatedMachine {
   func address(of server: ServerID) -> ServerAddress? { nil }
+  func isElsewhere(_ sender: RaftHeader) -> Bool { false }
   var lease: LeaderLease? { nil }
 
   func toSend(_ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID)
@@ -88,12 +91,13 @@ final class SimulatedServer<Machine: SimulatedMachine> {
   private static var quiet: Logger { Logger(label: "simulation", factory: { _ in SwiftLogNoOpLogHandler() }) }
 
   init(
-    id: ServerID, address: ServerAddress, disk: SimulatedDisk, settings: RaftSettings, snapshots: SnapshotPolicy,
+    id: ServerID, name: String? = nil, address: ServerAddress, disk: SimulatedDisk, settings: RaftSettings,
+    snapshots: SnapshotPolicy,
     makeMachine: @escaping (ServerID, ServerClock) -> Machine
   ) {
     self.makeMachine = makeMachine
     machine = makeMachine(id, clock)
-    name = id
+    self.name = name ?? id
     self.id = id
     self.address = address
     peers = PeerAddresses(own: address)

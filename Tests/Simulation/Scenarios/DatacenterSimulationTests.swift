@@ -38,6 +38,11 @@ struct DatacenterSimulationTests {
     #expect(figures.reinstalled > 0)
   }
 
+  @Test func copiesAndSecondRecoveriesDoNoHarm() throws {
+    let figures = try run(.strangers, defaultCount: 6)
+    #expect(figures.copies > 0 && figures.recoveries > 0)
+  }
+
   @Test func invariantsHoldAfterARestore() throws {
     let figures = try run(.restore, defaultCount: 75)
     #expect(figures.restored > 0)
@@ -97,6 +102,8 @@ struct DatacenterSimulationTests {
 
   @Test(arguments: [
     (Scenario.zones, DatacenterSimulation.Lie.mergedZones, "condition not reached"),
+    (.strangers, .namelessClusters, "merges with the datacenter"),
+    (.strangers, .trustedCopies, "has become a member"),
     (.tenants, .shortTTLs, "before its time"),
     (.namespaces, .misplacedWrites, "another team"), (.namespaces, .generousBudgets, "exceeded its budget"),
     (.tenants, .unfencedWrites, "has overtaken"), (.tenants, .uncheckedWrites, "without the permission"),

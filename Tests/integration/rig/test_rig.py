@@ -23,7 +23,7 @@ def test_the_guarantees_hold_with_consul_among_the_members(rig, seed, consul):
 
 @pytest.mark.duration(80)
 def test_the_guarantees_hold_while_an_enrolled_datacenter_rotates_its_keys_and_machines_join(rig, seed):
-    faults = ["kill", "partition", "power-loss-everywhere", "empty-server", "restore", "clock-jump"]
+    faults = ["kill", "partition", "power-loss-everywhere", "empty-server", "restore", "clock-jump", "cloned-machine", "second-recovery"]
     status, _ = rig("--seed", seed, "--servers", 3, "--members=enrolled", "--rounds", len(faults), "--faults", *faults,
                     "--workloads", "enrollment", "keys", "locks", "access")
     assert status == 0

@@ -31,7 +31,7 @@ final class GossipPools: Sendable {
   /// The gossip pools of the non-default partitions. Empty except on servers.
   let partitions: PartitionPools
   private let leaderElected: @Sendable () -> Void
-  private let shutDown: @Sendable () -> Void
+  private let shutDown: @Sendable (Agent.ExitMode) -> Void
   let lanDiscovery: ServerDiscovery
   let wanDiscovery: ServerDiscovery
   private let running = Mutex<Running?>(nil)
@@ -39,12 +39,12 @@ final class GossipPools: Sendable {
 
   /// - Parameters:
   ///   - leaderElected: Called when a server announces that it has become the leader.
-  ///   - shutDown: Called when the agent has to shut down, because another node owns its name, or because `retry_max` attempts
-  ///     to join failed.
+  ///   - shutDown: Called when the agent has to shut down, because another node owns its name or its ID, or because
+  ///     `retry_max` attempts to join failed.
   init(
     _ setup: GossipSetup, members: MemberTable, gateways: GatewayFederation?, events: UserEvents,
     partitionKey: PartitionKey?, leaderElected: @escaping @Sendable () -> Void,
-    shutDown: @escaping @Sendable () -> Void
+    shutDown: @escaping @Sendable (Agent.ExitMode) -> Void
   ) {
     self.leaderElected = leaderElected
     self.setup = setup
@@ -87,6 +87,7 @@ final class GossipPools: Sendable {
     }
     events.setBroadcaster(GossipBroadcaster(lan))
     running.withLock { [wan] in $0 = Running(lan: lan, wan: wan) }
+    announceCluster()
     members.setForceLeave { [lan, wan, partitions, configuration] name in
       for pool in [lan] + partitions.all { pool.forceLeave(name) }
       wan?.forceLeave("\(name).\(configuration.datacenter)")
@@ -122,7 +123,7 @@ final class GossipPools: Sendable {
   private func retryJoin(_ loop: RetryJoin) -> Task<Bool, Never> {
     Task { [shutDown] in
       let hasJoined = await loop.run()
-      if !hasJoined, !Task.isCancelled { shutDown() }
+      if !hasJoined, !Task.isCancelled { shutDown(.shutdown) }
       return hasJoined
     }
   }
@@ -137,10 +138,11 @@ final class GossipPools: Sendable {
   ) async throws(AgentError) -> GossipPool {
     var options = options
     options.network = pool == .lan ? "lan" : "wan"
+    options.settings.tags = members.tags(options.settings.tags)
     do throws(GossipError) {
       return try await GossipPool.start(options, group: group, logger: logger) {
         [members, events, leaderElected, shutDown] event in
-        Self.take(event, of: pool, members, events, leaderElected: leaderElected, nameLost: shutDown)
+        Self.take(event, of: pool, members, events, leaderElected: leaderElected, shutDown: shutDown)
       }
     } catch {
       let (what, option) = pool == .lan ? ("LAN gossip", "ports.serf_lan") : ("WAN gossip", "ports.serf_wan")
@@ -155,7 +157,7 @@ final class GossipPools: Sendable {
 
   private static func take(
     _ event: GossipEvent, of pool: MemberTable.Pool, _ members: MemberTable, _ events: UserEvents,
-    leaderElected: @Sendable () -> Void, nameLost: @Sendable () -> Void
+    leaderElected: @Sendable () -> Void, shutDown: @Sendable (Agent.ExitMode) -> Void
   ) {
     switch event {
     case .joined(let member), .left(let member), .failed(let member), .updated(let member),
@@ -170,7 +172,8 @@ final class GossipPools: Sendable {
     case .nameLost:
       LogOutput.logger("agent.gossip").critical(
         "another agent has this node name, shutting down: restart with a unique `node_name`")
-      nameLost()
+      shutDown(.shutdown)
+    case .copy(let name, let address): shutDown(.copy(of: "\(name) at \(address.ip)"))
     }
   }
 
@@ -259,6 +262,18 @@ final class GossipPools: Sendable {
     if !isWAN, ServerMember(known) != nil { for pool in partitions.all { pool.forceLeave(known.name, prune: prune) } }
     // Servers have a different name in the WAN pool.
     if !isWAN { wan?.forceLeave("\(known.name).\(configuration.datacenter)", prune: prune) }
+  }
+
+  /// Brings the tags that name this server's cluster up to date.
+  func announceCluster() {
+    for pool in [lan, wan].compactMap(\.self) {
+      do throws(GossipError) {
+        try pool.setTags(members.tags(pool.settings.tags))
+      } catch {
+        logger.error("cannot announce the ID of this server's cluster", metadata: ["error": "\(error)"])
+      }
+    }
+    partitions.announce()
   }
 
   /// Announces this server as the new leader to all agents.

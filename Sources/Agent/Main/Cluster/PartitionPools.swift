@@ -95,7 +95,7 @@ final class PartitionPools: Sendable {
       do {
         let pool = try await start(partition, beside: host)
         running.withLock { $0[partition.scope] = Running(id: partition.id, pool: pool) }
-        announce(announcedSize.withLock { $0 }, to: [pool])
+        announce(to: [pool])
       } catch {
         logger.error(
           "cannot start the gossip pool of a partition",
@@ -116,6 +116,7 @@ final class PartitionPools: Sendable {
     var options = try setup.pool(ofPartition: scope, key: PartitionKey.decode(partition.gossipKey.revealed) ?? [])
     options.host = host
     options.network = "partitions"
+    options.settings.tags = members.tags(options.settings.tags)
 
     var logger = logger
     logger[metadataKey: "partition"] = "\(partition.name)"
@@ -126,7 +127,7 @@ final class PartitionPools: Sendable {
         .statusChanged(let member):
         members.change(.changed(ClusterMember(member)), inPartition: scope)
       case .reaped(let member): members.change(.forgotten(ClusterMember(member)), inPartition: scope)
-      case .userEvent, .flapped, .query, .nameLost: break
+      case .userEvent, .flapped, .query, .nameLost, .copy: break
       }
       self?.announceSizeIfChanged()
     }
@@ -140,13 +141,15 @@ final class PartitionPools: Sendable {
     let shift = max(0, Int.bitWidth - exact.leadingZeroBitCount - 2)
     let size = exact < Self.smallestAnnouncedSize ? 0 : (((exact - 1) >> shift) + 1) << shift
     checkInvariant(size == 0 || size >= exact, "the announced size is rounded up")
-    if announcedSize.withLock({ exchange(&$0, with: size) }) != size { announce(size, to: all) }
+    if announcedSize.withLock({ exchange(&$0, with: size) }) != size { announce() }
   }
 
-  private func announce(_ size: Int, to pools: [GossipPool]) {
-    for pool in pools where size > 0 {
-      var tags = pool.settings.tags
-      tags[MemberTable.sizeTag] = String(size)
+  /// Brings this server's tags up to date, by default in all pools.
+  func announce(to pools: [GossipPool]? = nil) {
+    let size = announcedSize.withLock { $0 }
+    for pool in pools ?? all {
+      var tags = members.tags(pool.settings.tags)
+      if size > 0 { tags[MemberTable.sizeTag] = String(size) }
       // If the tag does not fit, agents use the size of their own pool.
       try? pool.setTags(tags)
     }

@@ -64,6 +64,8 @@ package final class Agent: Sendable {
     case stay
     /// The servers no longer accept this machine, so there is nothing to hand over or to wait for.
     case expelled
+    /// Another agent has this one's node ID. Leaving or transferring leadership would be done in that agent's name.
+    case copy(of: String)
     /// Stop at once; the others will see it as failed.
     case shutdown
     /// Like `shutdown`, but a signal asked for it.
@@ -155,6 +157,7 @@ package final class Agent: Sendable {
     try tokenStore.load(into: &configuration.acl.tokens)
     state = Mutex(State(configuration: configuration))
     nodeID = try NodeIdentity.load(for: configuration, dataDirectory: dataDirectory)
+    try CopyMark(configuration, nodeID: nodeID).check()
     audit = try LogSetup.audit(configuration.audit)
     overload = .make(configuration.limits.overload)
     loops = EventLoops(isServer: configuration.isServer)
@@ -217,7 +220,7 @@ package final class Agent: Sendable {
         configuration, dataDirectory: dataDirectory, servers: cluster.backend, members: members,
         credentials: credentials, on: loop),
       leaderElected: { [local] in local.serversAvailable() },
-      shutDown: { [exitContinuation] in exitContinuation.yield(.shutdown) })
+      shutDown: { [exitContinuation] in exitContinuation.yield($0) })
     dns = try DNSServer.make(
       configuration, backend: backend, cache: cache, credentials: credentials, usage: usage, tokenCheck: dnsToken,
       group: group)
@@ -237,6 +240,8 @@ package final class Agent: Sendable {
     // Add the observer before gossip starts. If it were added while a server joins, it could be called before that
     // server is usable.
     cluster.observeServers { [local] in local.serversAvailable() }
+    followClusters()
+    if !configuration.scope.isDefault { syncOnlyAfterJoining() }
     try await pools.start(on: loops.gossip)
     cluster.backend.gossip.set(pools)
     if let server, configuration.hasTenancy { pools.partitions.follow(server.store, beside: pools.lan) }
@@ -285,6 +290,13 @@ package final class Agent: Sendable {
     logger.info(
       "\(MatchedPhrase.Output.agentRunning)",
       metadata: ["http": "\(configuration.addresses.http.map(\.description).joined(separator: ","))"])
+  }
+
+  /// An agent in a partition calls the servers before it joins, and so before gossip could tell that it is a copy.
+  private func syncOnlyAfterJoining() {
+    local.pauseSync()
+    let isPaused = Atomic(true)
+    members.observeServers { [local] in if isPaused.exchange(false, ordering: .relaxed) { local.resumeSync() } }
   }
 
   /// Resolves the tokens of requests.

@@ -107,6 +107,7 @@ struct ClusterConnections: Sendable {
     raft.localAddress = Self.localAddress(configuration)
     raft.upgrade = upgrade
     raft.addressOf = { [members] in members.server(id: $0)?.rpcAddress }
+    raft.isElsewhere = { [members] in members.isElsewhere($0) }
     raft.compatibility = CompatibilityFilter(
       members: members, folder: dataDirectory ?? "/tmp", logger: LogOutput.logger("agent.server.raft"))
     let attachment = ServerSetup.attachmentFile(in: dataDirectory)

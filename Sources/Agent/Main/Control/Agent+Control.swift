@@ -23,7 +23,9 @@ extension Agent: AgentControl {
 
   /// This agent as a member of the LAN pool.
   var ownMember: ClusterMember {
-    ClusterMember(configuration, nodeID: nodeID, usesTLS: security.usesTLSForRPC)
+    var member = ClusterMember(configuration, nodeID: nodeID, usesTLS: security.usesTLSForRPC)
+    member.tags = members.tags(member.tags)
+    return member
   }
 
   package func members(wan: Bool, in partition: Scope) -> [AgentMember]? {

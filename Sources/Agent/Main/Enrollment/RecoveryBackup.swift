@@ -51,21 +51,28 @@ struct RecoveryBackup: Sendable {
   /// for example during a recovery drill on the same network.
   func requireStoppedServers(_ configuration: RuntimeConfiguration) async throws(AgentError) {
     guard let authority = enrolled?.authority.certificate else { return }
-    let dialer = EnrollmentDialer(
-      group: MultiThreadedEventLoopGroup.singleton, localAddress: ClusterConnections.localAddress(configuration))
-    let running = await withTaskGroup(of: String?.self) { group in
-      for server in servers {
-        group.addTask { (try? await dialer.authorities(at: server))?.contains(authority) == true ? server : nil }
-      }
-      return await group.reduce(into: [String]()) { if let server = $1 { $0.append(server) } }
-    }
+    let running = await Self.running(among: servers, configuration) { $0.contains(authority) }
     guard running.isEmpty else {
       throw .configuration(
         """
-        the datacenter of this snapshot still has running servers, at \(running.sorted().joined(separator: ", ")). \
+        the datacenter of this snapshot still has running servers, at \(running.joined(separator: ", ")). \
         Stop them permanently before you recover the datacenter, or restore the snapshot on them with `consul \
         snapshot restore`
         """)
+    }
+  }
+
+  /// The RPC addresses, sorted, at which an enrolled server answers with CAs that `accepts` is true for.
+  static func running(
+    among servers: [String], _ configuration: RuntimeConfiguration, accepts: @escaping @Sendable ([String]) -> Bool
+  ) async -> [String] {
+    let dialer = EnrollmentDialer(
+      group: MultiThreadedEventLoopGroup.singleton, localAddress: ClusterConnections.localAddress(configuration))
+    return await withTaskGroup(of: String?.self) { group in
+      for server in Set(servers) {
+        group.addTask { (try? await dialer.authorities(at: server)).map(accepts) == true ? server : nil }
+      }
+      return await group.reduce(into: [String]()) { if let server = $1 { $0.append(server) } }.sorted()
     }
   }
 

@@ -13,7 +13,7 @@ extension Agent {
   ///
   /// - Returns: The exit code of the process: 0 after a graceful leave, or if systemd runs the agent and a signal
   ///   stopped it; else 1.
-  /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start.
+  /// - Throws: `ConfigurationError` or `AgentError` if the agent cannot start, or is a copy of another agent.
   package static func run(_ loader: ConfigurationLoader) async throws -> Int32 {
     // Ignore these signals until their handlers are installed. That can take long, because `auto_config` and join
     // tokens wait for the servers.
@@ -73,7 +73,7 @@ extension Agent {
       await agent.stop()
       throw error
     }
-    return await agent.runUntilExit(signals)
+    return try await agent.runUntilExit(signals)
   }
 
   /// Warns if the descriptor limit is too low for the connections allowed to a single client.
@@ -84,7 +84,7 @@ extension Agent {
     }
   }
 
-  private func runUntilExit(_ signals: UnixSignalsSequence) async -> Int32 {
+  private func runUntilExit(_ signals: UnixSignalsSequence) async throws(AgentError) -> Int32 {
     let listener = Task { await self.handle(signals) }
     defer { listener.cancel() }
     let watcher = configuration.autoReload ? Task { await self.reloadOnChanges() } : nil
@@ -100,16 +100,20 @@ extension Agent {
     switch mode {
     case .leave: await leaveCluster()
     case .expelled: await pools.leave()
+    case .copy: break
     case .stay, .shutdown, .terminate: await transferLeadership()
     }
     await answerLeaveRequests()
     await stop()
+    let mark = CopyMark(configuration, nodeID: nodeID)
+    if case .copy(let original) = mode { throw mark.note(original) }
+    mark.remove()
     logger.info(mode == .expelled ? "exiting, because this machine was expelled" : "exiting")
     return switch mode {
     case .leave, .stay, .expelled: 0
     // Consul exits with 1, but systemd would mark the unit as failed after every `systemctl stop`.
     case .terminate: ServiceManager.isPresent ? 0 : 1
-    case .shutdown: 1
+    case .shutdown, .copy: 1
     }
   }
 

@@ -63,7 +63,7 @@ struct GossipMetrics {
       // Other names are chosen by users, without a limit to their number.
       if event.name == "consul:new-leader" { registry.counter("serf.events.consul:new-leader", labels).increment() }
     case .query: registry.counter("serf.queries", labels).increment()
-    case .statusChanged, .reaped, .nameLost: break
+    case .statusChanged, .reaped, .nameLost, .copy: break
     }
   }
 

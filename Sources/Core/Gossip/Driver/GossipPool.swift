@@ -191,6 +191,9 @@ package final class GossipPool: Sendable {
   /// Who has last tried to join with a key that this node lacks. Nothing about that caller is verified.
   package var lastCallerWithOtherKey: IPAddress? { published.status.withLock { $0.lastCallerWithOtherKey } }
 
+  /// The address of the last node that has claimed this node's name.
+  package var lastNamesake: NodeAddress? { published.status.withLock { $0.lastNamesake } }
+
   package var keyring: GossipKeyring { published.status.withLock { $0.keyring } }
 
   /// The known coordinates of all members.

@@ -14,6 +14,7 @@ final class GossipReactor {
     var coordinate: Coordinate?
     var keyring = GossipKeyring()
     var lastCallerWithOtherKey: IPAddress?
+    var lastNamesake: NodeAddress?
   }
 
   /// - Parameter members: nil if they are unchanged.
@@ -164,7 +165,7 @@ final class GossipReactor {
       publishedVersion = core.membersVersion
       let status = Status(
         statistics: core.statistics, coordinate: core.ownCoordinate, keyring: core.swim.codec.keyring,
-        lastCallerWithOtherKey: lastCallerWithOtherKey)
+        lastCallerWithOtherKey: lastCallerWithOtherKey, lastNamesake: core.lastNamesake)
       return publish(status, hasChanged ? core.members : nil)
     }
     guard !isPublishing else { return }

@@ -36,3 +36,16 @@ struct Node: Sendable, Equatable {
     return alive
   }
 }
+
+extension RemoteNode {
+  init(_ message: Alive) {
+    self.init()
+    name = message.node
+    address = message.address
+    port = message.port
+    meta = message.meta
+    incarnation = message.incarnation
+    state = NodeState.alive.rawValue
+    versions = message.versions
+  }
+}

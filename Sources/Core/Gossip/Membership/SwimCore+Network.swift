@@ -4,6 +4,7 @@ import Model
 enum StreamPurpose: Sendable {
   case exchange(NodeAddress, JoinTicket?)
   case ping(sequence: UInt32)
+  case twin(NodeAddress)
 }
 
 // Incoming packets, and push/pulls (wire/gossip.md, sections 1 and 3).
@@ -80,30 +81,45 @@ extension SwimCore {
     guard let purpose = streams.removeValue(forKey: stream) else { return }
     switch purpose {
     case .ping(let sequence): streamPingAnswered(sequence, message)
+    case .twin(let address):
+      guard case .ack(let ack) = message else { return twinAnswered(at: address, nil, now) }
+      twinAnswered(at: address, ack, now)
     case .exchange(let address, let ticket):
-      var failure: GossipError?
-      do throws(GossipError) {
-        switch message {
-        case .pushPull(let state): try merge(state, isJoin: ticket != nil, ticket: ticket, now)
-        case .error(let text): throw .remote(text)
-        default: throw .wrongAnswer
+      switch message {
+      case .pushPull(let state):
+        let answer = Twin.Answer(state: state, address: address, ticket: ticket)
+        // A copy must not learn of the servers, or it would overwrite what the original has registered.
+        for node in state.nodes {
+          guard let twin = examineIfTwin(node, now) else { continue }
+          twins[twin]?.waiting.append(answer)
+          return
         }
-      } catch {
-        failure = error
+        mergeAnswer(answer, now)
+      case .error(let text): finishExchange(address, ticket, .remote(text))
+      default: finishExchange(address, ticket, .wrongAnswer)
       }
-      finishExchange(address, ticket, failure)
     }
   }
 
-  mutating func streamFailed(_ stream: StreamID, _ error: GossipError) {
+  mutating func mergeAnswer(_ answer: Twin.Answer, _ now: GossipInstant) {
+    do throws(GossipError) {
+      try merge(answer.state, isJoin: answer.ticket != nil, ticket: answer.ticket, now)
+      finishExchange(answer.address, answer.ticket, nil)
+    } catch {
+      finishExchange(answer.address, answer.ticket, error)
+    }
+  }
+
+  mutating func streamFailed(_ stream: StreamID, _ error: GossipError, _ now: GossipInstant) {
     guard let purpose = streams.removeValue(forKey: stream) else { return }
     switch purpose {
     case .ping: break
+    case .twin(let address): twinAnswered(at: address, nil, now)
     case .exchange(let address, let ticket): finishExchange(address, ticket, error)
     }
   }
 
-  private mutating func finishExchange(_ address: NodeAddress, _ ticket: JoinTicket?, _ failure: GossipError?) {
+  mutating func finishExchange(_ address: NodeAddress, _ ticket: JoinTicket?, _ failure: GossipError?) {
     if let ticket {
       notices.append(.joinFinished(ticket, address, failure))
     } else if let failure {
@@ -128,7 +144,8 @@ extension SwimCore {
         log(.warning, "got ping for unexpected node \"\(ping.node)\" from=\(sender)")
         return effects.append(.close(stream))
       }
-      effects.append(.answer([stream], .ack(Ack(sequence: ping.sequence))))
+      let ack = Ack(sequence: ping.sequence, payload: Bytes(payload(answering: ping, now)))
+      effects.append(.answer([stream], .ack(ack)))
     case .ack, .error: effects.append(.close(stream))
     }
   }

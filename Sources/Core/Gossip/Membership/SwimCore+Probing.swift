@@ -56,6 +56,7 @@ extension SwimCore {
         name != settings.name
       else { return false }
       nodes[name] = nil
+      if let id = settings.identity(in: node.meta), identityHolders[id] == name { identityHolders[id] = nil }
       suspicions[name] = nil
       deafToDatagrams.remove(name)
       claims[name] = nil

@@ -21,8 +21,16 @@ extension SwimCore {
     }
     if !isOwnWord {
       guard versions.count >= 6 else { return log(.warning, "ignoring \(message.node): no versions") }
-      if let reason = refusal([Member(message, address: address)]) {
+      let member = Member(message, address: address)
+      let id = settings.identityTag.isEmpty ? "" : member.tags[settings.identityTag] ?? ""
+      if id == ownIdentity, examineIfTwin(RemoteNode(message), now) != nil { return }
+      if let reason = refusal([member]) {
         return log(.warning, "ignoring alive message of \(message.node): \(reason)")
+      }
+      if let holder = holder(of: id, besides: message.node, at: address) {
+        // The node may have been renamed, so it is contacted once its former name has failed.
+        claims[holder.name] = (address, now)
+        return log(.warning, "ignoring \(message.node) at \(address), because \(holder.name) has its node ID")
       }
     }
     var node: Node
@@ -38,9 +46,8 @@ extension SwimCore {
             if !isSelf, claims.updateValue((address, now), forKey: message.node) == nil { scheduleReclaim(of: known) }
             return notices.append(.conflict(known, claimant: address))
           }
-          if isSelf { return handleFormerAddress(address, message.incarnation, known, now) }
           // A node with a new address must exceed its known incarnation.
-          guard message.incarnation > known.incarnation else { return }
+          guard !isSelf, message.incarnation > known.incarnation else { return }
         }
       }
     } else {
@@ -56,6 +63,8 @@ extension SwimCore {
     let before = node
     take(message, address, into: &node, now)
     nodes[message.node] = node
+    if !isSelf, joinedAt == nil { joinedAt = now }
+    if before.state.isGone || before.meta != node.meta { noteIdentity(of: node, before: before) }
     broadcast(.alive(node.aliveMessage), about: message.node)
     tally.alive += 1
     if before.state.isGone {
@@ -102,24 +111,13 @@ extension SwimCore {
   }
 
   private func isSameNode(_ node: Node, _ message: Alive) -> Bool {
-    guard !settings.identityTag.isEmpty, let id = Tags.decode(node.meta)[settings.identityTag], !id.isEmpty else {
-      return false
-    }
-    return Tags.decode(message.meta.bytes)[settings.identityTag] == id
+    settings.identity(in: node.meta).map { $0 == settings.identity(in: message.meta.bytes) } ?? false
   }
 
-  /// How long a restarted node refutes messages with its former address. Later ones come from a second node with the same name,
-  /// and both would refute each other forever.
-  private static let movingTime = GoDuration.seconds(60)
-
-  private mutating func handleFormerAddress(
-    _ address: NodeAddress, _ incarnation: UInt32, _ own: Node, _ now: GossipInstant
-  ) {
-    guard now - own.changedAt < Self.movingTime else { return notices.append(.conflict(own, claimant: address)) }
-    // Messages with a lower incarnation are outdated.
-    guard incarnation >= own.incarnation else { return }
-    refute(incarnation)
-    log(.info, "announcing the new address of \(own.name): \(own.address)")
+  private mutating func noteIdentity(of node: Node, before: Node) {
+    guard settings.hasUniqueIdentities else { return }
+    if let id = settings.identity(in: before.meta), identityHolders[id] == node.name { identityHolders[id] = nil }
+    if let id = settings.identity(in: node.meta) { identityHolders[id] = node.name }
   }
 
   private mutating func isAllowed(_ ip: IPAddress, _ name: String) -> Bool {
@@ -152,7 +150,7 @@ extension SwimCore {
   }
 
   /// Refutes an accusation with a higher incarnation.
-  private mutating func refute(_ accused: UInt32) {
+  mutating func refute(_ accused: UInt32) {
     guard var own else { return }
     own.incarnation = nextIncarnation(above: accused)
     nodes[own.name] = own

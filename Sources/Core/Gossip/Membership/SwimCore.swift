@@ -51,6 +51,15 @@ struct SwimCore: Sendable {
   var lastGeneration: UInt64 = 0
   /// Claims to the names of known nodes, with the time of the last claim. At most one per name in `nodes`.
   var claims: [String: (address: NodeAddress, heardAt: GossipInstant)] = [:]
+  /// The name under which each identity was last admitted.
+  var identityHolders: [String: String] = [:]
+  private(set) var ownIdentity: String?
+  /// The nodes with this node's identity whose answer is awaited.
+  var twins: [NodeAddress: Twin] = [:]
+  /// When this node first knew another one.
+  var joinedAt: GossipInstant?
+  /// A random number for this run.
+  let process: UInt64
   /// 0: healthy. Grows when this node misses acks that others receive.
   private(set) var healthScore = 0
   var incarnation: UInt32 = 0
@@ -77,6 +86,7 @@ struct SwimCore: Sendable {
     self.settings = settings
     self.refusal = refusal
     random = SeededRandom(seed: seed)
+    process = seed
     codec = PacketCodec(settings)
   }
 
@@ -91,6 +101,7 @@ struct SwimCore: Sendable {
 
   mutating func start(meta: [UInt8], _ now: GossipInstant) {
     incarnation = 1
+    ownIdentity = settings.identity(in: meta)
     announceSelf(meta: meta, now)
     timers.schedule(.probe, at: now + random.part(of: settings.probeInterval))
     if settings.gossipInterval > .zero, settings.gossipNodes > 0 {

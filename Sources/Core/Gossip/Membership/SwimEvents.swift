@@ -26,6 +26,8 @@ enum SwimNotice: Sendable {
   case updated(Node)
   /// Another node claims the name of a known one.
   case conflict(Node, claimant: NodeAddress)
+  /// A node that has been a member for longer has this node's identity.
+  case copy(of: GossipRecipient)
   /// A message of the Serf layer.
   case user([UInt8], from: NodeAddress)
   /// The Serf state from a push/pull; with a ticket if it was this node's join attempt.

@@ -18,6 +18,8 @@ package enum GossipEvent: Sendable {
   case query(ReceivedQuery)
   /// This node lost a name conflict vote and should shut down.
   case nameLost
+  /// This node is a copy of a live node, and should shut down without leaving.
+  case copy(of: String, at: NodeAddress)
 }
 
 package struct ReceivedUserEvent: Sendable, Equatable {

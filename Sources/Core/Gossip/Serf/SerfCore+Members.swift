@@ -193,6 +193,7 @@ extension SerfCore {
     guard node.name == settings.name else {
       return log(.warning, "two nodes use the name '\(node.name)': \(node.address) and \(claimant)")
     }
+    lastNamesake = claimant
     log(.error, "the node at \(claimant) has this node's name; give one of them another node_name")
     guard settings.resolvesNameConflicts, lostVoteSince == nil,
       !outgoingQueries.values.contains(where: \.isNameConflict)

@@ -79,6 +79,8 @@ struct SerfCore: Sendable {
   var outgoingQueries: [QueryKey: OutgoingQuery] = [:]
   /// When this node first lost the name conflict vote.
   var lostVoteSince: GossipInstant?
+  /// The address of the last node that has claimed this node's name.
+  var lastNamesake: NodeAddress?
 
   var joins: [UInt64: JoinAttempts] = [:]
   /// Key queries waiting for the keys to be persisted.
@@ -148,6 +150,8 @@ struct SerfCore: Sendable {
     let meta = try Self.meta(tags)
     // A leaving node must not appear to rejoin.
     guard case .alive = life else { return }
+    // A higher incarnation would let a copy of a node take over before it has asked the original.
+    if swim.own.map({ Tags.decode($0.meta) }) == tags { return }
     swim.update(meta: meta, now)
     settle(now)
   }
@@ -223,7 +227,7 @@ struct SerfCore: Sendable {
   }
 
   mutating func streamFailed(_ stream: StreamID, _ error: GossipError, _ now: GossipInstant) {
-    swim.streamFailed(stream, error)
+    swim.streamFailed(stream, error, now)
     settle(now)
   }
 
@@ -262,6 +266,7 @@ struct SerfCore: Sendable {
     case .left(let node): nodeLeft(node, now)
     case .updated(let node): nodeUpdated(node)
     case .conflict(let node, let claimant): nameConflict(node, claimant, now)
+    case .copy(let original): deliver(.copy(of: original.name, at: original.address))
     case .user(let bytes, let sender): message(bytes, from: sender, now)
     case .remoteState(let bytes, let ticket): merge(bytes, ticket, now)
     case .pinged(let name, let roundTrip, let payload): pinged(name, roundTrip, payload)

@@ -94,7 +94,7 @@ struct SnapshotLog: Sendable {
       guard let before = state.alive[member.name], before != member.address else { return }
       state.alive[member.name] = member.address
       pending += "alive: \(member.name) \(member.address)\n"
-    case .statusChanged, .flapped, .nameLost: break
+    case .statusChanged, .flapped, .nameLost, .copy: break
     case .userEvent(let event):
       guard event.lamportTime > state.eventTime else { return }
       state.eventTime = event.lamportTime

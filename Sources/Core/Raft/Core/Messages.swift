@@ -5,8 +5,11 @@ package struct RaftHeader: Sendable, Equatable {
   package var protocolVersion: Int
   package var id: ServerID
   package var address: ServerAddress
+  /// The `HistoryIdentity.text` of the sender; "" if it has none.
+  package var cluster: String
 
-  package init(protocolVersion: Int = 3, id: ServerID, address: ServerAddress) {
+  package init(protocolVersion: Int = 3, id: ServerID, address: ServerAddress, cluster: String = "") {
+    self.cluster = cluster
     self.protocolVersion = protocolVersion
     self.id = id
     self.address = address
@@ -148,6 +151,8 @@ package enum RaftResponse: Sendable, Equatable {
   case requestPreVote(VoteResponse)
   case installSnapshot(InstallSnapshotResponse)
   case timeoutNow
+  /// The request was not looked at. Unlike a rejection, this neither confirms a leader nor tells it a term.
+  case error(String)
 }
 
 extension RaftResponse {
@@ -156,7 +161,8 @@ extension RaftResponse {
   ///
   /// - Parameter responder: "" if the response does not name its sender.
   package func given(by responder: ServerID, insteadOf asked: ServerID) -> Result<RaftResponse, PeerFailure> {
-    responder.isEmpty || responder == asked
+    if case .error(let text) = self { return .failure(.refused(text)) }
+    return responder.isEmpty || responder == asked
       ? .success(self) : .failure(.unreachable("server \(responder) is at the address of \(asked)"))
   }
 
@@ -164,7 +170,7 @@ extension RaftResponse {
   package var namesResponder: Bool {
     switch self {
     case .appendEntries, .requestVote, .requestPreVote: true
-    case .installSnapshot, .timeoutNow: false
+    case .installSnapshot, .timeoutNow, .error: false
     }
   }
 

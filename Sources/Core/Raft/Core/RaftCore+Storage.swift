@@ -6,7 +6,7 @@ extension RaftCore {
   func mayNeedStorage(_ event: RaftEvent) -> Bool {
     switch event {
     case .tick: !isLeader
-    case .bootstrap, .snapshotInstalled, .finishRestore(success: true): true
+    case .bootstrap, .abstain, .snapshotInstalled, .finishRestore(success: true): true
     // A commit may mark the log as complete, and that flag is stored in place of the vote.
     case .request(.appendEntries(let request), _, _): request.term > term || hardState.isIncomplete
     case .request(.installSnapshot(let request), _, _): request.term > term
@@ -56,7 +56,7 @@ extension RaftResponse {
     case .appendEntries(let response): response.term
     case .requestVote(let response), .requestPreVote(let response): response.term
     case .installSnapshot(let response): response.term
-    case .timeoutNow: nil
+    case .timeoutNow, .error: nil
     }
   }
 }

@@ -108,6 +108,7 @@ struct RaftCore: Sendable {
     switch event {
     case .tick: tick(now: now)
     case .bootstrap(let configuration): bootstrap(configuration, now: now)
+    case .abstain: abstain(now: now)
     case .propose(let entries): propose(entries, now: now)
     case .changeConfiguration(let change, let expected, let appendedAt):
       changeConfiguration(change, expectedIndex: expected, appendedAt: appendedAt, now: now)

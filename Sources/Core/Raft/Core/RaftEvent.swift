@@ -4,6 +4,8 @@ enum RaftEvent: Sendable {
   case tick
   /// Bootstrap a new cluster.
   case bootstrap(RaftConfiguration)
+  /// Take no part in elections until a leader has brought the log up to date.
+  case abstain
   /// Entries proposed by clients; index and term are not assigned yet.
   case propose([LogEntry])
   case changeConfiguration(ConfigurationChange, expectedIndex: LogIndex?, appendedAt: WallTime)

@@ -137,7 +137,7 @@ extension RaftNode {
 
   private func deliver(_ outputs: [ReplicaOutput], _ replica: Replica) {
     guard !outputs.isEmpty else { return }
-    let header = RaftHeader(id: options.id, address: options.address)
+    let header = replica.header
     for output in outputs {
       switch output {
       case .reply(let token, let response):
@@ -172,6 +172,13 @@ extension RaftNode {
   private func publish(_ replica: Replica) {
     uncontestedFrom.store(replica.uncontestedFrom ?? .max, ordering: .releasing)
     lease.update(from: replica)
+    if replica.hasNewCluster {
+      replica.hasNewCluster = false
+      cluster.withLock { cluster in
+        cluster.identity = replica.cluster
+        cluster.observer?(cluster.identity)
+      }
+    }
     let new = replica.publishedStatus
     let current = new.status
     let isLeaderNew = published.withLock { published in

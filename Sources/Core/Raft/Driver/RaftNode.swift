@@ -45,6 +45,7 @@ package final class RaftNode: Sendable {
   let uncontestedFrom = Atomic<LogIndex>(.max)
   let failureObservers = Mutex<[@Sendable (RaftError) -> Void]>([])
   let leaderObservers = Mutex<[@Sendable (RaftServer?) -> Void]>([])
+  let cluster: Mutex<(identity: HistoryIdentity?, observer: (@Sendable (HistoryIdentity?) -> Void)?)>
   let threads: Mutex<[SystemThread]>
 
   /// Opens the stores, restores the state machine and starts.
@@ -69,6 +70,7 @@ package final class RaftNode: Sendable {
     let replica = try Replica(
       options: options, storage: storage, machine: machine, progress: progress, now: SystemClock.now(), post: post)
     published = Mutex(replica.publishedStatus)
+    cluster = Mutex((replica.cluster, nil))
     executor = ApplyExecutor(
       worker: ApplyWorker(machine: machine, progress: progress, observeLeadership: observeLeadership),
       reportProgress: { post(.applied) })
@@ -115,6 +117,13 @@ package final class RaftNode: Sendable {
     _ command: [UInt8], extensions: [UInt8] = [], completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void
   ) {
     submit(Proposal(kind: .command, data: command, extensions: extensions, completion: completion))
+  }
+
+  /// Proposes an identity to the servers that have none (leader only).
+  package func identify(
+    as identity: HistoryIdentity, completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void
+  ) {
+    submit(Proposal(identity, completion: completion))
   }
 
   /// Completes once every entry committed before the call was applied. Not public: the state machine interprets a
@@ -208,6 +217,16 @@ package final class RaftNode: Sendable {
   /// Reports each new leader known to this server; nil while there is none. A re-elected leader is reported again.
   package func observeLeader(_ observer: @escaping @Sendable (RaftServer?) -> Void) {
     leaderObservers.withLock { $0.append(observer) }
+  }
+
+  /// Reports the identity of this server's cluster now, and on the consensus thread whenever it changes. A server in memory
+  /// has none, and reports nothing.
+  package func observeCluster(_ observer: @escaping @Sendable (HistoryIdentity?) -> Void) {
+    guard storage.cluster != nil else { return }
+    cluster.withLock { cluster in
+      cluster.observer = observer
+      observer(cluster.identity)
+    }
   }
 
   // MARK: Reading

@@ -7,6 +7,8 @@ package struct RaftStorage: Sendable {
   package var snapshots: any SnapshotStorage
   /// The file with the last known commit position; nil for in-memory storage.
   private(set) var commit: CommitFile?
+  /// Nil for in-memory storage, whose server neither has nor checks an identity.
+  private(set) var cluster: ClusterFile?
   /// Locks the files against other processes.
   private var lock: (any DiskLock)?
   /// Whether `open` found that the files of the log are gone.
@@ -25,7 +27,8 @@ package struct RaftStorage: Sendable {
 
   /// Opens `<dataDirectory>/raft`, creating it on a first start.
   ///
-  ///     raft/LOCK  raft/term  raft/commit  raft/log/…0001.log  raft/snapshots/<term>-<index>-<n>/{meta,state.bin}
+  ///     raft/LOCK  raft/term  raft/commit  raft/cluster-id  raft/log/…0001.log
+  ///     raft/snapshots/<term>-<index>-<n>/{meta,state.bin}
   ///
   /// - Throws: if another process uses it, if it is damaged, or if it holds Consul's state (see `ForeignState`). Nothing is
   ///   changed then.
@@ -49,6 +52,7 @@ package struct RaftStorage: Sendable {
       log: try FileLog(disk: disk, directory: directory + "/log", options: options), term: term,
       snapshots: try FileSnapshots(disk: disk, directory: directory + "/snapshots"))
     storage.commit = CommitFile(disk: disk, directory: directory)
+    storage.cluster = ClusterFile(disk: disk, directory: directory)
     storage.lock = lock
     storage.hasLostLog = hasLostLog
     return storage

@@ -7,7 +7,10 @@ struct Recovery {
   /// Why the stored commit index was ignored, if its file is damaged.
   private(set) var commitProblem: (path: String, error: StorageError)?
 
-  init(_ storage: RaftStorage, bootstrap: RaftConfiguration?) throws(StorageError) {
+  /// - Parameter identity: that of a cluster which this server bootstraps alone. Several servers agree on one through
+  ///   the log.
+  init(_ storage: RaftStorage, bootstrap: RaftConfiguration?, as identity: HistoryIdentity? = nil) throws(StorageError)
+  {
     var hardState = try storage.term.load()
     var log = storage.log.recovered()
     if let found = hardState, found.votedFor == HardState.discardsLog {
@@ -25,9 +28,13 @@ struct Recovery {
     let snapshotIndex = snapshot?.index ?? 0
     let snapshotTerm = snapshot?.term ?? 0
 
-    if log.isEmpty, snapshot == nil, log.baseIndex == 0, let bootstrap, Self.isUntouched(hardState) {
-      hardState = HardState(term: 1)
-      log = try Self.bootstrapLog(storage, bootstrap)
+    if log.isEmpty, snapshot == nil, log.baseIndex == 0, Self.isUntouched(hardState) {
+      try storage.cluster?.remove()
+      if let bootstrap {
+        if let identity, bootstrap.servers.count == 1 { try storage.cluster?.store(identity) }
+        hardState = HardState(term: 1)
+        log = try Self.bootstrapLog(storage, bootstrap)
+      }
     }
     guard let hardState else {
       guard log.isEmpty, snapshot == nil else {

@@ -21,6 +21,7 @@ extension Replica {
       guard let reached = entries.last?.index else { return fail(.storage(.missing(path: "log entry \(last)"))) }
       progress.pendingBytes.add(entries.reduce(0) { $0 + $1.cost }, ordering: .acquiringAndReleasing)
       submittedIndex = reached
+      if header.cluster.isEmpty { learnCluster(from: entries) }
       emit(.entries(entries, completions: completions))
       if let notice = leadershipNotice, notice.index == reached {
         leadershipNotice = nil

@@ -23,6 +23,18 @@ final class Replica {
   /// Set once; nothing is acknowledged afterwards.
   private(set) var failure: RaftError?
 
+  /// Nil until this server has learned it; see Replica+Cluster.swift.
+  var cluster: HistoryIdentity? {
+    didSet {
+      header.cluster = cluster?.text ?? ""
+      hasNewCluster = true
+    }
+  }
+  /// The header of this server's requests.
+  private(set) var header: RaftHeader
+  /// Set until the driver has reported a change of `cluster`.
+  var hasNewCluster = false
+
   var cache = EntryCache()
   var logQueue = LogQueue()
   /// Set while the log rejects writes.
@@ -82,7 +94,12 @@ final class Replica {
     self.now = now
     let recovery: Recovery
     do {
-      recovery = try Recovery(storage, bootstrap: options.bootstrap)
+      let new = HistoryIdentity(createdAt: options.wallClock(), random: options.seed)
+      recovery = try Recovery(storage, bootstrap: options.bootstrap, as: new)
+      cluster = try storage.cluster?.loadUnlessDamaged { error in
+        options.logger.warning(
+          "ignoring a damaged file; this server learns the ID of its cluster again", metadata: ["reason": "\(error)"])
+      }
       if let snapshot = recovery.snapshot {
         let reader = try storage.snapshots.open(snapshot)
         do { try machine.restore(from: reader, prepared: nil) } catch { throw RaftError.stateMachine("\(error)") }
@@ -105,6 +122,7 @@ final class Replica {
         "ignoring a damaged file; until it has a leader, this server has only the state of its last snapshot",
         metadata: ["file": "\(path)", "reason": "\(error)"])
     }
+    header = RaftHeader(id: options.id, address: options.address, cluster: cluster?.text ?? "")
     latestSnapshot = recovery.snapshot
     submittedIndex = max(recovery.snapshot?.index ?? 0, recovery.restored.commitIndex)
     storedCommit = StoredCommit(index: submittedIndex, nextWriteAt: now)
@@ -152,6 +170,7 @@ final class Replica {
       // The next check must not wait for the old interval.
       snapshotCheckAt = min(snapshotCheckAt, self.now + snapshotRandom.timeout(policy.interval.clampedNanoseconds))
     case .request(let request, let from, let token, let content):
+      guard admits(request, from: from, token: token) else { break }
       if let content { incomingContent[token] = content }
       step(.request(request, from: from, token: token))
       if content != nil { incomingContent[token] = nil }

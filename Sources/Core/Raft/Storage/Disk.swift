@@ -96,3 +96,20 @@ extension DiskFile {
     return bytes
   }
 }
+
+extension Disk {
+  /// Durable on return. After a failure, the file has either its old or its new content.
+  func replace(_ path: String, in directory: String, with bytes: [UInt8]) throws(DiskError) {
+    let temporary = path + ".tmp"
+    do {
+      let file = try open(temporary, .create)
+      try file.write(bytes, at: 0)
+      try file.synchronize()
+      try rename(temporary, to: path)
+      try synchronizeDirectory(directory)
+    } catch {
+      try? remove(temporary)
+      throw error
+    }
+  }
+}

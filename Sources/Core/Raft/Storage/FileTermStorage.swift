@@ -41,19 +41,7 @@ package final class FileTermStorage: TermStorage {
   /// After a failure, either the old or the new state is stored: every attempt writes a new file.
   package func store(_ state: HardState) throws(StorageError) {
     RaftMetrics.termWrites.increment()
-    let temporary = path + ".tmp"
-    do {
-      try onDisk { () throws(DiskError) in
-        let file = try disk.open(temporary, .create)
-        try file.write(Self.encode(state), at: 0)
-        try file.synchronize()
-        try disk.rename(temporary, to: path)
-        try disk.synchronizeDirectory(directory)
-      }
-    } catch {
-      try? disk.remove(temporary)
-      throw error
-    }
+    try onDisk { () throws(DiskError) in try disk.replace(path, in: directory, with: Self.encode(state)) }
   }
 
   static func encode(_ state: HardState) -> [UInt8] {

@@ -65,6 +65,8 @@ package struct ServerMember: Sendable, Equatable {
   package var wanPort: Int?
   package var grpcPort: Int?
   package var grpcTLSPort: Int?
+  /// Nil for a server that does not check cluster IDs.
+  package var cluster: ClusterClaim?
   package var status: ClusterMember.Status
 
   /// Product and version, for people.
@@ -103,6 +105,7 @@ package struct ServerMember: Sendable, Equatable {
     wanPort = Self.number(tags["wan_join_port"])
     grpcPort = grpc
     grpcTLSPort = grpcTLS
+    cluster = ClusterClaim(tags: tags)
     status = member.status
   }
 

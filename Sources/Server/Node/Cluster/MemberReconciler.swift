@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import Model
 import NIOCore
@@ -36,6 +37,8 @@ final class MemberReconciler: Sendable {
     /// members.
     var changing: Set<ServerID> = []
     var isAdjusting = false
+    /// Whether an identity for the cluster has been proposed, and has no result yet.
+    var isIdentifying = false
     /// Whether a change of the Raft configuration has to be retried without a new event.
     var isPending = false
     var incompatible = IncompatibleServers()
@@ -47,13 +50,17 @@ final class MemberReconciler: Sendable {
   private let loop: any EventLoop
   private let propose: @Sendable (Command) -> Void
   private let now: @Sendable () -> Timestamp
+  private let newIdentity: @Sendable () -> HistoryIdentity
   private let state = Mutex(State())
 
   /// - Parameter now: a monotonic clock, since autopilot measures how long servers have been stable.
   init(
     settings: ServerNode.Settings, store: StateStore, members: MemberTable, loop: any EventLoop,
-    now: @escaping @Sendable () -> Timestamp = MonotonicWallClock.now, propose: @escaping @Sendable (Command) -> Void
+    now: @escaping @Sendable () -> Timestamp = MonotonicWallClock.now,
+    newIdentity: @escaping @Sendable () -> HistoryIdentity = HistoryIdentity.random,
+    propose: @escaping @Sendable (Command) -> Void
   ) {
+    self.newIdentity = newIdentity
     self.settings = settings
     self.store = store
     self.members = members
@@ -173,7 +180,12 @@ final class MemberReconciler: Sendable {
     let scope = snapshot.scope
     guard snapshot.tables.isWritable(scope) else { return }
     let reconciliation = reconciliation(in: scope)
-    let claimants = members.claimants(of: member.name, inPartition: scope)
+    var claimants = members.claimants(of: member.name, inPartition: scope)
+    // For this cluster, a server of another one is as good as failed.
+    let others = scope.isDefault ? members.otherServers : []
+    for place in claimants.indices where claimants[place].status == .alive {
+      if others.contains(where: { $0.name == claimants[place].name }) { claimants[place].status = .failed }
+    }
     let commands =
       claimants.isEmpty
       ? reconciliation.commands(forForgotten: member, in: snapshot)
@@ -220,8 +232,9 @@ final class MemberReconciler: Sendable {
   private func adjustMembership() {
     guard isLeading, let membership else { return }
     for command in ConsulFeatureFlags.missing(in: store.current, for: members.servers) { propose(command) }
+    identifyCluster(membership.configuration)
     let incompatible = incompatible(of: membership.configuration)
-    let servers = members.servers.filter { !incompatible.contains($0.id) }
+    let servers = members.servers.filter { !incompatible.contains($0.id) } + members.formerServers
     let change = membership.nextChange(among: servers)
     let raft = state.withLock { state -> (any RaftControl)? in
       guard !state.isAdjusting else { return nil }
@@ -242,6 +255,16 @@ final class MemberReconciler: Sendable {
           "failed to change the Raft configuration", metadata: ["change": "\(change)", "error": "\(error)"])
       }
     }
+  }
+
+  /// Gives an identity to a cluster that several servers have bootstrapped, or that an earlier release has created.
+  private func identifyCluster(_ configuration: RaftConfiguration) {
+    guard members.ownCluster?.id == "",
+      let identity = HistoryIdentity.proposal(
+        for: configuration, among: members.servers + members.otherServers, new: newIdentity()),
+      let raft = state.withLock({ exchange(&$0.isIdentifying, with: true) ? nil : $0.raft })
+    else { return }
+    raft.identify(as: identity) { [self] _ in state.withLock { $0.isIdentifying = false } }
   }
 
   /// New servers that cannot be added because they do not support something in the state.
@@ -329,7 +352,7 @@ final class MemberReconciler: Sendable {
 
   private func updateHealth() {
     guard isLeading else { return }
-    if state.withLock({ $0.isPending }) { adjustMembership() }
+    if state.withLock({ $0.isPending }) || members.ownCluster?.id == "" { adjustMembership() }
     let health = observe()
     let round = state.withLock { state in
       state.healthRounds &+= 1

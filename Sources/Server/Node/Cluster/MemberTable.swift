@@ -1,5 +1,7 @@
+import Basics
 package import Model
 package import ProconsulKernel
+package import ProconsulRaft
 import ProconsulStore
 import ProconsulSubjects
 import Synchronization
@@ -21,6 +23,11 @@ package final class MemberTable: Sendable {
     var wan = Roster()
     /// The servers among them, cached because every forwarded request needs them.
     var lanServers: [ServerMember] = []
+    /// Those of other clusters.
+    var otherServers: [ServerMember] = []
+    var own: (id: String, cluster: ClusterClaim)?
+    var lanChoice = ClusterChoice()
+    var wanChoices: [String: ClusterChoice] = [:]
     var outdatedServers: [ServerMember] = []
     /// Ids of those that cannot join the Raft cluster.
     var incompatible: Set<String> = []
@@ -47,14 +54,20 @@ package final class MemberTable: Sendable {
 
   package let datacenter: String
   private let usesGateways: Bool
+  private let now: @Sendable () -> UInt64
   private let state = Mutex(State())
   /// Whether any Raft peer is outdated. Outside the lock, because every write checks it.
   private let mayHaveOutdatedPeers = Atomic<Bool>(false)
   /// Outside the lock for the same reason.
   private let includesConsul = Atomic<Bool>(false)
 
-  /// - Parameter usesGateways: whether the servers of other datacenters are reached through mesh gateways.
-  package init(datacenter: String, usesGateways: Bool = false) {
+  /// - Parameters:
+  ///   - usesGateways: whether the servers of other datacenters are reached through mesh gateways.
+  ///   - now: a monotonic clock, in nanoseconds.
+  package init(
+    datacenter: String, usesGateways: Bool = false, now: @escaping @Sendable () -> UInt64 = { MonotonicClock.now() }
+  ) {
+    self.now = now
     self.datacenter = datacenter
     self.usesGateways = usesGateways
   }
@@ -87,16 +100,37 @@ package final class MemberTable: Sendable {
         if concernsServer { updateServers(&state) }
         return (state.observers, concernsServer ? state.serverObservers : [])
       case .wan:
-        if state.wan.apply(change) {
-          let servers = state.wan.servers.filter { $0.status != .left }
-            .map { usesGateways && $0.datacenter != datacenter ? $0.behindGateways : $0 }
-          state.wanServers = Dictionary(grouping: servers, by: \.datacenter)
-        }
+        if state.wan.apply(change) { updateRemoteServers(&state) }
         return ([], [])
       }
     }
     for observer in observers { observer(change) }
     for observer in serverObservers { observer() }
+  }
+
+  /// Sets the cluster of this agent, which is a server.
+  package func setOwnCluster(_ cluster: ClusterClaim, nodeID: String) {
+    let observers = state.withLock { state in
+      state.own = (nodeID, cluster)
+      updateServers(&state)
+      updateRemoteServers(&state)
+      return state.serverObservers
+    }
+    for observer in observers { observer() }
+  }
+
+  private func updateRemoteServers(_ state: inout State) {
+    let servers = state.wan.servers.filter { $0.status != .left }
+      .map { usesGateways && $0.datacenter != datacenter ? $0.behindGateways : $0 }
+    var choices: [String: ClusterChoice] = [:]
+    state.wanServers = [:]
+    for (name, servers) in Dictionary(grouping: servers, by: \.datacenter) {
+      var choice = state.wanChoices[name] ?? ClusterChoice()
+      state.wanServers[name] =
+        choice.split(servers, own: name == datacenter ? state.own : nil, now: .nanoseconds(now())).ours
+      choices[name] = choice
+    }
+    state.wanChoices = choices
   }
 
   /// Records a change in a partition's gossip pool. A member of that pool is never treated as a server, whatever it
@@ -122,7 +156,10 @@ package final class MemberTable: Sendable {
   }
 
   private func updateServers(_ state: inout State) {
-    state.lanServers = state.lan.servers.filter { $0.datacenter == datacenter }
+    let all = state.lan.servers.filter { $0.datacenter == datacenter }
+    let split = state.lanChoice.split(all, own: state.own, now: .nanoseconds(now()))
+    state.lanServers = split.ours
+    state.otherServers = split.others
     includesConsul.store(state.lanServers.contains { $0.isActiveConsul }, ordering: .relaxed)
     let alive = Set(state.lanServers.filter { $0.status == .alive }.map(\.id))
     state.outdatedServers = state.lanServers.filter { server in
@@ -222,8 +259,34 @@ package final class MemberTable: Sendable {
   /// The name of the LAN member with this node id.
   package func name(ofNode id: String) -> String? { member(ofNode: id)?.name }
 
-  /// The servers of this datacenter, sorted by name, including failed ones.
+  /// The servers of this agent's cluster, sorted by name, including failed ones.
   package var servers: [ServerMember] { state.withLock { $0.lanServers } }
+
+  /// The servers of this datacenter that belong to other clusters, or are still recovering it.
+  package var otherServers: [ServerMember] { state.withLock { $0.otherServers } }
+
+  /// Nil on client agents, and on servers in memory.
+  package var ownCluster: ClusterClaim? { state.withLock { $0.own?.cluster } }
+
+  /// The servers that the recovery of this server's cluster has left behind. Raft lets each of them follow if its log
+  /// allows that.
+  var formerServers: [ServerMember] {
+    guard let predecessor = ownCluster?.predecessor, !predecessor.isEmpty else { return [] }
+    return otherServers.filter { $0.clusterID == predecessor }
+  }
+
+  /// Whether the sender of a Raft request is alive at another address. A server that has moved is refused only until
+  /// gossip has verified its new address.
+  package func isElsewhere(_ sender: RaftHeader) -> Bool {
+    state.withLock { state in
+      var isAlive = false
+      for server in state.lanServers where server.id == sender.id && server.status == .alive {
+        if server.rpcAddress == sender.address { return false }
+        isAlive = true
+      }
+      return isAlive && !sender.id.isEmpty
+    }
+  }
 
   /// The servers of this datacenter that do not support everything that this release logs. Includes failed servers, which
   /// return and continue with the log.
@@ -270,16 +333,17 @@ package final class MemberTable: Sendable {
   /// The origin that a leader gives its commands, so that all servers apply them alike.
   var commandOrigin: CommandOrigin { outdatedPeers(for: [.rulesOfConsul]) == nil ? .current : .firstRelease }
 
-  /// The server with this id, preferably a live member.
+  /// The server with this id, preferably a live member. It may belong to another cluster.
   package func server(id: String) -> ServerMember? {
     let known = servers
     return known.first { $0.id == id && $0.status == .alive } ?? known.first { $0.id == id }
+      ?? otherServers.first { $0.id == id }
   }
 
   /// The server with this RPC address, in any datacenter.
   package func server(at address: String) -> ServerMember? {
     state.withLock { state in
-      state.lanServers.first { $0.rpcAddress == address }
+      state.lanServers.first { $0.rpcAddress == address } ?? state.otherServers.first { $0.rpcAddress == address }
         ?? state.wanServers.values.lazy.joined().first { $0.rpcAddress == address }
     }
   }

@@ -9,6 +9,8 @@ protocol RaftControl: AnyObject, Sendable {
   var currentStatus: RaftStatus { get }
   /// Changes are executed one after another.
   func change(_ change: ConfigurationChange, completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void)
+  /// Gives this identity to the servers that have none.
+  func identify(as identity: HistoryIdentity, completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void)
   func transferLeadership(to target: ServerID?, completion: @escaping @Sendable (Result<Void, RaftError>) -> Void)
 }
 

@@ -69,7 +69,9 @@ final class InboundRaftConnection: ChannelInboundHandler {
   private func handle(_ request: RaftRequest, from: RaftHeader) {
     let number = firstAnswer &+ UInt64(answers.count)
     answers.append(nil)
-    if peer == nil, !from.id.isEmpty {
+    // A copy of a server must neither vote twice with the original, nor attract its messages.
+    let isCopy = connections.settings.isElsewhere(from)
+    if peer == nil, !from.id.isEmpty, !isCopy {
       peer = from.id
       connections.peerConnected(from)
     }
@@ -79,9 +81,10 @@ final class InboundRaftConnection: ChannelInboundHandler {
       content?.stop()
       return answer(number, RaftResponse.refusal("operation not supported with current protocol version"))
     }
-    guard connections.allows(from.id) else {
+    guard !isCopy, connections.allows(from.id) else {
       content?.stop()
-      return answer(number, RaftResponse.refusal("server \(from.id) is not a member of this cluster"))
+      let reason = isCopy ? "is alive at another address" : "is not a member of this cluster"
+      return answer(number, RaftResponse.refusal("server \(from.id) \(reason)"))
     }
     guard let receiver = connections.receiver else { return channel.close(promise: nil) }
     let loop = channel.eventLoop

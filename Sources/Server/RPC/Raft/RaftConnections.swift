@@ -17,6 +17,8 @@ package final class RaftConnections: RaftTransport {
     package var upgrade: @Sendable (_ address: String) -> RPCClient.Upgrade? = { _ in nil }
     /// The current address of a server according to gossip; nil if gossip does not know the server.
     package var addressOf: @Sendable (ServerID) -> ServerAddress? = { _ in nil }
+    /// Whether gossip reports the sender of a request as alive at another address.
+    package var isElsewhere: @Sendable (RaftHeader) -> Bool = { _ in false }
     /// Nil if all servers run this release.
     package var compatibility: CompatibilityFilter?
     /// Nil if no server sends attachments with its snapshots.

@@ -183,6 +183,7 @@ extension RaftResponse {
       record.success = response.success
       record.encode(&writer)
     case .timeoutNow: RaftHeaderRecord().encode(&writer)
+    case .error(let text): return Self.refusal(text)
     }
     return writer.bytes
   }

@@ -81,16 +81,19 @@ struct RaftHeaderRecord: Record {
   var protocolVersion = 0
   var id = Bytes()
   var address = Bytes()
+  /// Only in requests between servers of this program.
+  var cluster = ""
 
   init() {}
   init(_ header: RaftHeader) {
+    cluster = header.cluster
     protocolVersion = header.protocolVersion
     id = Bytes(Array(header.id.utf8))
     address = Bytes(Array(header.address.utf8))
   }
 
   var header: RaftHeader {
-    RaftHeader(protocolVersion: protocolVersion, id: id.text, address: address.text)
+    RaftHeader(protocolVersion: protocolVersion, id: id.text, address: address.text, cluster: cluster)
   }
 
   /// Older servers identify themselves only in a field of some requests.
@@ -104,6 +107,7 @@ struct RaftHeaderRecord: Record {
     $0.field("ProtocolVersion", \.protocolVersion)
     $0.field("ID", \.id)
     $0.field("Addr", \.address)
+    $0.field("Cluster", \.cluster, .omitEmptyOnWire)
   }
 }
 

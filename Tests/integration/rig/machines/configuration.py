@@ -54,8 +54,8 @@ class Configuration:
         # The certificate of the servers does not name their addresses.
         self._tls.check_hostname = False
 
-    def agent(self, binary: str, name: str, host: Host) -> Agent:
-        is_server = host in self._servers
+    def agent(self, binary: str, name: str, host: Host, *, is_server: bool = False) -> Agent:
+        is_server = is_server or host in self._servers
         own = self._server_options if is_server else {"cert_file": self._files.certificate, "key_file": self._files.key}
         agent = Agent(binary, host.access_address, {**self._options, **own, "bind_addr": host.cluster_address},
                       mode="server" if is_server else "client", name=name, token=ROOT_TOKEN, tls=self._tls,

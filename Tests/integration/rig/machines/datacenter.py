@@ -48,6 +48,7 @@ class Datacenter:
         self._configuration = configuration
         self._folder = folder
         self._guests: list[Machine] = []
+        self._guest_numbers = itertools.count(len(hosts) + 1)
         names = [f"server-{number + 1}" for number in range(plan.servers)] + [f"client-{number + 1}" for number in range(CLIENTS)]
         self.machines = [Machine(configuration.agent(binaries.current, name, host), host, folder, record)
                          for name, host in zip(names, hosts, strict=True)]
@@ -92,10 +93,11 @@ class Datacenter:
         """It outlasts any jump of a clock."""
         return {"TTL": "720h", "Addresses": [server.host.cluster_address for server in self.servers]}
 
-    def guest(self, name: str) -> Machine:
-        """A client agent that the rig neither starts nor waits for. Faults hit its servers, and its workload may kill it."""
-        host = Host(len(self.machines) + len(self._guests) + 1)
-        self._guests.append(machine := Machine(self._configuration.agent(self.binaries.current, name, host), host, self._folder, self.record))
+    def guest(self, name: str, *, is_server: bool = False) -> Machine:
+        """An agent that the rig neither starts nor waits for. Faults hit its servers, and its workload may kill it."""
+        host = Host(next(self._guest_numbers))
+        agent = self._configuration.agent(self.binaries.current, name, host, is_server=is_server)
+        self._guests.append(machine := Machine(agent, host, self._folder, self.record))
         return machine
 
     def join(self, partition: str) -> Machine:

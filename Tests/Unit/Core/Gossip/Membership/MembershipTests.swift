@@ -252,21 +252,65 @@ import Testing
     #expect(core.claims.isEmpty)
   }
 
-  @Test func anAgentWithANewAddressSupersedesItsOldState() {
+  /// Answers the ping that an agent has sent to its twin.
+  ///
+  /// - Parameter payload: nil if nobody is at that address.
+  private func answerTwin(of core: inout SwimCore, with payload: [UInt8]?, _ now: GossipInstant) {
+    guard let payload else { return core.streamFailed(core.lastStream, .timeout, now) }
+    core.answered(core.lastStream, .ack(Ack(sequence: core.lastSequence, payload: Bytes(payload))), now)
+  }
+
+  @Test func anAgentWithANewAddressSupersedesItsOldStateOnceNobodyAnswersThere() {
     var core = agent()
     core.alive(alive("me", id: "1", 1, at: 9), isOwnWord: false, now)
-    #expect(core.own?.incarnation == 2)
     core.alive(alive("me", id: "1", 7, at: 9), isOwnWord: false, now)
+    #expect(core.own?.incarnation == 1)
+    answerTwin(of: &core, with: nil, now)
     #expect(core.own?.incarnation == 8)
     #expect(core.own?.address == GossipSimulation.address(1))
   }
 
-  @Test func anAgentStopsRefutingACopyOfItself() {
+  @Test func anAgentStopsRefutingACopyThatIsOutOfReach() {
     var core = agent()
     let later = now + .seconds(61)
     core.alive(alive("me", id: "1", 7, at: 9), isOwnWord: false, later)
+    answerTwin(of: &core, with: nil, later)
     #expect(core.own?.incarnation == 1)
     #expect(core.notices.contains { if case .conflict = $0 { true } else { false } })
+  }
+
+  /// The agent has run for 20 s, and has been a member for 10 s.
+  @Test(
+    arguments: [
+      (Seniority(identity: "1", process: 2, membership: .seconds(11), uptime: .seconds(11)), true),
+      (Seniority(identity: "1", process: 2, membership: .seconds(10), uptime: .seconds(20)), true),
+      (Seniority(identity: "1", process: 2, membership: .seconds(9), uptime: .hours(1)), false),
+      // Another agent has its former name and address, or it has reached itself.
+      (Seniority(identity: "2", process: 2, membership: .hours(1), uptime: .hours(1)), false),
+      (Seniority(identity: "1", process: 1, membership: .hours(1), uptime: .hours(1)), false),
+      // Consul.
+      (nil, true),
+    ] as [(Seniority?, Bool)])
+  func ofTwoAgentsWithOneIdentityTheLongerMemberStays(_ other: Seniority?, yields: Bool) {
+    var core = agent()
+    core.alive(alive("a", id: "7", 1, at: 2), isOwnWord: false, now + .seconds(10))
+    core.alive(alive("me", id: "1", 7, at: 9), isOwnWord: false, now + .seconds(20))
+    var writer = MessagePackWriter()
+    other?.encode(&writer)
+    answerTwin(of: &core, with: writer.bytes, now + .seconds(20))
+    #expect(core.notices.contains { if case .copy = $0 { true } else { false } } == yields)
+    #expect(core.own?.incarnation == (yields ? 1 : 8))
+  }
+
+  @Test func theIdentityOfALiveAgentIsAdmittedUnderAnotherNameOnlyAtItsAddress() {
+    var core = agent()
+    core.alive(alive("a", id: "7", 1, at: 2), isOwnWord: false, now)
+    core.alive(alive("copy", id: "7", 1, at: 3), isOwnWord: false, now)
+    core.alive(alive("renamed", id: "7", 1, at: 2), isOwnWord: false, now)
+    #expect(core.nodes["copy"] == nil && core.nodes["renamed"]?.state == .alive)
+    core.dead(Accusation(incarnation: 1, node: "renamed", from: "me"), now)
+    core.alive(alive("moved", id: "7", 1, at: 3), isOwnWord: false, now)
+    #expect(core.nodes["moved"]?.state == .alive)
   }
 
   @Test func invalidVersionsAreIgnored() {
