@@ -291,7 +291,7 @@ package final class AnswerKeeper: Sendable {
     if ticks.isMultiple(of: Self.ticksPerMinute) { onMinute(ticks / Self.ticksPerMinute) }
     // This way, the size limit for sealed answers also bounds the decoded answers in the cache.
     if writer.hasSealed(moreThan: settings.sizeMax) { environment.cache.removeDormantEntries() }
-    writer.proceed(settings)
+    writer.proceed { [self] in self.settings }
   }
 
   private func prepareIfDue(at ticks: Int, _ environment: any KeeperEnvironment) {

@@ -84,14 +84,16 @@ final class AnswerWriter: Sendable {
   }
 
   /// Seals the changed answers, and writes the file if a write is due.
-  func proceed(_ settings: LastGoodSettings) {
+  ///
+  /// - Parameter settings: read only once the write has begun, because a reload may have requested that write.
+  func proceed(_ settings: @escaping @Sendable () -> LastGoodSettings) {
     guard state.withLock({ ($0.needsWriting || !$0.unsealed.isEmpty) && !exchange(&$0.isBusy, with: true) }) else {
       return
     }
     worker.run { [self] in
       let isDue = state.withLock { $0.nextWrite <= .now() && exchange(&$0.needsWriting, with: false) }
       seal()
-      if isDue { write(settings) }
+      if isDue { write(settings()) }
       state.withLock { $0.isBusy = false }
     }
   }
