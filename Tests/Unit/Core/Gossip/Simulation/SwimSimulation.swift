@@ -99,7 +99,7 @@ final class SwimSimulation {
         cores[letter.to].received(letter.content, from: letter.from, now)
         carryOut(letter.to)
       case .refused(let index, let stream):
-        cores[index].streamFailed(stream, .timeout)
+        cores[index].streamFailed(stream, .timeout, now)
         carryOut(index)
       case .answered(let index, let stream, let message):
         cores[index].answered(stream, message, now)
