@@ -8,6 +8,10 @@ package import Subprocess
 
 /// A program with the environment and the working directory of this process.
 package struct ChildProgram: Sendable {
+  /// The variables that give an agent the secrets with which it enrolls. A script that prints its environment would
+  /// publish them in the output of a check.
+  private static let enrollmentVariables = ["CONSUL_JOIN_TOKEN", "CONSUL_JOIN_TOKEN_FILE"]
+
   /// Receives the process ID as soon as the process exists.
   package typealias Began = @Sendable (ProcessIdentifier) -> Void
 
@@ -16,6 +20,8 @@ package struct ChildProgram: Sendable {
   package var path: String?
   /// Variables to add to the environment.
   package var variables: [String: String] = [:]
+  /// Whether the program gets the secrets with which an agent enrolls.
+  package var inheritsEnrollmentVariables = false
   /// The time between `SIGTERM` and `SIGKILL`. If it is zero, only `SIGKILL` is sent, and the program runs in its own
   /// process group, so it must not need the terminal.
   package var grace = Duration.seconds(5)
@@ -96,6 +102,8 @@ package struct ChildProgram: Sendable {
     var options = PlatformOptions()
     if grace == .zero { options.processGroupID = 0 }
     let added = variables.merging([marker: "1"]) { $1 }.map { (Environment.Key(stringLiteral: $0), Optional($1)) }
+    let withheld = inheritsEnrollmentVariables ? [] : Self.enrollmentVariables
+    let removed = withheld.map { (Environment.Key(stringLiteral: $0), String?.none) }
     // The library copies them as C strings.
     let bytes = launched.map { $0.wireBytes + [0] }
     return Configuration(
@@ -103,6 +111,6 @@ package struct ChildProgram: Sendable {
       arguments: path == nil
         ? Arguments(Array(bytes.dropFirst()))
         : Arguments(executablePathOverride: bytes.first, remainingValues: Array(bytes.dropFirst())),
-      environment: .inherit.updating(Dictionary(added) { $1 }), platformOptions: options)
+      environment: .inherit.updating(Dictionary(removed + added) { $1 }), platformOptions: options)
   }
 }
