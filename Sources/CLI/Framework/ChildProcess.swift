@@ -45,6 +45,8 @@ struct ChildProcess: Sendable {
     executable = shell ?? words.first ?? ""
     program = ChildProgram(shell.map { [$0, "-c", words.joined(separator: " ")] } ?? words)
     program.variables = environment
+    // The user chooses both the program and the environment, and the program may be an agent.
+    program.inheritsEnrollmentVariables = true
   }
 
   /// Runs the program until it exits. If the task is cancelled, the program and its descendants are terminated, and killed after
