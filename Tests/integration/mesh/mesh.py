@@ -87,7 +87,8 @@ class Mesh:
         self._admin_port += 1
         admin = self.at(self._admin_port)
         # For an agent with TLS, the environment has the addresses, the certificates and the token.
-        environment = self.agent.cli_environment() if self.agent.tls else None
+        has_tls = self.agent.tls or "CONSUL_GRPC_CACERT" in self.agent.cli_variables
+        environment = self.agent.cli_environment() if has_tls else None
         http, grpc = ([], []) if environment else ([f"-http-addr={self.at(8500)}"], [f"-grpc-addr={self.at(8502)}"])
         common = [*arguments, *http, f"-admin-bind={admin}"]
         if self.kind == "builtin":

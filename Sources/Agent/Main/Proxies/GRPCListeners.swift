@@ -32,6 +32,7 @@ struct GRPCListeners: Sendable {
     let limit = ConnectionLimit(configuration.limits.grpcMaxConnectionsPerClient)
     let surplus = RejectionLog(LogOutput.logger("agent.envoy"), port: "port for gRPC")
     let handshakes = HandshakeLog.grpc()
+    let isServer = configuration.isServer
     let peeringPrefix = "server.\(configuration.datacenter).peering."
     let serve: @Sendable (any Channel, TLSContext?, GRPCServer) throws -> Void = { channel, context, server in
       try Self.secure(channel, context, rejections, handshakes)
@@ -50,12 +51,12 @@ struct GRPCListeners: Sendable {
               return try channel.pipeline.syncOperations.addHandlers(
                 [UnexpectedTLSGuard(report: handshakes.report)] + server.handlers(on: channel.eventLoop))
             }
-            guard let forPeers else { return try serve(channel, security.acceptingContext(.grpc), server) }
+            guard isServer else { return try serve(channel, security.acceptingContext(.grpc), server) }
             try Self.readServerName(channel) { name in
-              let isPeer = name.lowercased().hasPrefix(peeringPrefix)
-              try serve(
-                channel, isPeer ? security.peeringContext : security.acceptingContext(.grpc), isPeer ? forPeers : server
-              )
+              if let forPeers, name.lowercased().hasPrefix(peeringPrefix) {
+                return try serve(channel, security.peeringContext, forPeers)
+              }
+              try serve(channel, security.grpcContext(serverName: name, isLocal: Self.isLocal(channel)), server)
             }
           }
         }
@@ -85,6 +86,12 @@ struct GRPCListeners: Sendable {
       throw IOError(errnoCode: Errno.tooManyOpenFiles.rawValue, reason: "too many connections from one client")
     }
     channel.closeFuture.whenComplete { _ in limit.release(address) }
+  }
+
+  /// Whether the client runs on this machine, as every client of a Unix socket does.
+  private static func isLocal(_ channel: any Channel) -> Bool {
+    guard let address = channel.remoteAddress?.ipAddress else { return true }
+    return address == channel.localAddress?.ipAddress || IPAddress(address)?.isLoopback == true
   }
 
   /// Waits for the first message of the handshake, and passes on its SNI; "" if it has none.

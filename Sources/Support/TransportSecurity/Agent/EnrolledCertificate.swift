@@ -1,6 +1,14 @@
 /// The certificate of an enrolled agent, in PEM, and what its datacenter requires of internal RPC. The requirements only add to
 /// those of the configuration.
 package struct EnrolledCertificate: Sendable, Equatable {
+  /// The longest chain that all common clients accept from a server. Java refuses a longer one even if it trusts the
+  /// leaf's issuer (`jdk.tls.client.maxInboundCertificateChainLength`, JDK-8313236). In runs of OpenJDK 17, Go, curl and
+  /// Python, all of them followed a chain of this length to its oldest CA.
+  static let serverChainMax = 10
+  /// The longest chain that Java accepts from a client (`jdk.tls.server.maxInboundCertificateChainLength`, JDK-8313236).
+  static let clientChainMax = 8
+
+  /// The leaf, followed by the cross certificates from the newest to the oldest.
   package var chain: String
   package var key: String
   package var authorities: [String]

@@ -8,14 +8,18 @@ struct InterfaceCredentials: Sendable {
   /// For clients that have no certificate yet.
   private(set) var anonymousContext: TLSContext?
   /// The server context for enrollment. It presents the enrolled server's certificate, even if other connections
-  /// present a different one.
+  /// present a different one, and with the whole chain, for machines and join tokens that know only an old CA.
   private(set) var enrollmentContext: TLSContext?
   private(set) var rpcClientContext: TLSContext?
   /// For connections through mesh gateways, by the one ALPN protocol that each offers.
   private(set) var gatewayContexts: [String: TLSContext] = [:]
   /// For the servers of peered clusters, which trust only the mesh's roots and have no certificate.
   let peeringContext: TLSContext?
+  /// For gRPC on an enrolled server whose `serverContext` presents the mesh certificate: the enrolled certificate.
+  private var alternative: (context: TLSContext?, names: CertificateNames)?
   private let certificate: CertificatePair?
+  /// What the agent presents to other programs as a client.
+  private let clientCertificate: CertificatePair?
   /// When the certificate expires, in seconds since 1970; nil for a mesh certificate or an enrolled agent's
   /// certificate.
   let expiry: Int?
@@ -47,8 +51,13 @@ struct InterfaceCredentials: Sendable {
     authorityExpiry = [ofIssuers, own?.map { Int($0.notValidAfter) }.max()].compactMap(\.self).min()
     if found == nil, mayUseAutomatic { found = try automatic?.loadCertificate() }
     expiry = found?.chain.first.map { Int($0.notValidAfter) }
-    if found == nil, mayUseAutomatic { found = try enrolled?.loadCertificate() }
-    if found == nil { found = try mesh?.loadCertificate() }
+    // Remote proxies verify a server's gRPC port with the mesh's roots, unless `use_auto_cert` is set.
+    let prefersMesh = found == nil && mesh != nil && (enrolled == nil || !mayUseAutomatic)
+    if prefersMesh { found = try mesh?.loadCertificate() }
+    let wholeChain = try enrolled?.loadCertificate()
+    let shortChain = wholeChain?.shortened(to: EnrolledCertificate.serverChainMax)
+    clientCertificate = found ?? wholeChain?.shortened(to: EnrolledCertificate.clientChainMax)
+    found = found ?? shortChain
     certificate = found
     func context(_ role: TLSRole, _ options: TLSContext.Options) throws(TLSError) -> TLSContext {
       do { return try TLSContext(role, options) } catch {
@@ -71,9 +80,12 @@ struct InterfaceCredentials: Sendable {
     let clients = TrustStore(ofClients)
     serverContext = try server(found, clients: settings.verifiesIncoming ? clients : nil)
     peeringContext = try server(mesh?.loadCertificate(), clients: nil)
+    if prefersMesh, let leaf = shortChain?.chain.first {
+      alternative = (try server(shortChain, clients: settings.verifiesIncoming ? clients : nil), CertificateNames(leaf))
+    }
     guard interface == .internalRPC else { return }
     anonymousContext = try server(found, clients: nil)
-    enrollmentContext = try server(enrolled?.loadCertificate(), clients: nil)
+    enrollmentContext = try server(wholeChain, clients: nil)
     if !ofClients.isEmpty, !settings.nativeProtocols.isEmpty {
       nativeContext = try server(found, clients: clients, protocols: settings.nativeProtocols)
     }
@@ -85,6 +97,15 @@ struct InterfaceCredentials: Sendable {
       gatewayContexts[name] = try context(
         .client, settings.options(trust: behindGateways, certificate: found, protocols: [name]))
     }
+  }
+
+  /// The context for one client. On a server's own machine, programs find the same CA as on a client agent's machine.
+  ///
+  /// - Parameter name: the SNI; "" if the client sent none.
+  func serverContext(for name: String, isLocal: Bool) -> TLSContext? {
+    guard let alternative, let leaf else { return serverContext }
+    let isAlternative = name.isEmpty ? isLocal : alternative.names.cover(name) && !CertificateNames(leaf).cover(name)
+    return isAlternative ? alternative.context : serverContext
   }
 
   /// Nil accepts any server.
@@ -100,6 +121,6 @@ struct InterfaceCredentials: Sendable {
 
   /// For connections to other programs. Without CAs of its own, the agent has no trust store here.
   var clientOptions: TLSContext.Options {
-    settings.options(trust: authorities.map(TrustStore.init), certificate: certificate)
+    settings.options(trust: authorities.map(TrustStore.init), certificate: clientCertificate)
   }
 }

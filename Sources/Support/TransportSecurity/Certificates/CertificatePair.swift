@@ -23,6 +23,9 @@ package struct CertificatePair: Sendable {
     self.init(chain: try PEMFiles.certificates(file), key: try PEMFiles.privateKey(keyFile))
   }
 
+  /// The pair with only the first certificates of its chain.
+  func shortened(to length: Int) -> CertificatePair { CertificatePair(chain: Array(chain.prefix(length)), key: key) }
+
   /// Whether the key belongs to the certificate, and TLS can use its kind.
   package var isUsable: Bool { (try? TLSContext(.server, TLSContext.Options(trust: nil, certificate: self))) != nil }
 }
