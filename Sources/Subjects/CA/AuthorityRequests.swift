@@ -171,6 +171,7 @@ package protocol CertificateSigner: Sendable {
   var isPrimary: Bool { get }
   func configure(
     _ new: CAConfiguration, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void)
+  func rotate(_ step: RootRotationStep, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void)
   func sign(
     _ request: LeafSigningRequest, _ completion: @escaping @Sendable (Result<IssuedCertificate, ServerError>) -> Void)
   /// Signs the intermediate CA of another datacenter. The result is PEM.

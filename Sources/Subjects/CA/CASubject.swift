@@ -9,7 +9,7 @@ package enum CASubject: Subject {
   package static let commands: [any LogCommand.Type] = [CARequest.self, CALeafRequest.self]
   package static let queries: [any ReadQuery.Type] = [ConnectCARoots.self, ConnectCAConfigurationGet.self]
   package static let writes: [any WriteRequest.Type] = [
-    ConnectCAConfigurationSet.self, ConnectCASign.self, ConnectCASignIntermediate.self,
+    ConnectCAConfigurationSet.self, ConnectCASign.self, ConnectCASignIntermediate.self, ConnectCARotate.self,
   ]
   package static let endpoints = Endpoints.certificateAuthority
 

@@ -25,6 +25,13 @@ extension Endpoints {
         .put, write, in: .datacenter, AuthorityEndpoints.configure,
         doc: .init("Changes the CA configuration, which may rotate the root.", needs: "operator:write"))),
     Endpoint(
+      "/v1/connect/ca/rotation", [],
+      Route(
+        .put, write, in: .datacenter, AuthorityEndpoints.rotate,
+        doc: .init(
+          "Creates a new root if `step` is `start`, and stops trusting the former roots if it is `finish`.",
+          needs: "operator:write", parameters: ["step"], isAddition: true))),
+    Endpoint(
       "/v1/agent/connect/ca/roots", [],
       Route(
         .get, .open, in: .datacenter, AuthorityEndpoints.agentRoots,
@@ -75,6 +82,13 @@ enum AuthorityEndpoints {
       _ = try request.decode(CAConfiguration.self, DecodingContext(.registration, refusesUnknown: true))
     }
     exchange.write(ConnectCAConfigurationSet(configuration), datacenter: request.datacenter) { exchange.empty() }
+  }
+
+  static func rotate(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    guard let step = RootRotationStep(rawValue: request.query["step"] ?? "") else {
+      throw .badRequest("?step must be start or finish")
+    }
+    exchange.write(ConnectCARotate(step: step), datacenter: request.datacenter) { exchange.bool(true) }
   }
 
   static func leaf(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

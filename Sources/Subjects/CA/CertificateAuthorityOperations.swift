@@ -102,6 +102,12 @@ extension StateSnapshot {
   /// Nil until a leader has initialized the CA.
   package var caConfiguration: CAConfiguration? { tables.caConfiguration?.value }
 
+  /// When a leaf certificate that is signed now expires at the latest; nil if the mesh has no CA.
+  package func leafExpiry(signedAt now: Timestamp) -> Timestamp? {
+    guard activeCARoot != nil, let options = try? caConfiguration?.options else { return nil }
+    return Timestamp(unixSeconds: now.unixSeconds + options.leafLifetime.wholeSeconds)
+  }
+
   /// The built-in provider's state with this id.
   package func caProviderState(_ id: String) -> CAProviderState? { tables.caProviderStates[id]?.value }
 

@@ -31,6 +31,7 @@ enum CertificateAuthorityCommands {
     about: "Shows and updates the configuration of the Connect certificate authority.",
     entries: [
       .command("get-config", "Shows the configuration") { get },
+      .command("rotate-root", "Replaces the root, and invalidates all leaf certificates") { rotateRoot },
       .command("set-config", "Updates the configuration") { set },
     ])
 

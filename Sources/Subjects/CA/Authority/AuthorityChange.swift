@@ -89,6 +89,15 @@ struct AuthorityChange: Sendable {
     }
   }
 
+  /// Stops trusting all roots but the active one, although certificates that they signed may not have expired.
+  func dropFormerRoots() async throws {
+    let before = state
+    guard let active = before.activeCARoot else { throw ServerError.authorityNotInitialized }
+    guard before.caRoots.value.count > 1 else { return }
+    try await commit([active], basedOn: before, configuration: nil)
+    logger.info("stopped trusting the former roots of the certificate authority", metadata: ["active": "\(active.id)"])
+  }
+
   /// Tells a provider that its change is committed.
   func activate(_ provider: any CAProvider, after before: StateSnapshot) async {
     guard let root = state.activeCARoot else { return }

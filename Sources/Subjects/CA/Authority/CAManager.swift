@@ -198,6 +198,24 @@ package final class CAManager: CertificateSigner {
     scheduleCheck(in: .zero)
   }
 
+  /// `completion` runs on any thread.
+  package func rotate(_ step: RootRotationStep, _ completion: @escaping @Sendable (Result<Void, ServerError>) -> Void) {
+    changes.add { completion(await Self.outcome { try await self.rotate(step) }) }
+  }
+
+  private func rotate(_ step: RootRotationStep) async throws {
+    let change = beginChange()
+    switch step {
+    case .start:
+      guard isPrimary else { throw ServerError.invalid("only the primary datacenter creates roots: run this there") }
+      try await PrimaryAuthority(change: change).replaceRoot()
+    case .finish:
+      // A secondary datacenter would get the former roots back from the primary.
+      if let link { try await SecondaryAuthority(change: change, link: link).followFinishedRotation() }
+      try await change.dropFormerRoots()
+    }
+  }
+
   // MARK: Signing
 
   /// Signs a leaf certificate. `completion` runs on any thread.

@@ -17,7 +17,7 @@ struct PrimaryAuthority: Sendable {
     try change.requireSupport(for: configuration)
     let before = state
     let provider = try change.provider(for: configuration)
-    let roots = try await prepare(provider, configuration, replacing: nil)
+    let roots = try await prepare(provider.makeRoot(), provider, configuration, replacing: nil)
     // The provider may have stored its state in the meantime.
     var stored = state.caConfiguration ?? configuration
     stored.state = provider.state
@@ -47,19 +47,38 @@ struct PrimaryAuthority: Sendable {
       if active != nil, former?.canCrossSign == false, new.provider != current.provider, !new.forceWithoutCrossSigning {
         throw Self.crossSigningFailure("the provider \"\(current.provider)\" never does")
       }
-      return try await prepare(provider, new, replacing: former)
+      return try await prepare(provider.makeRoot(), provider, new, replacing: former)
     }
     if let active, let root = state.activeCARoot, root.id != active.id {
       logger.info("rotated the root of the certificate authority", metadata: ["id": "\(root.id)"])
     }
   }
 
-  /// The roots for a configuration; nil if they stay as they are.
+  /// Replaces the root by one with a new key, and keeps the configuration.
+  func replaceRoot() async throws {
+    guard let current = state.caConfiguration, state.activeCARoot != nil else {
+      throw ServerError.authorityNotInitialized
+    }
+    // The stored `ForceWithoutCrossSigning` was meant for an earlier change.
+    var new = current
+    new.forceWithoutCrossSigning = false
+    try await change.replace(current, by: new) { provider, former in
+      guard let builtIn = provider as? BuiltInProvider, try new.options.privateKey.isEmpty else {
+        throw ServerError.invalid(
+          "the CA configuration determines the root's key: change to another root with `consul connect ca set-config`, "
+            + "and then run `consul connect ca rotate-root -finish`")
+      }
+      return try await prepare(builtIn.makeSuccessor(), provider, new, replacing: former)
+    }
+    logger.info("rotated the root of the certificate authority", metadata: ["id": "\(state.activeCARoot?.id ?? "")"])
+  }
+
+  /// The roots once the root in `pem` is active; nil if they stay as they are.
   private func prepare(
-    _ provider: any CAProvider, _ configuration: CAConfiguration, replacing former: (any CAProvider)?
+    _ pem: String, _ provider: any CAProvider, _ configuration: CAConfiguration, replacing former: (any CAProvider)?
   ) async throws -> [CARoot]? {
     let active = state.activeCARoot
-    var root = try CARoot(pem: try await provider.makeRoot(), clusterID: configuration.clusterID)
+    var root = try CARoot(pem: pem, clusterID: configuration.clusterID)
     if let active, try active.certificate.der == root.certificate.der {
       root = active
     } else if let active, !configuration.forceWithoutCrossSigning {

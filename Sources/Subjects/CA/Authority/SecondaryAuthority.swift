@@ -54,6 +54,15 @@ struct SecondaryAuthority: Sendable {
     if let refusal { throw refusal }
   }
 
+  /// Makes sure that this datacenter signs under the primary's root, and that the primary trusts no other root.
+  func followFinishedRotation() async throws {
+    let primary = try await link.roots().value
+    guard primary.roots.count == 1 else {
+      throw ServerError.invalid("the primary datacenter still trusts former roots: finish the rotation there first")
+    }
+    try await follow(primary)
+  }
+
   /// Changes this datacenter's provider or its options, with a new intermediate. The root stays that of the primary.
   func configure(_ new: CAConfiguration, replacing current: CAConfiguration) async throws {
     if new.hasOptions(of: current), state.activeCARoot != nil, !new.isExternal { return }

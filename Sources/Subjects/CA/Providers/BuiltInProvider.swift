@@ -42,8 +42,15 @@ final class BuiltInProvider: CAProvider {
 
   func makeRoot() async throws -> String {
     if let unchanged { return unchanged.rootCert }
+    return try await makeRoot(storedAs: context.options.providerID)
+  }
+
+  /// A new root for the same options. It gets their id only once it is active, since the present key has that id.
+  func makeSuccessor() async throws -> String { try await makeRoot(storedAs: Identifier.random()) }
+
+  private func makeRoot(storedAs id: String) async throws -> String {
     var stored = CAProviderState()
-    stored.id = context.options.providerID
+    stored.id = id
     // Serial numbers start above the index of this command.
     if log.state.caProviderState(stored.id) == nil { try await save(stored) }
     let serial = try await log.nextSerial()
@@ -84,9 +91,18 @@ final class BuiltInProvider: CAProvider {
   }
 
   func activate(_ root: CARoot, replacing former: SignedCertificate?) async throws {
-    memory.withLock { $0.prepared = nil }
-    guard !context.isPrimary, let used = try log.state.storedAuthority(under: root) else { return }
+    let prepared = memory.withLock { $0.prepared.take() }
+    if context.isPrimary { return try await storeUnderOwnID(prepared) }
+    guard let used = try log.state.storedAuthority(under: root) else { return }
     for old in log.state.caProviderStates where old.id != used.id { try await delete(old.id) }
+  }
+
+  /// Moves a successor's key to the id of the options, where Consul looks for it. This erases the former key.
+  private func storeUnderOwnID(_ id: String?) async throws {
+    guard let id, id != context.options.providerID, var stored = log.state.caProviderState(id) else { return }
+    stored.id = context.options.providerID
+    try await save(stored)
+    try await delete(id)
   }
 
   func retire(_ root: CARoot, for successor: CAConfiguration) async throws {

@@ -53,7 +53,7 @@ import Testing
     "PUT /v1/kv/", "DELETE /v1/kv/", "PUT /v1/session/create", "PUT /v1/session/destroy/", "PUT /v1/session/renew/",
     "POST /v1/query", "POST /v1/query/", "DELETE /v1/query/", "PUT /v1/event/fire/", "PUT /v1/snapshot",
     "PUT /v1/catalog/maintenance/", "PUT /v1/catalog/deregister", "PUT /v1/connect/ca/configuration", "PUT /v1/config",
-    "DELETE /v1/config/", "PUT /v1/config-apply", "PUT /v1/config-rollback",
+    "DELETE /v1/config/", "PUT /v1/config-apply", "PUT /v1/config-rollback", "PUT /v1/connect/ca/rotation",
     "POST /v1/connect/intentions", "PUT /v1/connect/intentions/exact", "DELETE /v1/connect/intentions/exact",
     "PUT /v1/connect/intentions/", "DELETE /v1/connect/intentions/", "POST /v1/agent/connect/authorize",
     "POST /v1/discovery-chain/", "PUT /v1/coordinate/update", "PUT /v1/agent/join/", "PUT /v1/agent/leave",
@@ -213,6 +213,7 @@ import Testing
     "PUT /v1/connect/ca/configuration": [
       Case(body: #"{"Provider":"consul","Config":{}}"#, needs: [.operatorWrite], success: 500)
     ],
+    "PUT /v1/connect/ca/rotation": [Case(path: "?step=finish", needs: [.operatorWrite], success: 500)],
     "GET /v1/agent/connect/ca/leaf/": [Case(path: "secret", needs: [.serviceWrite("secret")], isAwaited: true)],
     "PUT /v1/config": [
       Case(body: #"{"Kind":"service-defaults","Name":"secret"}"#, needs: [.serviceWrite("secret")]),
