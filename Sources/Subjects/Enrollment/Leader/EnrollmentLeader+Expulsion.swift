@@ -1,6 +1,7 @@
 import Basics
 import Logging
 import Model
+import ProconsulCA
 import ProconsulKernel
 import ProconsulStore
 
@@ -27,6 +28,8 @@ extension EnrollmentLeader {
       for machine in machines { edit.expel(machine) }
       var expulsion = Expulsion()
       expulsion.hasServers = !servers.isEmpty
+      expulsion.services = state.services(exposedBy: machines, in: scope)
+      expulsion.leafExpiry = state.leafExpiry(signedAt: WallClock.now())
       if !keepsKeys, scope.isDefault, enrolled.stage > .adopting { expulsion.changes.append(.gossipKey) }
       if !keepsKeys, !servers.isEmpty { expulsion.changes.append(.authority) }
       for change in expulsion.changes { enrolled.plan(change, needsNewKeys: true) }

@@ -24,6 +24,9 @@ package struct Expulsion: Record {
   package var hasServers = false
   /// The IDs of the join tokens that the machines used, if those tokens could enroll them again.
   package var validJoinTokens: [String] = []
+  package var services: [ExposedService] = []
+  /// When the mesh certificates that the machines have now expire at the latest; nil without a mesh.
+  package var leafExpiry: Timestamp?
 
   package init() {}
 
@@ -31,6 +34,8 @@ package struct Expulsion: Record {
     $0.field("Changes", \.changes, .neverNil)
     $0.field("HasServers", \.hasServers)
     $0.field("ValidJoinTokens", \.validJoinTokens, .neverNil)
+    $0.field("Services", \.services, .neverNil)
+    $0.field("LeafExpiry", \.leafExpiry)
   }
 }
 

@@ -17,7 +17,8 @@ extension EnrollmentCommands {
 
             $ consul operator enrollment expel web-1
 
-        Afterwards, other machines can use the node names of the expelled machines.
+        The tokens and mesh certificates of the machines' services stay valid. The command lists them, and prints the
+        commands that end them. Afterwards, other machines can use the node names of the expelled machines.
         """,
       clientFlags: ClientFlags.query, flags: [partition.any, keepsKeys.any]
     ) { invocation in
@@ -51,7 +52,7 @@ extension Expulsion {
     if hasServers {
       lines.append(
         "A server has a copy of all ACL tokens and of the mesh's CA. If the expelled server was stolen or "
-          + "compromised, replace the tokens and the mesh's CA too."
+          + "compromised, replace all tokens before you rotate the mesh's root."
       )
       lines.append(
         "Clients that verify HTTPS still trust the old agent CA. Give them the output of `consul operator "
@@ -62,6 +63,37 @@ extension Expulsion {
     } else if changes.isEmpty {
       lines.append("Enrollment is not enforced yet, so replace the gossip key with `consul keyring`.")
     }
-    return lines
+    return lines + tokenAdvice(order) + meshAdvice
+  }
+
+  private func tokenAdvice(_ order: ExpulsionOrder) -> [String] {
+    var lines = [
+      "The ACL tokens of services stay valid until you delete them. If another machine uses the same token, give it a "
+        + "new one first."
+    ]
+    if services.isEmpty { lines.append("  The catalog lists no services for these nodes.") }
+    let partition = Scope(partition: order.partition).isDefault ? "" : " -partition=\(order.partition)"
+    for service in services {
+      let namespace = service.namespace.isEmpty ? "" : " -namespace=\(service.namespace)"
+      let label = service.namespace.isEmpty ? service.name : "\(service.namespace)/\(service.name)"
+      lines.append(
+        service.tokens.isEmpty
+          ? "  The service \(label) ran there. No token has its identity."
+          : "  The service \(label) ran there. Of the tokens with its identity, delete those that were there:")
+      lines += service.tokens.map { "    consul acl token delete\(partition)\(namespace) -accessor-id=\($0)" }
+    }
+    return lines + [
+      "  Also delete any other token that was there, such as one with a policy or a role, or one of an earlier service."
+    ]
+  }
+
+  private var meshAdvice: [String] {
+    guard let leafExpiry else { return [] }
+    return [
+      "The mesh certificates of these services open connections until \(leafExpiry) at the latest, and a valid token "
+        + "renews them. To end this access now, delete the tokens, and then run:",
+      "    consul connect ca rotate-root",
+      "  Connections that are already open stay open, so then restart the proxies that these services could reach.",
+    ]
   }
 }
