@@ -7,6 +7,7 @@ from harness import get, wait_until, wait_until_passes
 from harness.secured import https_cluster
 from operations.tools import blocks
 
+from .enrolled import enrolled_agent
 from .nomad import GUIDE, HOST, NETWORK, PATIENCE, SERVERS, Nomad, write_guide_files
 
 JOB = Path(__file__).parent / "jobs/shop.nomad.hcl"
@@ -52,6 +53,24 @@ def test_a_job_runs_as_the_guide_describes(cluster, tmp_path):
         the_template_outlasts_the_servers(cluster, nomad)
         the_template_and_the_script_check_follow_a_key(agent, nomad)
         stopping_removes_services_and_tokens(agent, nomad)
+
+
+@pytest.mark.duration(45)
+def test_a_job_runs_on_an_enrolled_machine(own_network, binary, tmp_path):
+    subprocess.run(["sh", "-ec", NETWORK], check=True)
+    write_guide_files(tmp_path)
+    create_tokens, *let_workloads_log_in = blocks(GUIDE, "sh")
+    with enrolled_agent(binary, tmp_path, "127.1", {"client_addr": "127.1.2.1 127.0.0.1"}) as agent, Nomad(agent, tmp_path) as nomad:
+        nomad.shell(create_tokens)
+        nomad.start_alone()
+        for commands in let_workloads_log_in:
+            nomad.shell(commands)
+        agent.put("/v1/kv/shop/state", "open")
+        agent.serve(HOST, 7000, "ledger\n")
+        agent.register("ledger", "ledger", HOST, 7000)
+        nomad.run(JOB)
+        services_become_healthy(agent, nomad)
+        intentions_decide_who_connects(agent)
 
 
 def nomad_agents_find_each_other(agent, nomad):

@@ -6,6 +6,8 @@ from harness import Client, conda_program, wait_until
 from harness.secured import client_files, create_token, https_cluster
 from operations.tools import blocks
 
+from .enrolled import enrolled_agent
+
 GUIDE = "docs/guides/vault.md"
 SERVER = """
 api_addr      = "http://{ip}:8200"
@@ -18,11 +20,15 @@ listener "tcp" {{
 """
 
 
-@pytest.fixture
-def agent(binary, tmp_path):
+@pytest.fixture(params=["files", "enrolled"])
+def agent(request, binary, tmp_path):
     """The client agent."""
-    with https_cluster(binary, tmp_path, "127.140") as cluster:
-        yield cluster.clients[0]
+    if request.param == "enrolled":
+        with enrolled_agent(binary, tmp_path, "127.140") as client:
+            yield client
+    else:
+        with https_cluster(binary, tmp_path, "127.140") as cluster:
+            yield cluster.clients[0]
 
 
 class Vault:
