@@ -162,6 +162,9 @@ package struct SignedCertificate: Sendable {
 
   package var publicKey: PublicKey { PublicKey(certificate.publicKey) }
 
+  /// The subject, in the notation of RFC 4514.
+  package var subject: String { certificate.subject.description }
+
   /// The SHA-1 fingerprint, as tools display it. Not used for security.
   package var fingerprint: [UInt8] { Array(Insecure.SHA1.hash(data: der)) }
 

@@ -168,13 +168,11 @@ public final class TransportSecurity: Sendable {
 
   /// The context for a gRPC connection that is not from a peered cluster; nil without a certificate.
   ///
-  /// - Parameters:
-  ///   - serverName: the SNI; "" if the client sent none.
-  ///   - isLocal: whether the client runs on this machine.
-  package func grpcContext(serverName: String, isLocal: Bool) -> TLSContext? {
+  /// - Parameter serverName: the SNI; "" if the client sent none.
+  package func grpcContext(serverName: String) -> TLSContext? {
     let (credentials, isEnrolled) = state.withLock { ($0.interfaces[.grpc], $0.issued.enrolled?.replacesFiles == true) }
     // The first stage of adopting enrollment changes nothing for clients.
-    return isEnrolled ? credentials?.serverContext(for: serverName, isLocal: isLocal) : credentials?.serverContext
+    return isEnrolled ? credentials?.serverContext(for: serverName) : credentials?.serverContext
   }
 
   /// The context for connections from peered clusters; nil until the mesh has issued a certificate to this server.

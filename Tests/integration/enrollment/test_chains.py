@@ -26,11 +26,11 @@ def java_answers(authority, *agents):
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
 
 
-def verifies(agent, port, authority, name=None, source="127.0.0.1"):
+def verifies(agent, port, authority, name=None):
     """Whether Python accepts the certificate. Without a name it sends no SNI and checks only the chain, as Envoy does."""
     context = ssl.create_default_context(cafile=authority)
     context.check_hostname = name is not None
-    with socket.create_connection((agent.ip, port), DEADLINE, (source, 0)) as plain:
+    with socket.create_connection((agent.ip, port), DEADLINE) as plain:
         try:
             context.wrap_socket(plain, server_hostname=name).close()
         except ssl.SSLCertVerificationError:
@@ -83,15 +83,13 @@ def test_the_port_for_grpc_over_tls_needs_no_option(datacenter):
     server, client = datacenter.first, datacenter.add("client-1", config=PORTS)
     agents = authority_file(server)
     for agent in server, client:
-        for name in None, "localhost", f"{agent.name}.node.dc1.consul":
+        for name in "localhost", f"{agent.name}.node.dc1.consul":
             assert verifies(agent, 8503, agents, name), (agent, name)
         start_envoy(agent, agents)
 
     roots = server.write("roots.pem", server.request("GET", "/v1/connect/ca/roots?pem=true").text)
     assert verifies(server, 8503, roots, "server.dc1.consul")
-    subprocess.run(["ip", "address", "replace", "10.80.0.1/32", "dev", "lo"], check=True)
-    assert verifies(server, 8503, roots, source="10.80.0.1")
-    assert verifies(server, 8503, agents, "server-1.node.dc1.consul", source="10.80.0.1")
+    assert verifies(server, 8503, roots) and verifies(client, 8503, agents)
 
 
 @pytest.mark.slow_limits

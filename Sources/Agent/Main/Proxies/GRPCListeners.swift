@@ -56,7 +56,7 @@ struct GRPCListeners: Sendable {
               if let forPeers, name.lowercased().hasPrefix(peeringPrefix) {
                 return try serve(channel, security.peeringContext, forPeers)
               }
-              try serve(channel, security.grpcContext(serverName: name, isLocal: Self.isLocal(channel)), server)
+              try serve(channel, security.grpcContext(serverName: name), server)
             }
           }
         }
@@ -86,12 +86,6 @@ struct GRPCListeners: Sendable {
       throw IOError(errnoCode: Errno.tooManyOpenFiles.rawValue, reason: "too many connections from one client")
     }
     channel.closeFuture.whenComplete { _ in limit.release(address) }
-  }
-
-  /// Whether the client runs on this machine, as every client of a Unix socket does.
-  private static func isLocal(_ channel: any Channel) -> Bool {
-    guard let address = channel.remoteAddress?.ipAddress else { return true }
-    return address == channel.localAddress?.ipAddress || IPAddress(address)?.isLoopback == true
   }
 
   /// Waits for the first message of the handshake, and passes on its SNI; "" if it has none.

@@ -9,6 +9,7 @@ package struct AgentAuthority: Record {
   /// The CA's lifetime in seconds: a hundred years. A CA is replaced when an operator asks for it, never because it
   /// expires.
   private static let lifetime: Int64 = 100 * 365 * 86400
+  private static let namePrefix = "Agent CA "
 
   package var certificate = ""
   var key = Secret()
@@ -21,7 +22,7 @@ package struct AgentAuthority: Record {
   init(for datacenter: String, succeeding former: AgentAuthority? = nil, now: Int64) throws(CertificatesError) {
     let key = try PrivateKey.generate(.p256)
     // Verifiers look up an issuer by its name, so each CA has a unique name.
-    let name = "Agent CA \(Hexadecimal.text(key.publicKey.identifier.prefix(4))) of \(datacenter)"
+    let name = "\(Self.namePrefix)\(Hexadecimal.text(key.publicKey.identifier.prefix(4))) of \(datacenter)"
     let validity = try Validity(notBefore: 0, notAfter: now + Self.lifetime)
     let root = try CertificateAuthority.root(.agentAuthority(named: name, validity: validity), key: key)
     certificate = root.certificate.pem
@@ -29,6 +30,11 @@ package struct AgentAuthority: Record {
     guard let former else { return }
     let cross = try former.signer().crossSign(root.certificate, .agentAuthority(named: name, validity: validity))
     crossCertificates = [cross.pem] + former.crossCertificates.prefix(Self.rotationsRemembered - 1)
+  }
+
+  /// Whether one of the certificates in a PEM text is the CA of an enrolled datacenter.
+  package static func isAmong(_ pem: String) -> Bool {
+    (try? SignedCertificate.chain(pem: pem))?.contains { $0.subject.hasPrefix("CN=" + namePrefix) } ?? false
   }
 
   private func signer() throws(CertificatesError) -> CertificateAuthority {

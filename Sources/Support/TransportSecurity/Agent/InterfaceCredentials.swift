@@ -99,12 +99,12 @@ struct InterfaceCredentials: Sendable {
     }
   }
 
-  /// The context for one client. On a server's own machine, programs find the same CA as on a client agent's machine.
+  /// The context for one client, which gets the enrolled certificate if only that one has the name that it asks for.
   ///
   /// - Parameter name: the SNI; "" if the client sent none.
-  func serverContext(for name: String, isLocal: Bool) -> TLSContext? {
+  func serverContext(for name: String) -> TLSContext? {
     guard let alternative, let leaf else { return serverContext }
-    let isAlternative = name.isEmpty ? isLocal : alternative.names.cover(name) && !CertificateNames(leaf).cover(name)
+    let isAlternative = !name.isEmpty && alternative.names.cover(name) && !CertificateNames(leaf).cover(name)
     return isAlternative ? alternative.context : serverContext
   }
 

@@ -1,4 +1,5 @@
 import Model
+import ProconsulEnrollment
 import ProconsulMeshRules
 
 /// Envoy's bootstrap configuration: its identity, the agent's address, its admin port and its stats sinks. Everything else
@@ -148,15 +149,12 @@ struct EnvoyBootstrap {
         context.append("validation_context", ["trusted_ca": ["inline_string": .string(agent.authorities)]])
       }
       if let certificate = agent.certificate { context.append("tls_certificates", [certificate.json]) }
-      members.append(
-        "transport_socket",
-        [
-          "name": "tls",
-          "typed_config": [
-            "@type": "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext",
-            "common_tls_context": .object(context),
-          ],
-        ])
+      var socket = DynamicObject()
+      socket.append("@type", "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext")
+      socket.append("common_tls_context", .object(context))
+      // Without a name, an enrolled server would present its certificate from the mesh's CA.
+      if AgentAuthority.isAmong(agent.authorities) { socket.append("sni", "localhost") }
+      members.append("transport_socket", ["name": "tls", "typed_config": .object(socket)])
     }
     return .object(members)
   }
