@@ -41,7 +41,7 @@ final class GossipReactor {
   /// Those that use this one's sockets, by their labels.
   private var guests: [[UInt8]: GossipReactor] = [:]
   /// The one whose sockets this one uses.
-  private weak var host: GossipReactor?
+  private(set) weak var host: GossipReactor?
   var asked: [StreamID: any Channel] = [:]
   var served: [StreamID: any Channel] = [:]
   var largeStreams: Set<StreamID> = []
@@ -49,6 +49,7 @@ final class GossipReactor {
   var pushPullTimer: Scheduled<Void>?
   /// When the core began the step whose effects are being carried out.
   private(set) var stepStart = GossipInstant(nanoseconds: 0)
+  var otherKeys = RefusedCallers()
   var lastServed: StreamID = 0
   var lastCallerWithOtherKey: IPAddress?
   private var timer: (at: GossipInstant, task: Scheduled<Void>)?

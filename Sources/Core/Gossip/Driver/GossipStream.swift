@@ -57,6 +57,7 @@ final class GossipStream {
         channel.close(promise: nil)
       }
     } catch {
+      reactor.noteOtherKey(error, in: bytes, from: channel.remoteAddress)
       fail(error)
       if role == .serving { reactor.refuse(id, error) } else { channel.close(promise: nil) }
     }
