@@ -34,6 +34,8 @@ final class GossipPools: Sendable {
   private let shutDown: @Sendable (Agent.ExitMode) -> Void
   let lanDiscovery: ServerDiscovery
   let wanDiscovery: ServerDiscovery
+  /// The queries that arrive in the LAN pool.
+  let queries = AsyncStream.makeStream(of: ReceivedQuery.self, bufferingPolicy: .bufferingNewest(16))
   private let running = Mutex<Running?>(nil)
   private let logger = LogOutput.logger("agent.gossip")
 
@@ -141,7 +143,8 @@ final class GossipPools: Sendable {
     options.settings.tags = members.tags(options.settings.tags)
     do throws(GossipError) {
       return try await GossipPool.start(options, group: group, logger: logger) {
-        [members, events, leaderElected, shutDown] event in
+        [members, events, leaderElected, shutDown, queries] event in
+        if pool == .lan, case .query(let query) = event { queries.continuation.yield(query) }
         Self.take(event, of: pool, members, events, leaderElected: leaderElected, shutDown: shutDown)
       }
     } catch {
