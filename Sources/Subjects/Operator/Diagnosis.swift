@@ -106,6 +106,7 @@ package struct ServerStats: Record {
   package var throttles: [Throttle] = []
   /// What the agent's background work reports about itself, such as a failing backup.
   package var findings: [Diagnosis.Finding] = []
+  package var callers = CallerObservations()
 
   package init() {}
 
@@ -144,5 +145,24 @@ package struct ServerStats: Record {
     $0.field("Busiest", \.busiest)
     $0.field("Throttles", \.throttles)
     $0.field("Findings", \.findings, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("Callers", \.callers)
+  }
+}
+
+/// What an agent has observed about the agents that connect to it, or ought to.
+package struct CallerObservations: Record {
+  /// The addresses whose handshakes or gossip keep failing.
+  package var refused: [AgentProblem] = []
+  /// The live client agents that do not answer roll calls, and have long had no connection from their address.
+  package var absent: [String] = []
+  /// Those whose absence NAT does not explain.
+  package var lost: [String] = []
+
+  package init() {}
+
+  package static let schema = Schema<CallerObservations>("CallerObservations") {
+    $0.field("Refused", \.refused)
+    $0.field("Absent", \.absent)
+    $0.field("Lost", \.lost)
   }
 }

@@ -5,6 +5,7 @@ package import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
 import ProconsulCA
+import ProconsulEnrollment
 import ProconsulKernel
 import ProconsulLastGood
 package import ProconsulOperator
@@ -14,6 +15,7 @@ import ProconsulRaft
 import ProconsulServer
 import ProconsulSystem
 import ProconsulTelemetry
+import Synchronization
 import TransportSecurity
 
 extension Agent {
@@ -26,13 +28,24 @@ extension Agent {
         $0.id != nodeID && ($0.status == .alive || ($0.status != .left && !taken.contains($0.rpcAddress)))
       }
       async let peerings = peerings(in: .default, token: token, on: loop)
+      async let ofOthers = pools.rollCall()
+      async let ofThisAgent = ownProblems(triesConnecting: true)
       var reports = await withTaskGroup { group in
         for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
         return await group.reduce(into: []) { $0.append($1) }
       }
-      let own = try await NIOThreadPool.singleton.runIfActive { [self] in
+      var own = try await NIOThreadPool.singleton.runIfActive { [self] in
         ServerStats(server, security, dataDirectory: configuration.dataDirectory, members, findings)
       }
+      own.callers.refused = await refusedCallers()
+      // Only the servers are in the gossip pools of all partitions.
+      let relay = isServer ? nil : reports.first { $0.vitals?.tenancy?.partitionCount ?? 0 > 0 }
+      var problems = await ofOthers
+      if let relay {
+        problems += (try? await cluster.backend.rollCall(at: relay.address, token: token, on: loop)) ?? []
+      }
+      let label = members.member(named: nodeName)?.label ?? nodeName
+      problems += await ofThisAgent.map { AgentProblem($0.cause, agent: label, server: $0.server, detail: $0.detail) }
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       let peered = Set(reports.flatMap { $0.vitals?.tenancy?.partitionsWithPeerings ?? [] })
       let ofPartitions = await withTaskGroup { group in
@@ -50,7 +63,8 @@ extension Agent {
         peerings: await peerings + ofPartitions,
         remoteServers: members.members(of: .wan).filter { $0.datacenter != members.datacenter },
         gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status,
-        dnsProblem: await dnsToken?.currentProblem
+        dnsProblem: await dnsToken?.currentProblem, agentProblems: problems,
+        isEnrolled: enrollment.current?.grant != nil
       ).diagnosis
     }
   }
@@ -97,6 +111,7 @@ extension ServerStats {
   ) {
     self.init()
     findings = board.all
+    callers = board.callers.withLock { $0 }
     if let status = server?.raft.currentStatus {
       // The configuration has the old address of a server that has moved.
       leader = status.leader.map { members.server(id: $0.id)?.rpcAddress ?? $0.address } ?? ""

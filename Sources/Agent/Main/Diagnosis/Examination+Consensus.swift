@@ -145,10 +145,11 @@ extension Examination {
       guard voters.count == 2 else { return [Finding("quorum", .passing, text)] }
       return [Finding("quorum", .warning, text, remedy: "Add a third server. Until then, do not stop either server.")]
     }
+    let removal = isEnrolled ? "enrollment expel NAME" : "raft remove-peer -address=ADDRESS"
     return [
       Finding(
         "quorum", .warning, "\(text) Missing: \(missingVoters).",
-        remedy: "Start them again, or replace them and run `consul operator raft remove-peer -address=ADDRESS`.")
+        remedy: "Start them again, or replace them and run `consul operator \(removal)`.")
     ]
   }
 

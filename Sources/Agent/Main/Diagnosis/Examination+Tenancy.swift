@@ -56,7 +56,7 @@ extension Examination {
 
   private var partitionFindings: [Finding] {
     if partitions.isEmpty {
-      let text = "The agents of other partitions are not examined. To include them, run this command on a server."
+      let text = "The failed agents of other partitions are not listed. To include them, run this command on a server."
       return statuses.contains { $0.partitionCount > 0 } ? [Finding("partitions", .passing, text)] : []
     }
     let problems = partitions.sorted { $0.key < $1.key }.compactMap { name, members -> Finding? in
@@ -66,7 +66,7 @@ extension Examination {
         "partitions", .warning,
         "In partition \(name), \(failed.count) of \(members.count) agents have failed: \(list(failed)).",
         remedy:
-          "Start them again, or remove them with `consul force-leave -partition \(name) -prune NAME`. If they are running, "
+          "Start them again, or remove them with \(removal(flags: "-partition \(name) ")). If they are running, "
           + "open the gossip port between them and the servers.")
     }
     return report("partitions", problems, otherwise: "No agent has failed in \(list(Array(partitions.keys))).")

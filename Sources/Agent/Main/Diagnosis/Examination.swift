@@ -41,10 +41,15 @@ struct Examination {
   var lastGood: AnswerKeeper.Status?
   /// The reason why the examining agent's DNS token finds nothing.
   var dnsProblem: String?
+  /// What the agents have said about themselves in the roll call.
+  var agentProblems: [AgentProblem] = []
+  /// Whether the examining agent is enrolled.
+  var isEnrolled = false
 
   var diagnosis: Diagnosis {
     Diagnosis(
-      consensus + lastGoodFindings + discovery + deadMembers + tenancyFindings + versions + disks + clocks
+      consensus + agentFindings + lastGoodFindings + discovery + deadMembers + tenancyFindings + versions + disks
+        + clocks
         + certificates + reportedFindings + tokens + descriptors
         + load + callers + throttles
         + proxyFindings + peeringFindings + federationFindings)
@@ -59,6 +64,13 @@ struct Examination {
     names.sorted().prefix(10).joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
   }
 
+  /// The commands that remove a failed member for good.
+  func removal(flags: String = "") -> String {
+    let leave = "`consul force-leave \(flags)-prune NAME`"
+    guard isEnrolled else { return leave }
+    return "`consul operator enrollment expel \(flags)NAME`, which revokes their credentials, and then \(leave)"
+  }
+
   private var deadMembers: [Finding] {
     let failed = members.filter { $0.status == .failed }.map(\.name)
     let alive = "\(members.count { $0.status == .alive }) alive"
@@ -67,7 +79,7 @@ struct Examination {
       Finding(
         "members", .warning, "\(alive), \(failed.count) failed: \(list(failed)).",
         remedy:
-          "Start them again, or remove them with `consul force-leave -prune NAME`. If they are running, open their "
+          "Start them again, or remove them with \(removal()). If they are running, open their "
           + "gossip port (ports.serf_lan) for TCP and UDP.")
     ]
   }
@@ -83,7 +95,7 @@ struct Examination {
         Finding(
           "last-good", .critical,
           "The servers belong to another cluster, which has started empty, so this agent serves its last good \(kept).",
-          remedy: "Restore a snapshot. If there is none, run \"consul operator accept-cluster\".")
+          remedy: AgentProblem.Cause.otherCluster.remedy(isEnrolled: isEnrolled))
       ]
     }
     return [

@@ -4,6 +4,10 @@ import Synchronization
 /// Holds the latest findings of an agent's background tasks for `diagnose`.
 final class FindingBoard: Sendable {
   private let findings = Mutex<[String: [Diagnosis.Finding]]>([:])
+  /// What a server has observed about its callers.
+  let callers = Mutex(CallerObservations())
+  /// Why this machine cannot update its credentials, unless the reason is only that no server responds.
+  let credentialsFailure = Mutex<String?>(nil)
 
   /// Replaces the findings of a check.
   func set(_ new: [Diagnosis.Finding], for check: String) { findings.withLock { $0[check] = new } }

@@ -4,7 +4,9 @@ import ProconsulCA
 import ProconsulCertificates
 import ProconsulEnrollment
 import ProconsulOperator
+import ProconsulServer
 import ProconsulTelemetry
+import Synchronization
 
 // What `diagnose` and the metrics say about this machine's credentials.
 
@@ -20,7 +22,15 @@ extension EnrollmentKeeper {
       remedy: "Restart all client agents. Until then, they protect their own endpoints with the previous settings.")
   }
 
+  /// The problem, unless it only lists the servers that have not responded. That passes soon after they return.
+  private var lastingProblem: String? {
+    guard let problem, problem != GrantRequest.Unanswered().description else { return nil }
+    let servers = agent.members.servers.map(\.rpcAddress) + (credentials?.grant?.servers.map(\.rpc) ?? [])
+    return servers.contains { problem.contains("\($0): ") } ? nil : problem
+  }
+
   func report() {
+    agent.findings.credentialsFailure.withLock { [lastingProblem] in $0 = lastingProblem }
     guard let certificate = agent.installer.certificate else { return }
     let lifetime = Double(max(certificate.agentLifetime.components.seconds, 1))
     let used = 1 - Double(certificate.notAfter - WallClock.seconds) / lifetime

@@ -12,15 +12,15 @@ enum DiagnosisCommands {
       usage: "Usage: consul operator diagnose [options]",
       about: """
         Checks the agent and the servers of its datacenter for problems, and suggests a remedy for each. The checks
-        cover the leader and quorum, failed members, releases, disks, clocks, certificates, file descriptors and load.
-        The command also works without a leader.
+        cover the leader and quorum, agents that have failed or are cut off, releases, disks, clocks, certificates, file
+        descriptors and load. The command also works without a leader.
 
         The exit code is 0 if there are no problems, and 2 if a finding is critical. It is 1 if there are warnings, or
         if the agent does not respond.
         """,
       clientFlags: ClientFlags.connection, flags: [ReportFormat.flag.any]
     ) { invocation in
-      let diagnosis = try await show("/v1/operator/diagnose", invocation) { text(of: $0 as Diagnosis) }
+      let diagnosis = try await show("/v1/operator/diagnose", invocation, text(of:), ifDenied: diagnosisWithoutToken)
       return Int32(Diagnosis.Status.allCases.firstIndex { $0.rawValue == diagnosis.status } ?? 1)
     }
   }
@@ -40,15 +40,37 @@ enum DiagnosisCommands {
     }
   }
 
+  /// An agent that is cut off cannot look up tokens, and denies them. The error of a request that needs no token still
+  /// tells why.
+  private static func diagnosisWithoutToken(_ client: ConsulClient) async -> Diagnosis? {
+    do {
+      _ = try await client.perform(APIRequest("GET", "/v1/status/leader"))
+    } catch ClientError.unexpectedStatus(500, let body) {
+      let cause = AgentProblem.Cause(failure: body)
+      let (enrolled, other) = (cause.remedy(isEnrolled: true), cause.remedy(isEnrolled: false))
+      let text = "\(cause.summary) this agent (\(body)). It cannot check your token, so nothing else was examined."
+      let remedy = enrolled == other ? other : "With enrollment: \(enrolled) Without enrollment: \(other)"
+      return Diagnosis([Diagnosis.Finding("agents", .critical, text, remedy: remedy)])
+    } catch {}
+    return nil
+  }
+
+  /// - Parameter ifDenied: returns a substitute for a report that the token is not allowed to read.
   @discardableResult
-  private static func show<Report: Record>(_ path: String, _ invocation: Invocation, _ text: (Report) -> String)
-    async throws -> Report
-  {
+  private static func show<Report: Record>(
+    _ path: String, _ invocation: Invocation, _ text: (Report) -> String,
+    ifDenied: (ConsulClient) async -> Report? = { _ in nil }
+  ) async throws -> Report {
     try invocation.requireArguments(atMost: 0)
     let isJSON = try ReportFormat.isJSON(invocation)
     let client = try invocation.client()
     let json = try await explaining("Error querying the agent") {
-      try await client.perform(APIRequest("GET", path)).json()
+      do {
+        return try await client.perform(APIRequest("GET", path)).json()
+      } catch ClientError.unexpectedStatus(403, let body) {
+        guard let report = await ifDenied(client) else { throw ClientError.unexpectedStatus(code: 403, body: body) }
+        return try Dynamic(json: Array(report.json.utf8))
+      }
     }
     let report = try Report(from: json, DecodingContext(.api))
     invocation.console.out(isJSON ? json.prettyText : text(report))

@@ -190,8 +190,10 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     }
   }
 
-  /// - Parameter error: the error for calls that were not sent.
-  private func end(_ error: RPCError) {
+  /// - Parameters:
+  ///   - error: the error for calls that were not sent.
+  ///   - breakage: the reason for calls that were sent.
+  private func end(_ error: RPCError, breakage: String = "EOF") {
     let before = state
     if case .over = before { return }
     state = .over
@@ -207,7 +209,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     idle = []
     if case .connected(let handler, _) = before { handler.disconnect(error.description) }
     for call in unsent { call.finish(.failure(error)) }
-    for call in sent { call.finish(.failure(error == .shutDown ? .shutDown : .broken("EOF"))) }
+    for call in sent { call.finish(.failure(error == .shutDown ? .shutDown : .broken(breakage))) }
   }
 
   static func split(_ address: String) -> (host: String, port: Int)? {
@@ -266,7 +268,10 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   func yamuxReadComplete(_ handler: YamuxHandler) { sendWaiting() }
 
-  func yamuxClosed(_ handler: YamuxHandler, _ reason: String) { end(.connecting("session shutdown")) }
+  func yamuxClosed(_ handler: YamuxHandler, _ reason: String) {
+    // With TLS 1.3, a server rejects this agent's certificate only after the handshake has completed here.
+    end(.connecting("session shutdown"), breakage: reason.hasPrefix("remote error: tls: ") ? reason : "EOF")
+  }
 
   private func receive(_ bytes: ByteBuffer, on id: UInt32) {
     guard let stream = streams[id] else { return }

@@ -12,6 +12,9 @@ package final class ConnectionLimit: Sendable {
 
   var limit: Int { perClient.withLock { $0.limit } }
 
+  /// The addresses with an open connection.
+  var clients: Set<String> { Set(perClient.withLock { $0.counts }.keys) }
+
   /// Counts one more connection, until `release`. False if the limit is reached.
   package func acquire(_ client: String) -> Bool {
     perClient.withLock { state in

@@ -1,8 +1,11 @@
+import Basics
+import Model
 import ProconsulKernel
 import NIOCore
 import NIOSSL
 import NIOTLS
 import ProconsulRPCFraming
+import Synchronization
 import TransportSecurity
 
 /// Reads the first byte of a connection and installs the handlers of the protocol that it selects (wire/rpc.md, sections 1 and
@@ -69,6 +72,10 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
   /// Only the first reason is logged.
   private func reject(_ context: ChannelHandlerContext, _ reason: String) {
     if case .over = state { return }
+    // A scanner does not announce its handshake as agents do, or fails before any certificate is examined.
+    if state != .native, tls != nil, reason.contains("certificate"), let address = context.remoteAddress?.ipAddress {
+      rejections.agents.withLock { $0.add(address, reason: reason.shortened(to: 200), now: MonotonicClock.now()) }
+    }
     state = .over
     rejections.log(reason, from: context.remoteAddress)
     context.close(promise: nil)

@@ -8,6 +8,8 @@ package final class RejectionLog: Sendable {
   private let logger: Logger
   private let port: String
   private let throttle = Mutex(LogThrottle())
+  /// The agents whose handshakes fail because of a certificate.
+  let agents = Mutex(RefusedCallers())
 
   /// - Parameter port: what the log calls it.
   package init(_ logger: Logger, port: String = "server port") {

@@ -1,3 +1,4 @@
+package import Basics
 import ProconsulDialing
 import ProconsulKernel
 package import Logging
@@ -104,6 +105,14 @@ package final class ServerListener: Sendable {
   package func setConnectionsPerClientMax(_ count: Int) { limit.set(count) }
 
   var connectionsPerClientMax: Int { limit.limit }
+
+  /// The IP addresses with an open connection.
+  package var connectedAddresses: Set<String> { limit.clients }
+
+  /// The agents whose handshakes keep failing because of a certificate.
+  package var refusedCallers: [RefusedCallers.Caller] {
+    rejections.agents.withLock { $0.persistent(now: MonotonicClock.now()) }
+  }
 
   /// Opens the port.
   /// - Returns: the bound address with the actual port.

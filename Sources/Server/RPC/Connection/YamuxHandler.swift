@@ -2,6 +2,7 @@ import Basics
 import Model
 import NIOCore
 import ProconsulRPCFraming
+import TransportSecurity
 
 /// Receives the events of a multiplexed connection, all on its event loop.
 protocol YamuxDelegate: AnyObject {
@@ -113,7 +114,10 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
     context.fireChannelInactive()
   }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { end(context, "\(error)") }
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    guard HandshakeFailure.explains(error) else { return end(context, "\(error)") }
+    end(context, HandshakeFailure(expected: "", now: Int(WallClock.seconds)).describe(error, certificate: nil))
+  }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard self.context != nil else { return }

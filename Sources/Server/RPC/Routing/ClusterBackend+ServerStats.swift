@@ -5,7 +5,7 @@ package import ProconsulOperator
 import ProconsulRPCFraming
 
 extension ClusterBackend {
-  private static let vitalsTimeout = TimeAmount.seconds(3)
+  static let vitalsTimeout = TimeAmount.seconds(3)
 
   /// Queries one server directly, with or without a leader. If it does not provide diagnostics, as Consul's servers do
   /// not, it is asked for its leader and peers, and the result has no timestamp.
@@ -24,14 +24,15 @@ extension ClusterBackend {
 
   /// Calls one server directly.
   func ask<Reply: FieldValue>(
-    _ address: String, _ method: String, _ request: DCSpecificRequest, on loop: any EventLoop
+    _ address: String, _ method: String, _ request: DCSpecificRequest, timeout: TimeAmount = vitalsTimeout,
+    on loop: any EventLoop
   ) async throws -> Reply {
     let promise = loop.makePromise(of: ByteBuffer.self)
     let call = client.call(method, argument(request), to: address, on: loop) {
       promise.completeWith($0.mapError { $0 })
     }
     // Includes the time to connect.
-    let deadline = loop.scheduleTask(in: Self.vitalsTimeout) {
+    let deadline = loop.scheduleTask(in: timeout) {
       call?.cancel()
       promise.fail(RPCError.timeout)
     }

@@ -18,6 +18,8 @@ package protocol GossipServices: Sendable {
   func fire(event name: String, payload: [UInt8]) throws(ServerError)
   /// The network coordinates of all servers, by datacenter.
   func datacenterMaps() async -> [DatacenterMap]
+  /// Asks the other agents of all partitions for their problems.
+  func rollCall() async -> [AgentProblem]
 }
 
 /// This agent's gossip, which starts after the components that use it.

@@ -37,6 +37,13 @@ extension RPCMethodTable {
         call.complete($0.mapError { _ in .shuttingDown })
       }
     }
+    anyServer(AgentProblem.rollCall) { [backend] (request: DCSpecificRequest, call) in
+      guard call.allows(.operatorRead, request.options.token) else { return }
+      Task {
+        let problems = await backend.gossip.current?.rollCall() ?? []
+        call.loop.execute { call.done(RPCList(problems)) }
+      }
+    }
   }
 
   /// A method that any server of the datacenter executes. Requests for other datacenters are forwarded.

@@ -77,6 +77,23 @@ struct ExaminationTests {
     "warning discovery `exec=find` in retry_join found no address": {
       $0.discoveries = [.init(option: "retry_join", query: "exec=find")]
     },
+    "critical agents The server port is unreachable for c1, c2 (refused).": {
+      $0.agentProblems = ["c2", "c1"].map { AgentProblem(.unreachable, agent: $0, detail: "refused") }
+    },
+    "warning agents The server port is unreachable for c1 at s2.": {
+      $0.agentProblems = [AgentProblem(.unreachable, agent: "c1", server: "s2")]
+    },
+    "warning agents The servers do not know the agent token of c1.": {
+      $0.agentProblems = [AgentProblem(.token, agent: "c1")]
+    },
+    "warning agents The gossip keys differ, so gossip fails with 10.0.0.9, s3.": {
+      $0.reports[1].vitals?.callers.refused = ["10.0.0.9", "10.0.0.3"].map { AgentProblem(.gossipKey, agent: $0) }
+    },
+    "warning agents Gossip works, but no server has a connection from lost.": {
+      for place in 0...2 { $0.reports[place].vitals?.callers.absent = ["behind-nat", "lost"] }
+      $0.reports[1].vitals?.callers.absent.append("elsewhere")
+      $0.reports[1].vitals?.callers.lost = ["elsewhere", "lost"]
+    },
     "warning log s1 dropped 7 log lines": { $0.reports[0].vitals?.droppedLogLines = 7 },
     "warning members 2 alive, 1 failed: s3": { $0.members[2].status = .failed },
     "warning versions The servers run different releases": { $0.members[2].tags["build"] = "1.8.7:abc" },
@@ -134,6 +151,14 @@ struct ExaminationTests {
     if !isVoter { examination.reports[0].vitals?.voters.removeLast() }
     let finding = try #require(examination.consensus.first { $0.text.hasPrefix("s3 does not answer") })
     #expect(finding.remedy.contains(advice))
+  }
+
+  @Test(arguments: [true, false]) func `Only an enrolled machine is to be expelled`(isEnrolled: Bool) throws {
+    var examination = Self.healthy
+    examination.members[2].status = .failed
+    examination.isEnrolled = isEnrolled
+    let finding = try #require(examination.diagnosis.findings.first)
+    #expect(finding.remedy.contains("consul operator enrollment expel NAME") == isEnrolled)
   }
 
   @Test func theRatesOfACallerAtAllServersAddUp() {

@@ -32,6 +32,8 @@ final class TestGossip: GossipServices {
     state.withLock { $0.events.append("\(name) \(payload.count)") }
   }
 
+  func rollCall() async -> [AgentProblem] { [] }
+
   func datacenterMaps() async -> [DatacenterMap] {
     var map = DatacenterMap()
     map.datacenter = datacenter

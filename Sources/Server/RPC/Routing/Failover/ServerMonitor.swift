@@ -18,6 +18,7 @@ final class ServerMonitor: Sendable {
     var keptUpAt = NIODeadline.now()
     var isCurrent = true
     var firstProbes = FirstProbes()
+    var failures: [String: RPCError] = [:]
   }
 
   /// A new connection over a WAN takes several round trips.
@@ -42,6 +43,9 @@ final class ServerMonitor: Sendable {
   var leaderSilence: GoDuration? {
     state.withLock { $0.isCurrent ? nil : GoDuration(nanoseconds: (NIODeadline.now() - $0.keptUpAt).nanoseconds) }
   }
+
+  /// On a client, the errors of the probes since one last succeeded, by address.
+  var failures: [String: RPCError] { state.withLock { $0.failures } }
 
   /// - Parameter nodeCount: read before every round, because a client that has just started knows only itself.
   func follow(nodeCount: @escaping @Sendable () -> Int) { state.withLock { $0.nodeCount = nodeCount } }
@@ -156,12 +160,22 @@ final class ServerMonitor: Sendable {
     }
   }
 
+  private func note(_ failure: RPCError?, at address: String) {
+    guard let failure else { return state.withLock { $0.failures.removeAll() } }
+    let known = servers.addresses
+    state.withLock { state in
+      state.failures = state.failures.filter { known.contains($0.key) }
+      state.failures[address] = failure
+    }
+  }
+
   /// - Parameter done: also receives the time since the server was last up to date with a leader, if it reports that.
   func probe(
     _ address: String, isRemote: Bool = false, on loop: any EventLoop,
     _ done: @escaping @Sendable (ServerChoice.Condition, Duration?) -> Void
   ) {
-    ask("Status.RaftStats", at: address, timeout: isRemote ? Self.remoteTimeout : nil, on: loop) { result in
+    ask("Status.RaftStats", at: address, timeout: isRemote ? Self.remoteTimeout : nil, on: loop) { [self] result in
+      if members == nil { note(result.connectionFailure, at: address) }
       switch result {
       case .success(let body):
         let lastContact = (try? RaftStats(decoding: body)).flatMap { GoDuration($0.lastContact)?.duration }
