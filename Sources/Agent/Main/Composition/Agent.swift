@@ -39,6 +39,8 @@ package final class Agent: Sendable {
     var coordinates: Task<Void, Never>?
     /// Records when this server last ran.
     var lastSeen: Task<Void, Never>?
+    /// Answers roll calls and watches callers, for `diagnose`.
+    var diagnosisTasks: [Task<Void, Never>] = []
     /// Runs `TenancyGuard`.
     var tenancy: Task<Void, Never>?
     /// Sends metrics, once started.
@@ -251,6 +253,7 @@ package final class Agent: Sendable {
     try await startEnrollment()
     if let sender = coordinateSender(configuration) { state.withLock { $0.coordinates = sender } }
     lastGood?.start(self)
+    state.withLock { $0.diagnosisTasks = [Task { await answerRollCalls() }, Task { await watchCallers() }] }
     try await startDNS()
     let resolver = requestAuthorizer(configuration)
     let api = API(
@@ -343,6 +346,7 @@ package final class Agent: Sendable {
 
   /// Stops everything in reverse order. Acknowledged writes are on disk when this returns.
   func stop() async {
+    for task in state.withLock({ $0.diagnosisTasks }) { task.cancel() }
     await stopEnrollment()
     await cluster.drain()
     await watches.stop()
