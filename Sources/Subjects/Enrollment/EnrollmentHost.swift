@@ -11,6 +11,10 @@ package protocol EnrollmentHost: Sendable {
   var voterIDs: [String] { get }
   /// The agents of all partitions, except those that have left.
   var members: [GossipMember] { get }
+  /// The agents of all partitions that have left, and that gossip still lists.
+  var departedMembers: [GossipMember] { get }
+  /// Whether this server has only the keys of a `FoundingToken`, and has not been part of a datacenter yet.
+  var isProvisional: Bool { get }
   /// The other datacenters in the WAN pool.
   var federatedDatacenters: [String] { get }
   var servers: [ServerAddresses] { get }
@@ -19,6 +23,8 @@ package protocol EnrollmentHost: Sendable {
   func removeServer(nodeID: String) async throws(ServerError)
   /// Removes a failed member from gossip.
   func forceLeave(_ member: GossipMember)
+  /// Makes all agents drop a member that has failed or left from their lists.
+  func prune(_ member: GossipMember)
 }
 
 package struct GossipMember: Sendable, Equatable {
@@ -43,6 +49,10 @@ package struct HostSetup: Sendable {
   package var settings = AutoConfigSettings()
   /// The DNS domain, without a trailing dot.
   package var domain = "consul"
+  /// All domains for which the server answers DNS queries.
+  package var domains: [String] = []
+  /// The server's own `ExtraNames`.
+  package var extraNames: [String] = []
   package var gossip = GossipKeys()
   package var usesTLS = false
   /// The CAs that the server trusts for internal RPC, in PEM.

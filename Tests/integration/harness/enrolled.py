@@ -36,10 +36,10 @@ class Enrolled:
         for agent in self.agents:
             agent.__exit__(kind)
 
-    def machine(self, name: str, *arguments: str, mode: Mode = "client", config: Config | None = None) -> Agent:
-        """An agent that has not been started."""
+    def machine(self, name: str, *arguments: str, mode: Mode = "client", config: Config | None = None, ip: str = "") -> Agent:
+        """An agent that has not been started, by default at an address of its own."""
         options = {**QUICK, "bootstrap_expect": 0, **(self.config if mode == "server" else {}), **(config or {})}
-        agent = Agent(self.binary, f"{self._prefix}.{len(self.agents) + 1}.1", options, mode=mode, name=name, token=self.token,
+        agent = Agent(self.binary, ip or f"{self._prefix}.{len(self.agents) + 1}.1", options, mode=mode, name=name, token=self.token,
                       arguments=arguments)
         self.agents.append(agent)
         return agent

@@ -1,4 +1,5 @@
 package import Model
+import ProconsulEnrollment
 
 extension RuntimeConfiguration {
   /// How the agent gets its certificate, gossip keys and tokens from the servers.
@@ -6,14 +7,18 @@ extension RuntimeConfiguration {
     package var createsDatacenter: Bool
     package var joinToken: Secret
     package var joinTokenFile: String
+    /// The option or variable for a join token that is set but blank, if no other provides a token.
+    package var blankJoinTokenSource: String?
     /// The snapshot to restore, or a directory of snapshots.
     package var backup: String
     package var backupIdentityFile: String
     package var certificateLifetime: GoDuration
+    /// Normalized, and without duplicates.
+    package var certificateNames: [String] = []
     /// The file in which the machine stores its credentials; nil in development mode.
     package var path: String?
     /// Whether the file at `path` existed when the configuration was loaded.
-    private let hasFile: Bool
+    let hasFile: Bool
 
     /// Whether the agent is enrolled, or is about to be.
     var isInUse: Bool { createsDatacenter || hasJoinToken || hasFile }
@@ -21,16 +26,33 @@ extension RuntimeConfiguration {
 
     init(_ reader: inout SettingReader, _ host: HostEnvironment) {
       createsDatacenter = reader.bool("enrollment.init")
-      joinToken = Secret(reader.string("enrollment.join_token"))
-      joinTokenFile = reader.string("enrollment.join_token_file")
+      var blank: String?
+      func given(_ text: String?, as source: String) -> String {
+        guard let text else { return "" }
+        guard text.allSatisfy(\.isWhitespace) else { return text }
+        blank = blank ?? source
+        return ""
+      }
+      joinToken = Secret(
+        given(reader.values["enrollment.join_token"]?.string, as: "enrollment.join_token (-join-token)"))
+      joinTokenFile = given(
+        reader.values["enrollment.join_token_file"]?.string, as: "enrollment.join_token_file (-join-token-file)")
       backup = reader.string("enrollment.restore_from")
       backupIdentityFile = reader.string("enrollment.restore_identity_file")
       certificateLifetime = reader.duration("enrollment.certificate_ttl")
       path = reader.values.nonEmptyString("data_dir").map { "\($0)/enrollment.json" }
       hasFile = path.map(host.kind) == .file
       if !hasJoinToken {
-        joinToken = Secret(host.variable("CONSUL_JOIN_TOKEN") ?? "")
-        joinTokenFile = host.variable("CONSUL_JOIN_TOKEN_FILE") ?? ""
+        joinToken = Secret(given(host.variable("CONSUL_JOIN_TOKEN"), as: "CONSUL_JOIN_TOKEN"))
+        joinTokenFile = given(host.variable("CONSUL_JOIN_TOKEN_FILE"), as: "CONSUL_JOIN_TOKEN_FILE")
+      }
+      if !hasJoinToken { blankJoinTokenSource = blank }
+      for text in reader.strings("enrollment.certificate_names") {
+        guard let name = ExtraNames.normalized(text) else {
+          reader.problem("enrollment.certificate_names: \(text.goQuoted) is not a DNS name or an IP address")
+          continue
+        }
+        if !certificateNames.contains(name) { certificateNames.append(name) }
       }
     }
   }

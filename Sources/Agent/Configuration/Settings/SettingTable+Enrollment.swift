@@ -9,10 +9,13 @@ extension SettingTable {
       starts use the existing data.
       """),
     Setting(
-      "enrollment.join_token", .string, default: "", traits: [.ours, .secret],
-      "The join token with which the agent enrolls at its first start. Defaults to `CONSUL_JOIN_TOKEN`."),
+      "enrollment.join_token", .string, traits: [.ours, .secret],
+      """
+      The join token with which the agent enrolls at its first start. Defaults to `CONSUL_JOIN_TOKEN`. If it is set but \
+      empty, an agent that is not enrolled yet refuses to start.
+      """),
     Setting(
-      "enrollment.join_token_file", .string, default: "", traits: [.ours],
+      "enrollment.join_token_file", .string, traits: [.ours],
       "A file that contains the join token. Defaults to `CONSUL_JOIN_TOKEN_FILE`."),
     Setting(
       "enrollment.restore_from", .string, default: "", traits: [.ours],
@@ -26,6 +29,12 @@ extension SettingTable {
       """
       A file with the age key that decrypts the snapshot in `enrollment.restore_from`. Only needed if the snapshot \
       is encrypted.
+      """),
+    Setting(
+      "enrollment.certificate_names", .strings, default: [], traits: [.ours],
+      """
+      Up to 32 more DNS names and IP addresses for the agent's enrolled certificate, such as those of a load balancer. A \
+      client agent cannot have a name in the DNS domain, or a name or address of a server or another agent.
       """),
     Setting(
       "enrollment.certificate_ttl", .duration, default: "168h", traits: [.ours],

@@ -1,4 +1,5 @@
 import Model
+import ProconsulEnrollment
 
 extension Validation {
   static func checkEnrollment(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
@@ -13,6 +14,7 @@ extension Validation {
       throw .invalid(
         "-age-identity-file only decrypts the snapshot given to -restore: add -restore, or remove -age-identity-file")
     }
+    try checkCertificateNames(configuration)
     guard enrollment.createsDatacenter || enrollment.hasJoinToken else { return }
     let option = enrollment.createsDatacenter ? "-init" : "a join token"
     if configuration.isDevelopment { throw .invalid("\(option) needs a data directory: use -data-dir instead of -dev") }
@@ -24,7 +26,23 @@ extension Validation {
     }
     if enrollment.createsDatacenter { return try checkFirstServer(configuration) }
     if configuration.bootstrap || configuration.bootstrapExpect == 1 {
-      throw .invalid("a server with a join token joins an existing cluster: remove bootstrap and bootstrap_expect")
+      throw .invalid(
+        "a server with a join token joins an existing cluster: remove bootstrap and bootstrap_expect. To create a "
+          + "datacenter with a single server, use -init instead of a token")
+    }
+  }
+
+  private static func checkCertificateNames(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
+    let names = configuration.enrollment.certificateNames
+    guard names.count <= ExtraNames.countMax else {
+      throw .invalid("enrollment.certificate_names has more than \(ExtraNames.countMax) entries")
+    }
+    // An enrolled machine may be a server without saying so in its configuration. The servers check its names.
+    if configuration.isServer || configuration.enrollment.hasFile { return }
+    for name in names {
+      let domains = [configuration.dns.domain, configuration.dns.altDomain]
+      guard let problem = ExtraNames.problem(forClient: name, domains: domains) else { continue }
+      throw .invalid("enrollment.certificate_names: a client agent cannot have \(name), because \(problem)")
     }
   }
 

@@ -19,9 +19,14 @@ extension CredentialsFile {
     if let held = file.current, held.grant != nil {
       if held.isExpelled {
         try await file.joinAgain(held, configuration, loader)
+      } else if await held.isForgotten(asking: loader) {
+        guard options.hasJoinToken else { throw AgentError.configuration(MachineCredentials.forgottenNotice) }
+        logger.info("the servers have forgotten this ephemeral machine, so it enrolls again")
+        try await FirstJoin(ConfiguredToken(options), loader).run(storingIn: file)
       } else {
         explainUnusedOptions(options, held, logger)
-        if held.isServer, held.founding == nil, !DataDirectory.hasServerState(configuration) {
+        if held.isServer, held.founding == nil, held.foundingToken == nil, !DataDirectory.hasServerState(configuration)
+        {
           logger.warning(
             """
             this server has no Raft state, and waits for the other servers to send it. If there are none, recover the datacenter \
@@ -32,7 +37,9 @@ extension CredentialsFile {
     } else if options.createsDatacenter {
       try await file.write(await FirstServer.credentials(configuration, loader, logger))
     } else if options.hasJoinToken {
-      try await FirstJoin(JoinToken(options), loader).run(storingIn: file)
+      try await FirstJoin(ConfiguredToken(options), loader).run(storingIn: file)
+    } else if let source = options.blankJoinTokenSource {
+      throw ConfiguredToken.blank(source)
     }
     guard let held = file.current, held.grant != nil else { return file }
     guard !configuration.autoEncrypt.tls, !configuration.autoConfig.enabled else {
@@ -82,7 +89,8 @@ extension CredentialsFile {
     async throws
   {
     let options = configuration.enrollment
-    guard !held.isServer, options.hasJoinToken, case let token = try JoinToken(options), token.id != held.joinTokenID
+    guard !held.isServer, options.hasJoinToken, case let token = try ConfiguredToken(options),
+      token.join.id != held.joinTokenID
     else {
       throw AgentError.configuration(held.expulsionNotice)
     }
@@ -96,7 +104,7 @@ extension CredentialsFile {
       logger.warning(
         "not restoring a snapshot, because the data directory is in use already: -restore needs an empty one")
     }
-    guard let token = try? JoinToken(options), token.id != held.joinTokenID else { return }
+    guard let token = try? ConfiguredToken(options).join, token.id != held.joinTokenID else { return }
     guard token.pinned(among: held.grant?.authorities ?? []).isEmpty else {
       return logger.info("not using the join token, because this machine is enrolled already")
     }
@@ -112,20 +120,5 @@ extension MachineCredentials {
   var expulsionNotice: String {
     "this machine was expelled from the datacenter, or another has taken its place. To bring it back, start it with a new join "
       + (isServer ? "token and an empty data directory" : "token")
-  }
-}
-
-extension JoinToken {
-  /// Reads the join token from the options, or from the file that they name.
-  init(_ options: RuntimeConfiguration.Enrollment) throws(AgentError) {
-    let path = options.joinTokenFile
-    guard let text = path.isEmpty ? options.joinToken.revealed : try SmallFile.read(path) else {
-      throw .unusableFile(path: path, reason: "the file with the join token does not exist")
-    }
-    do throws(Problem) {
-      try self.init(text)
-    } catch {
-      throw .configuration(path.isEmpty ? "\(error)" : "\(path): \(error)")
-    }
   }
 }

@@ -13,6 +13,7 @@ final class CredentialsFile: Sendable {
   /// The path of the file; nil in development mode, which persists nothing.
   let path: String?
   private let content: Mutex<MachineCredentials?>
+  private let problem = Mutex<String?>(nil)
 
   /// - Throws: `AgentError` if the file exists but cannot be used.
   init(at path: String?) throws(AgentError) {
@@ -29,7 +30,7 @@ final class CredentialsFile: Sendable {
     return found
   }
 
-  /// The stored credentials; nil if the machine has never tried to enroll.
+  /// The latest credentials; nil if the machine has never tried to enroll.
   var current: MachineCredentials? { content.withLock { $0 } }
 
   /// The path of the marker file.
@@ -44,12 +45,29 @@ final class CredentialsFile: Sendable {
     try SmallFile.replace(markPath, with: "This agent needs enrollment.json.\n")
   }
 
+  /// Why the file is older than `current`; nil if it is up to date.
+  var storageProblem: String? { problem.withLock { $0 } }
+
   /// Returns once the credentials are on disk. If that fails, `current` stays as it was. Only one task writes at a time.
   func write(_ credentials: MachineCredentials) async throws {
-    if credentials == current { return }
+    if credentials == current, storageProblem == nil { return }
     if let path {
-      try await NIOThreadPool.singleton.runIfActive { try SmallFile.replace(path, with: credentials.json) }
+      try await NIOThreadPool.singleton.runIfActive {
+        try SmallFile.replace(path, with: credentials.json)
+        if credentials.grant != nil { try self.mark() }
+      }
     }
     content.withLock { $0 = credentials }
+    problem.withLock { $0 = nil }
+  }
+
+  /// Makes the credentials current, even if they cannot be stored. Calling it again repeats the attempt.
+  func keep(_ credentials: MachineCredentials) async {
+    do {
+      try await write(credentials)
+    } catch {
+      content.withLock { $0 = credentials }
+      problem.withLock { $0 = "\(error)" }
+    }
   }
 }

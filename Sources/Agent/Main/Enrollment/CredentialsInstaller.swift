@@ -63,7 +63,8 @@ final class CredentialsInstaller: Sendable {
   {
     let key = try PrivateKey.generate(.p256)
     let names = credentials.machine(nodeID: "").certificateNames(
-      datacenter: grant.datacenter, domain: grant.domain, address: configuration.addresses.advertiseLAN.description)
+      datacenter: grant.datacenter, domain: grant.domain, address: configuration.addresses.advertiseLAN.description,
+      extra: configuration.enrollment.certificateNames)
     let chain = try signer.chain(
       for: key.publicKey, named: credentials.node, names,
       lifetime: configuration.enrollment.certificateLifetime.duration,

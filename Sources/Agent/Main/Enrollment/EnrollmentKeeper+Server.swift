@@ -32,12 +32,19 @@ extension EnrollmentKeeper {
     ownState.watch = server.store.register([.enrolledDatacenter], seen: state) { [self] _ in wake() }
     if ownState.watch == nil { wake() }
     ownState.isAdopting = false
-    guard let enrolled = state.enrolledDatacenter else { return }
+    guard let enrolled = state.enrolledDatacenter else {
+      if let token = credentials?.foundingToken, server.isLeader {
+        try await server.enrollmentLeader?.found(with: token)
+      }
+      return
+    }
     var held = credentials ?? MachineCredentials(agent.configuration)
     ownState.isAdopting = held.grant == nil && enrolled.stage == .adopting
     guard ownState.isAdopting || held.grant?.datacenterID == enrolled.id else { return }
     refuseExpelledMachines(of: state, revision: enrolled.revision)
-    let own = held.machine(nodeID: agent.nodeID)
+    var own = held.machine(nodeID: agent.nodeID)
+    own.joinTokenID = held.joinTokenID
+    own.extraNames = host.setup.extraNames
     if state.isExpelled(own) { return await leaveAsExpelled() }
     // The log may not have been replayed up to the grant yet. After a recovery with an older log, it never will be.
     if let grant = held.grant, state.appliedIndex < grant.index {
@@ -51,11 +58,13 @@ extension EnrollmentKeeper {
       held.grant?.index = grant.index
       if held.grant != grant {
         held.grant = grant
+        held.foundingToken = nil
         try await take(held)
       }
     }
     let lacksTokens = enrolled.hasACLs && MachineToken.allCases.contains { $0.secret(of: own, in: state) == nil }
-    guard machine?.nodeID != own.nodeID || lacksTokens, server.raft.leader != nil,
+    guard machine?.nodeID != own.nodeID || machine?.extraNames != own.extraNames || lacksTokens,
+      server.raft.leader != nil,
       ContinuousClock.now >= ownState.nextRequestToLeader
     else { return }
     ownState.nextRequestToLeader = .now + .seconds(machine == nil ? 1 : 10)

@@ -34,9 +34,12 @@ actor EnrollmentKeeper {
   private var earliestRefresh = ContinuousClock.now
   private var failures = 0
   private(set) var problem: String?
-  /// False while the stored credentials could not be applied, for example because a configured TLS file has
+  /// False while the latest credentials could not be applied, for example because a configured TLS file has
   /// disappeared.
-  private var usesStoredCredentials = true
+  private var usesLatestCredentials = true
+  /// The `shortcomings` that have been logged.
+  var loggedShortcomings: [String] = []
+  private var isForgotten = false
   private var acknowledged: (revision: String, at: ContinuousClock.Instant)?
   /// The settings from the servers that a client agent started with.
   let initialSettings: AutoConfigSettings?
@@ -52,16 +55,18 @@ actor EnrollmentKeeper {
 
   var credentials: MachineCredentials? { agent.enrollment.current }
 
-  /// Runs until the task is cancelled or the machine is expelled.
+  /// Runs until the task is cancelled, or the machine is expelled or cannot return after it was forgotten.
   func run() async {
     await withDiscardingTaskGroup { group in
       if agent.server == nil { group.addTask { await self.watchRevision() } }
+      // Until a new leader has created the datacenter, nobody has its management token.
+      if credentials?.foundingToken != nil { agent.server?.observeLeadership { [weak self] in self?.wake() } }
       var timer: Task<Void, any Error>?
       wake()
       for await _ in wakeUps.stream {
         timer?.cancel()
         await round()
-        if credentials?.isExpelled == true { break }
+        if credentials?.isExpelled == true || isForgotten { break }
         // In a datacenter without enrollment, a server only waits for its state to change.
         guard credentials?.grant != nil || ownState.isAdopting else { continue }
         timer = Task {
@@ -81,28 +86,26 @@ actor EnrollmentKeeper {
     do {
       if let server = agent.server { try await followState(of: server) }
       guard let held = credentials, held.grant != nil, !held.isExpelled else { return }
-      if !usesStoredCredentials || (held.isServer && agent.installer.isCertificateDue) { try await take(held) }
+      await agent.enrollment.keep(held)
+      if !usesLatestCredentials || (held.isServer && agent.installer.isCertificateDue) { try await take(held) }
       if needsRefresh, ContinuousClock.now >= earliestRefresh { await refresh() }
-      try await rememberServers()
+      await rememberServers()
       await acknowledge()
       if agent.server?.raft.leader != nil { note(nil) }
     } catch {
       if !Task.isCancelled { note("\(error)") }
     }
     report()
+    reportShortcomings()
   }
 
-  /// Stores the credentials, and then applies them. This order ensures that a restart never reverts to credentials
-  /// older than those acknowledged to the leader.
+  /// Applies the credentials, even if they cannot be stored: a full disk must not let the certificate expire.
   func take(_ new: MachineCredentials) async throws {
     let former = credentials?.grant
-    try await agent.enrollment.write(new)
-    usesStoredCredentials = false
-    try await NIOThreadPool.singleton.runIfActive { [agent] in
-      try agent.enrollment.mark()
-      try agent.use(new)
-    }
-    usesStoredCredentials = true
+    await agent.enrollment.keep(new)
+    usesLatestCredentials = false
+    try await NIOThreadPool.singleton.runIfActive { [agent] in try agent.use(new) }
+    usesLatestCredentials = true
     guard let grant = new.grant else { return }
     if grant.revision != former?.revision, !grant.awaitsAcknowledgement { agent.localSnapshots?.request() }
     if !new.isServer, let former, grant.settings != former.settings {
@@ -114,15 +117,17 @@ actor EnrollmentKeeper {
     guard var held = credentials else { return }
     logger.critical("\(held.expulsionNotice)")
     held.isExpelled = true
-    // If this write fails, the servers report the expulsion again after the next start.
-    try? await agent.enrollment.write(held)
+    // If this is not stored, the servers report the expulsion again after the next start.
+    await agent.enrollment.keep(held)
     agent.exitContinuation.yield(.expelled)
   }
 
   // MARK: Asking the servers
 
   private var needsRefresh: Bool {
-    if let server = agent.server { return server.raft.leader == nil && !otherServers.isEmpty }
+    if let server = agent.server {
+      return server.raft.leader == nil && (!otherServers.isEmpty || credentials?.foundingToken != nil)
+    }
     return ContinuousClock.now >= nextRefresh || agent.installer.isCertificateDue || liveServers.isEmpty
       || agent.isCutOff
   }
@@ -150,18 +155,25 @@ actor EnrollmentKeeper {
     let live = liveServers
     let known = otherServers.map(\.rpc).shuffled()
     var servers = known.filter(live.contains) + known.filter { !live.contains($0) }
-    if failures > 0 {
+    // A provisional server has not joined yet, and the datacenter may exist after all.
+    let token = held.foundingToken.flatMap { try? JoinToken($0.joinToken.revealed) }
+    servers += token?.servers.filter { !known.contains($0) } ?? []
+    if failures > 0 || token != nil {
       // A server that was recovered from a snapshot may have an older gossip key. Querying an unknown address is safe,
       // because TLS verifies the server.
       let caller = agent.pools.lan?.lastCallerWithOtherKey.map { [$0.description] } ?? []
-      let configured = live.isEmpty ? await discovery.addresses() : []
+      let configured = live.isEmpty || token != nil ? await discovery.addresses() : []
       servers += ClusterConnections.serverAddresses(caller + configured, agent.configuration)
         .filter { !known.contains($0) }
     }
     // Schedule before sending, because any change that is announced from now on may be missing from the response.
-    nextRefresh = .now + Self.refreshInterval * Double.random(in: 0.75...1)
+    nextRefresh = .now + Self.refreshInterval(with: held.grant) * Double.random(in: 0.75...1)
     do {
-      try await take(GrantRequest(held, nodeID: agent.nodeID, agent.configuration).send(to: servers))
+      do {
+        try await take(GrantRequest(held, nodeID: agent.nodeID, token: token, agent.configuration).send(to: servers))
+      } catch  where held.isForgotten(given: error) {
+        try await enrollAgain(held, at: servers)
+      }
       if agent.installer.isCertificateDue {
         throw AgentError.configuration(
           """
@@ -174,13 +186,39 @@ actor EnrollmentKeeper {
     } catch let refusal as EnrollmentRefusal where refusal.kind == .expelled {
       return await leaveAsExpelled()
     } catch {
-      if Task.isCancelled { return }
+      if Task.isCancelled || isForgotten { return }
       failures += 1
       nextRefresh = .now
       note("\(error)")
     }
     earliestRefresh = .now + (failures == 0 && !needsRefresh ? .zero : pauseAfterFailure)
     joinServers()
+  }
+
+  /// A machine that was suspended notices nothing else when it is forgotten, so a request falls due within that time.
+  private static func refreshInterval(with grant: Grant?) -> Duration {
+    guard let grant, grant.isEphemeral else { return refreshInterval }
+    return min(grant.forgetAfter.duration, refreshInterval)
+  }
+
+  /// Enrolls a running machine that the servers have forgotten. If they refuse, the agent has no right to its name, and
+  /// stops without leaving: a leave would be taken for that of the name's new holder.
+  private func enrollAgain(_ held: MachineCredentials, at servers: [String]) async throws {
+    let configuration = agent.configuration
+    do {
+      guard configuration.enrollment.hasJoinToken else { throw AgentError.configuration("it has no join token") }
+      let token = try await NIOThreadPool.singleton.runIfActive { try ConfiguredToken(configuration.enrollment).join }
+      try await take(GrantRequest(held, nodeID: agent.nodeID, token: token, configuration).send(to: servers))
+      logger.info("enrolled again, because the servers had forgotten this ephemeral machine")
+      agent.local.serversAvailable()
+    } catch let error as GrantRequest.Unanswered where error.postponement == nil {
+      throw error
+    } catch  where !Task.isCancelled {
+      logger.critical("\(MachineCredentials.forgottenNotice)", metadata: ["cannot_enroll_again_because": "\(error)"])
+      isForgotten = true
+      agent.exitContinuation.yield(.shutdown)
+      throw error
+    }
   }
 
   /// The pause before a retry. A short-lived certificate needs earlier retries, while a large datacenter must not
@@ -221,8 +259,10 @@ actor EnrollmentKeeper {
   /// acknowledgements.
   private func acknowledge() async {
     guard let held = credentials, let grant = held.grant, grant.awaitsAcknowledgement, !held.isExpelled,
-      usesStoredCredentials
+      usesLatestCredentials
     else { return }
+    // A client agent catches up after a restart. Servers that restart with different keys could not elect a leader.
+    if held.isServer, agent.enrollment.storageProblem != nil { return }
     let interval = Self.roundInterval * (1 + agent.members.datacenterSize / 200)
     if let acknowledged, acknowledged.revision == grant.revision, ContinuousClock.now < acknowledged.at + interval {
       return
@@ -247,12 +287,12 @@ actor EnrollmentKeeper {
   }
 
   /// Stores the current server addresses. After a restart, they may be the only addresses that still work.
-  private func rememberServers() async throws {
+  private func rememberServers() async {
     guard var held = credentials, let grant = held.grant, !held.isExpelled, !liveServers.isEmpty else { return }
     let present = agent.members.serverAddresses
     guard !Set(present).isSubset(of: grant.servers) else { return }
     held.grant?.servers = present
-    try await agent.enrollment.write(held)
+    await agent.enrollment.keep(held)
   }
 
   // MARK: Reporting

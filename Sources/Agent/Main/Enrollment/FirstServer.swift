@@ -66,6 +66,27 @@ enum FirstServer {
     return credentials
   }
 
+  /// Returns the credentials with which a server meets the other servers of a founding token, to create the datacenter.
+  static func provisional(_ pending: MachineCredentials, _ token: FoundingToken, _ loader: ConfigurationLoader) throws
+    -> MachineCredentials
+  {
+    var loader = loader
+    loader.automatic.merge(secureSettings.values)
+    let configuration = try loader.load().configuration
+    guard configuration.primaryDatacenter == configuration.datacenter else {
+      throw AgentError.configuration(
+        "a founding token creates a datacenter that is not federated: remove primary_datacenter, and use cluster peering"
+      )
+    }
+    var credentials = pending
+    credentials.serverDefaults = secureSettings
+    credentials.foundingToken = token
+    credentials.grant = Grant(
+      for: credentials.machine(nodeID: ""), token.datacenter, StateStore().current, HostSetup(configuration),
+      servers: [])
+    return credentials
+  }
+
   private static var secureSettings: AutoConfigSettings {
     var acl = AutoConfigSettings.ACL()
     acl.enabled = true

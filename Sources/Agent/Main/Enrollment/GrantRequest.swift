@@ -15,6 +15,17 @@ struct GrantRequest: Sendable {
     var description: String {
       failures.isEmpty ? "no server is known" : failures.map { "\($0.server): \($0.error)" }.joined(separator: "; ")
     }
+
+    /// Whether a server responded that belongs to a datacenter, rather than waiting to create one.
+    var hasReachedDatacenter: Bool {
+      failures.contains { _, error in
+        if case RPCError.remote = error { return !"\(error)".contains(EnrollmentCall.notCreatedYet) }
+        return error is OtherAuthority || error is EnrollmentRefusal
+      }
+    }
+
+    /// The first response that asks the machine to wait, such as for its name.
+    var postponement: EnrollmentRefusal? { failures.lazy.compactMap { $0.error as? EnrollmentRefusal }.first }
   }
 
   /// The server belongs to a different datacenter than the join token, or is impersonating a server.
@@ -33,14 +44,16 @@ struct GrantRequest: Sendable {
   private let held: MachineCredentials
   private let nodeID: String
   private let token: JoinToken?
+  private let extraNames: [String]
   private let dialer: EnrollmentDialer
 
-  /// - Parameter token: the join token, for a machine that has no grant yet.
+  /// - Parameter token: the join token, for a machine that the servers do not know.
   init(_ held: MachineCredentials, nodeID: String, token: JoinToken? = nil, _ configuration: RuntimeConfiguration) {
-    precondition((held.grant == nil) == (token != nil), "either the token or the grant says which CA to trust")
+    precondition(held.grant != nil || token != nil, "either the token or the grant says which CA to trust")
     self.held = held
     self.nodeID = nodeID
     self.token = token
+    extraNames = held.isServer ? [] : configuration.enrollment.certificateNames
     dialer = EnrollmentDialer(
       group: MultiThreadedEventLoopGroup.singleton, localAddress: ClusterConnections.localAddress(configuration))
   }
@@ -85,6 +98,7 @@ struct GrantRequest: Sendable {
     call.isServer = held.isServer
     call.secret = held.secret
     call.certificate = held.certificate
+    call.extraNames = extraNames
     let key = held.isServer ? nil : try PrivateKey.generate(.p256)
     if let key { call.signingRequest = try SigningRequest(subject: SubjectName([]), names: .loopback, key: key).pem }
     var authorities = held.grant?.authorities ?? []
@@ -105,6 +119,9 @@ struct GrantRequest: Sendable {
     credentials.grant = grant
     credentials.certificate = answer.certificate
     credentials.key = Secret(key?.pem ?? "")
+    credentials.refusedNames = answer.refusedNames
+    credentials.foundingToken = nil
+    if let token { credentials.joinTokenID = token.id }
     return credentials
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProconsulAgentConfiguration
 import ProconsulCA
@@ -38,6 +39,10 @@ struct MachineCredentials: Record {
   /// A client agent uses the servers' current settings instead.
   var serverDefaults: AutoConfigSettings?
   var founding: Founding?
+  /// Set while a server is provisional: its grant has only the keys of this token, and no datacenter has enrolled it yet.
+  var foundingToken: FoundingToken?
+  /// Why the certificate lacks some of the configured names.
+  var refusedNames: [String] = []
   var isExpelled = false
 
   init() {}
@@ -60,6 +65,12 @@ struct MachineCredentials: Record {
     return machine
   }
 
+  /// Whether `bootstrap_expect` applies. A server that has enrolled with a token belongs to a cluster already, even while
+  /// it sees only other new servers.
+  var mayBootstrap: Bool {
+    foundingToken.map { WallClock.now() < $0.deadline } ?? (grant == nil || joinTokenID.isEmpty)
+  }
+
   // MARK: Configuration
 
   /// The settings that apply where the agent's own configuration sets none.
@@ -69,6 +80,8 @@ struct MachineCredentials: Record {
     values.place(node: node, partition: partition, datacenter: grant.datacenter, domain: grant.domain)
     values["server"] = .bool(isServer)
     if serverDefaults != nil { values["local_snapshots.interval"] = "1h" }
+    // The leader prunes only the machines that it knows. This also covers one that has returned after it was forgotten.
+    if grant.isEphemeral { values["advertise_reconnect_timeout"] = .string(grant.forgetAfter.description) }
     guard grant.stage == .enforced else { return values }
     for option in ["verify_incoming", "verify_outgoing", "verify_server_hostname"] {
       values["tls.internal_rpc.\(option)"] = true
@@ -102,6 +115,8 @@ struct MachineCredentials: Record {
     $0.field("Key", \.key)
     $0.field("ServerDefaults", \.serverDefaults)
     $0.field("Founding", \.founding)
+    $0.field("FoundingToken", \.foundingToken, .omitEmpty)
+    $0.field("RefusedNames", \.refusedNames, .omitEmpty)
     $0.field("Expelled", \.isExpelled)
   }
 }

@@ -50,9 +50,13 @@ final class ServerEnrollmentHost: EnrollmentHost {
   var federatedDatacenters: [String] { table.datacenters.filter { $0 != table.datacenter } }
   var servers: [ServerAddresses] { table.serverAddresses }
 
-  var members: [GossipMember] {
+  var isProvisional: Bool { file.current?.foundingToken != nil }
+  var members: [GossipMember] { members { $0.status != .left } }
+  var departedMembers: [GossipMember] { members { $0.status == .left } }
+
+  private func members(where isIncluded: (ClusterMember) -> Bool) -> [GossipMember] {
     (server?.store.current.tables.partitions ?? []).flatMap { scope in
-      (scope.isDefault ? table.members() : table.members(ofPartition: scope)).filter { $0.status != .left }.map {
+      (scope.isDefault ? table.members() : table.members(ofPartition: scope)).filter(isIncluded).map {
         GossipMember(
           name: $0.name, scope: scope, nodeID: $0.nodeID, isServer: !$0.isClient, isAlive: $0.status == .alive)
       }
@@ -75,9 +79,12 @@ final class ServerEnrollmentHost: EnrollmentHost {
     }
   }
 
-  func forceLeave(_ member: GossipMember) {
+  func forceLeave(_ member: GossipMember) { remove(member, prune: false) }
+  func prune(_ member: GossipMember) { remove(member, prune: true) }
+
+  private func remove(_ member: GossipMember, prune: Bool) {
     // Ignore errors, because the member may have been reaped in the meantime.
-    try? parts.withLock { $0.pools }?.forceLeave(member.name, in: member.scope, wan: false, prune: false)
+    try? parts.withLock { $0.pools }?.forceLeave(member.name, in: member.scope, wan: false, prune: prune)
   }
 }
 
@@ -91,6 +98,8 @@ extension HostSetup {
     settings.tls?.verifyOutgoing = false
     settings.tls?.verifyServerHostname = false
     domain = configuration.domainName
+    domains = [configuration.dns.domain, configuration.dns.altDomain]
+    extraNames = configuration.enrollment.certificateNames
     certificateLifetime = configuration.enrollment.certificateLifetime.duration
     if !configuration.encryption.key.isEmpty { gossip.keys = [Secret(configuration.encryption.key)] }
   }

@@ -118,6 +118,12 @@ enum Admission: Equatable {
     if holder.isServer, !machine.isServer {
       throw .init(.denied, "a server is enrolled as \(holder.node): choose another node name")
     }
+    if holder.isEphemeral {
+      throw .init(
+        .later,
+        "an ephemeral machine is enrolled as \(holder.node): the name is free once that machine has left, or has been gone "
+          + "for \(holder.forgetAfter)")
+    }
     guard machine.isServer, holder.isServer else {
       let partition = holder.scope.isDefault ? "" : "-partition=\(holder.scope.partition) "
       throw .init(
@@ -142,6 +148,11 @@ enum Admission: Equatable {
     guard let node = catalog.node(named: machine.node)?.value else { return }
     let isKnown = node.address == applicant.address || applicant.isCertified || token?.node.isEmpty == false
     if isKnown, node.id.isSameName(as: machine.nodeID), catalog.service("consul", node: node.node) == nil { return }
+    // A restore, or the brief return of a forgotten machine, leaves a node behind until gossip has reaped it.
+    if token?.isEphemeral == true, catalog.hasAgent(node), catalog.service("consul", node: node.node) == nil {
+      throw .init(
+        .later, "the catalog still has another agent called \(node.node): the name is free once its node is removed")
+    }
     throw .init(
       .denied,
       "the catalog has another node called \(node.node): choose another node name. The agent of that node needs its own node "

@@ -5,6 +5,8 @@ package struct EnrollmentCall: Record {
   package static let method = "Enrollment.Enroll"
   /// The method that lists the agent CAs. It needs no secret, so a machine can call it before it has verified the server.
   package static let authoritiesMethod = "Enrollment.Authorities"
+  /// The error with which a provisional server answers that method. Any other response comes from an existing datacenter.
+  package static let notCreatedYet = "the servers have not created the datacenter yet"
 
   package var node = ""
   package var partition = ""
@@ -19,6 +21,8 @@ package struct EnrollmentCall: Record {
   package var certificate = ""
   /// A CSR in PEM. Only its key is used, since the servers choose the names. Servers send no CSR.
   package var signingRequest = ""
+  /// The `ExtraNames` that a client agent wants in its certificate.
+  package var extraNames: [String] = []
 
   package init() {}
 
@@ -32,6 +36,7 @@ package struct EnrollmentCall: Record {
     $0.field("JoinSecret", \.joinSecret)
     $0.field("Certificate", \.certificate)
     $0.field("CSR", \.signingRequest)
+    $0.field("ExtraNames", \.extraNames)
   }
 }
 
@@ -40,6 +45,8 @@ package struct EnrollmentAnswer: Record {
   package var grant: Grant?
   /// The certificate chain in PEM; "" for a server.
   package var certificate = ""
+  /// A sentence for each of the `ExtraNames` that the certificate lacks.
+  package var refusedNames: [String] = []
   /// Whether the server had caught up with the leader.
   package var isCurrent = false
   package var refusal: EnrollmentRefusal?
@@ -49,6 +56,7 @@ package struct EnrollmentAnswer: Record {
   package static let schema = Schema<EnrollmentAnswer>("EnrollmentAnswer") {
     $0.field("Grant", \.grant)
     $0.field("Certificate", \.certificate)
+    $0.field("RefusedNames", \.refusedNames)
     $0.field("Current", \.isCurrent)
     $0.field("Refusal", \.refusal)
   }

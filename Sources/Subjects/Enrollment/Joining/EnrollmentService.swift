@@ -37,8 +37,15 @@ package final class EnrollmentService: Sendable {
     self.logger = logger
   }
 
-  /// The current and former agent CAs, in PEM.
-  package func authorities() throws(ServerError) -> [String] { try store.current.enrollment(of: host).knownAuthorities }
+  /// The current and former agent CAs, in PEM, followed by the endorsement for the founding token if there is one.
+  package func authorities() throws(ServerError) -> [String] {
+    let state = store.current
+    if host.isProvisional, state.enrollmentIndex == 0 { throw .rejected(EnrollmentCall.notCreatedYet) }
+    let enrolled = try state.enrollment(of: host)
+    guard let token = state.joinToken(id: enrolled.foundingTokenID) else { return enrolled.knownAuthorities }
+    return enrolled.knownAuthorities
+      + enrolled.trustedAuthorities.map { JoinToken.endorsement(of: $0, secretHash: token.secretHash) }
+  }
 
   /// - Parameter address: the caller's IP address.
   package func answer(_ call: EnrollmentCall, from address: String) async throws(ServerError) -> EnrollmentAnswer {
@@ -57,11 +64,14 @@ package final class EnrollmentService: Sendable {
     let setup = host.setup
     answer.grant = Grant(for: machine, enrolled, state, setup, servers: host.servers)
     guard let key else { return answer }
+    let review = ExtraNamesReview(call.extraNames, of: machine, enrolled, state, setup)
+    answer.refusedNames = review.refusals
     do {
       answer.certificate = try enrolled.authority.chain(
         for: key, named: machine.node,
-        machine.certificateNames(datacenter: enrolled.name, domain: enrolled.domain, address: address),
-        lifetime: setup.certificateLifetime, now: WallClock.seconds)
+        machine.certificateNames(
+          datacenter: enrolled.name, domain: enrolled.domain, address: address, extra: review.granted),
+        lifetime: machine.certificateLifetime(atMost: setup.certificateLifetime), now: WallClock.seconds)
     } catch {
       throw .rejected("\(error)")
     }
@@ -103,8 +113,9 @@ package final class EnrollmentService: Sendable {
     switch Admission(applicant, state, now: WallClock.now(), isAlive: host.isAlive) {
     case .known(let machine):
       let lacksTokens = enrolled.hasACLs && !MachineToken.missing(of: machine, in: state).isEmpty
-      // The certificate matters more than this update, so it is renewed even if the update fails.
-      if isCurrent, lacksTokens || machine.nodeID != applicant.machine.nodeID {
+      // The certificate matters more than this update, so it is renewed even if the update fails. The leader also has to
+      // know that an ephemeral machine is alive, since gossip may not show it yet.
+      if isCurrent, lacksTokens || machine.isEphemeral || machine.nodeID != applicant.machine.nodeID {
         _ = try? await askLeader(applicant, enrolled)
         _ = await catchUp()
       }
@@ -112,8 +123,9 @@ package final class EnrollmentService: Sendable {
     case .refused(let reason) where reason.kind == .expelled: refusal = reason
     // The token or the machine may be in a part of the log that this server lacks.
     case _ where !isCurrent: throw .noLeader
-    case .refused(let reason): refusal = reason
-    case .admitted:
+    case .refused(let reason) where reason.kind != .later: refusal = reason
+    // A machine that waits for a name shows the leader that client agents can reach the servers.
+    case .admitted, .refused:
       do {
         refusal = try await askLeader(applicant, enrolled)
       } catch {

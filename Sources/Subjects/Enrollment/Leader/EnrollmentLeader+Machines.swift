@@ -7,6 +7,7 @@ import ProconsulBaseSubjects
 import ProconsulCA
 package import ProconsulKernel
 import ProconsulStore
+import Synchronization
 
 // Admitting machines.
 
@@ -48,6 +49,25 @@ extension EnrollmentLeader {
     }
   }
 
+  /// Creates the datacenter of a founding token, unless the state has an enrollment. Its record is stored last, so the
+  /// next leader completes an attempt that was interrupted.
+  package func found(with token: FoundingToken) async throws(ServerError) {
+    try await inTurn { [self] state in
+      guard state.enrollmentIndex == 0 else { return }
+      var enrolled = token.datacenter
+      enrolled.serverSecret = .randomKey()
+      enrolled.settings = host.setup.settings
+      if enrolled.hasACLs, state.aclTokenRow(secret: token.managementToken) == nil {
+        try await commit(Self.creation(ofManagementToken: token.managementToken, isFirst: state.aclBootstrapIndex == 0))
+      }
+      var edit = EnrollmentEdit(state)
+      edit.publish(enrolled)
+      for record in token.joinTokens { edit.put(record) }
+      try await commit(edit)
+      logger.info("created the datacenter from the founding token", metadata: ["datacenter": "\(enrolled.name)"])
+    }
+  }
+
   private static func creation(ofManagementToken secret: Secret, isFirst: Bool) -> Command {
     var token = ACLToken()
     token.accessorID = Identifier.random()
@@ -65,14 +85,18 @@ extension EnrollmentLeader {
       guard serverSecret == enrolled.serverSecret else { throw ServerError.onlyServersAdmit }
       var edit = EnrollmentEdit(state)
       var machine = applicant.machine
+      if !machine.isServer { absences.withLock { $0.noteCall(by: applicant.machine.id, at: .now) } }
       switch Admission(applicant, state, now: WallClock.now(), isAlive: host.isAlive) {
       case .refused(let refusal): return refusal
       case .known(let stored):
         machine = stored
         if Identifier.isValid(applicant.machine.nodeID) { machine.nodeID = applicant.machine.nodeID }
+        if applicant.isSender { machine.extraNames = applicant.machine.extraNames }
         if machine != stored { edit.put(machine) }
       case .admitted(let token, let former):
-        machine.joinTokenID = token?.id ?? ""
+        // A server names its founding token itself, so that expelling it tells the operator to revoke that token.
+        if !applicant.isSender { machine.joinTokenID = token?.id ?? "" }
+        machine.forgetAfter = token?.forgetAfter ?? .zero
         machine.enrolledAt = WallClock.now()
         machine.partitionID = state.partitionID(of: machine.scope) ?? ""
         if var token {

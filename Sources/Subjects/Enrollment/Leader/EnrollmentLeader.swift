@@ -19,6 +19,8 @@ package final class EnrollmentLeader: LeaderTask {
     /// The time until which expelled machines may still have to be removed from gossip.
     var removalsEnd = ContinuousClock.now
     var hasDeletedTokens = false
+    /// The servers and the ephemeral machines, which every round needs, as of a `StateSnapshot.machinesIndex`.
+    var watched: (index: UInt64, machines: [Machine])?
   }
 
   /// How long removals are attempted. An expelled machine that keeps running fails in gossip only after the gossip key
@@ -28,6 +30,7 @@ package final class EnrollmentLeader: LeaderTask {
   let host: any EnrollmentHost
   let datacenter: String
   let logger: Logger
+  let absences = Mutex(Absences())
   private let store: StateStore
   private let proposals: LeaderProposals
   private let hasLocalTokens: @Sendable () -> Bool
@@ -58,6 +61,7 @@ package final class EnrollmentLeader: LeaderTask {
       state.rounds?.cancel()
       state = State()
     }
+    absences.withLock { $0 = Absences() }
   }
 
   package func applied(_ batch: AppliedBatch) {
@@ -135,18 +139,28 @@ package final class EnrollmentLeader: LeaderTask {
     }
   }
 
-  /// - Returns: whether a change is in progress.
+  private func watchedMachines(in current: StateSnapshot) -> [Machine] {
+    if let watched = state.withLock({ $0.watched }), watched.index == current.machinesIndex { return watched.machines }
+    let machines = current.machines.filter { $0.isServer || $0.isEphemeral }
+    state.withLock { $0.watched = (current.machinesIndex, machines) }
+    return machines
+  }
+
+  /// - Returns: whether a change is in progress, or there are ephemeral machines.
   @Sendable private func tend(_ current: StateSnapshot) async throws -> Bool {
     guard let stored = try? current.enrollment(of: host) else { return false }
     // A previous leader may not have deleted the tokens, or a restore may have brought them back.
-    if !state.withLock({ $0.hasDeletedTokens }) {
+    if !state.withLock({ $0.hasDeletedTokens }) || stored.restoredAt != current.restoredAt {
       try await deleteTokens(of: current.expelledMachines)
+      for command in MachineToken.deletionsOfForgotten(in: current) { try await commit(command) }
       state.withLock { $0.hasDeletedTokens = true }
     }
     if state.withLock({ $0.removalsEnd > .now }) { removeExpelledMembers(current) }
     var enrolled = stored
     let setup = host.setup
+    let watched = watchedMachines(in: current)
     enrolled.settings = setup.settings
+    enrolled.serverNames = Set(watched.flatMap(\.extraNames)).sorted()
     // After a restore, machines may have different ACL tokens or none. A new revision makes them request a new grant.
     enrolled.restoredAt = current.restoredAt
     if enrolled == stored, let change = stored.changes.first, haveAllAcknowledged(stored.revision, current) {
@@ -160,7 +174,9 @@ package final class EnrollmentLeader: LeaderTask {
       try await commit(edit)
       state.withLock { $0.waitingFor = [] }
     }
-    return !enrolled.changes.isEmpty
+    let ephemeral = watched.filter(\.isEphemeral)
+    try await forgetAbsent(among: ephemeral, current)
+    return !enrolled.changes.isEmpty || !ephemeral.isEmpty
   }
 
   /// Does not wait for offline machines, which get the keys when they return.

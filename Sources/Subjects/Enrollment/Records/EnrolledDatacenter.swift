@@ -66,6 +66,10 @@ package struct EnrolledDatacenter: Record {
   package var settings = AutoConfigSettings()
   /// The `StateSnapshot.restoredAt` that the agents were told about.
   var restoredAt: UInt64 = 0
+  /// The `ExtraNames` of all servers. A change makes the client agents give up those names.
+  var serverNames: [String] = []
+  /// The ID of the `FoundingToken` that created the datacenter; "" if there was none.
+  var foundingTokenID = ""
 
   package init() {}
 
@@ -174,5 +178,7 @@ package struct EnrolledDatacenter: Record {
     $0.field("StepsTaken", \.stepsTaken)
     $0.field("Settings", \.settings)
     $0.field("RestoredAt", \.restoredAt)
+    $0.field("ServerNames", \.serverNames, .omitEmpty)
+    $0.field("FoundingTokenID", \.foundingTokenID, .omitEmpty)
   }
 }

@@ -27,6 +27,10 @@ package struct Grant: Record {
   /// The CA with its key, for servers only. Servers sign their own certificates, and so can start when all certificates
   /// have expired.
   package var signer: AgentAuthority?
+  /// How long the machine may be gone before the servers forget it; zero if they never do.
+  package var forgetAfter = GoDuration.zero
+
+  package var isEphemeral: Bool { forgetAfter > .zero }
 
   package init() {}
 
@@ -51,6 +55,7 @@ package struct Grant: Record {
     dnsToken = MachineToken.dns.secret(of: machine, in: state) ?? Secret()
     self.servers = servers
     signer = machine.isServer ? enrolled.authority : nil
+    forgetAfter = machine.forgetAfter
   }
 
   /// Whether a machine should replace `held` with this grant. A server without a leader may have an older state.
@@ -77,5 +82,6 @@ package struct Grant: Record {
     $0.field("DNSToken", \.dnsToken)
     $0.field("Servers", \.servers)
     $0.field("Signer", \.signer)
+    $0.field("ForgetAfter", \.forgetAfter, [.omitEmpty, .durationText])
   }
 }

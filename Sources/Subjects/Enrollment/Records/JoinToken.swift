@@ -2,7 +2,6 @@ import Basics
 import Crypto
 package import Model
 import ProconsulCertificates
-import ProconsulJWT
 
 /// The string with which a machine joins: `join1.ID.CONTENT.CHECKSUM` (wire/rpc.md, "Enrollment").
 ///
@@ -24,7 +23,6 @@ package struct JoinToken: Sendable, Equatable {
   private static let version = "join1"
   private static let secretSize = 20
   private static let pinSize = 32
-  private static let checksumDigits = 8
 
   package var id = ""
   private var secretBytes: [UInt8] = []
@@ -36,7 +34,7 @@ package struct JoinToken: Sendable, Equatable {
   package var domain = ""
   package var partition = ""
   package var node = ""
-  /// The addresses of the server ports, as `host:port`.
+  /// The addresses of the server ports, as `host:port`. A token that was created offline may have none.
   package var servers: [String] = []
 
   package var secret: Secret { Secret(Base64.encode(secretBytes)) }
@@ -57,17 +55,12 @@ package struct JoinToken: Sendable, Equatable {
   }
 
   package init(_ text: String) throws(Problem) {
-    let text = text.filter { !$0.isWhitespace }
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-    guard parts[0] == Self.version else { throw .notAToken }
-    guard parts.count >= 4, parts[3].count >= Self.checksumDigits else { throw .cutOff }
-    guard parts.count == 4, parts[3] == Self.checksum(of: parts.prefix(3).joined(separator: ".")),
-      let content = Base64URL.decode(String(parts[2]))
-    else { throw .damaged }
+    let envelope = try TokenEnvelope(text, version: Self.version)
+    let content = envelope.content
     let fields = String(decoding: content.dropFirst(Self.secretSize + Self.pinSize), as: UTF8.self)
       .split(separator: ",", omittingEmptySubsequences: false).map(String.init)
     guard fields.count > 6, let expiry = UInt32(fields[1]) else { throw .damaged }
-    id = String(parts[1])
+    id = envelope.id
     secretBytes = Array(content.prefix(Self.secretSize))
     pin = Array(content.dropFirst(Self.secretSize).prefix(Self.pinSize))
     isServer = fields[0] == "s"
@@ -76,24 +69,29 @@ package struct JoinToken: Sendable, Equatable {
     domain = fields[3]
     partition = fields[4]
     node = fields[5]
-    servers = Array(fields[6...])
+    servers = fields[6...].filter { !$0.isEmpty }
   }
 
   var text: Secret {
-    let fields = [isServer ? "s" : "c", String(expiresAt.unixSeconds), datacenter, domain, partition, node] + servers
-    let content = Base64URL.encode(secretBytes + pin + Array(fields.joined(separator: ",").utf8))
-    let checked = "\(Self.version).\(id).\(content)"
-    return Secret("\(checked).\(Self.checksum(of: checked))")
+    let limits = [isServer ? "s" : "c", String(expiresAt.unixSeconds), datacenter, domain, partition, node]
+    let fields = (limits + [servers.joined(separator: ",")]).joined(separator: ",")
+    return TokenEnvelope(version: Self.version, id: id, content: secretBytes + pin + Array(fields.utf8)).text
   }
 
-  /// The checksum detects copying mistakes. It provides no security.
-  private static func checksum(of text: String) -> String {
-    Hexadecimal.text(SHA256.hash(data: Array(text.utf8)).prefix(checksumDigits / 2))
-  }
-
-  /// The CAs among `authorities`, in PEM, that have the pinned key. Only the holder of that key can issue certificates
-  /// under them.
+  /// The CAs among `authorities`, in PEM, that the token trusts: those with the pinned key, and for a server also one
+  /// that comes with the `endorsement` of this token.
   package func pinned(among authorities: [String]) -> [String] {
-    authorities.compactMap { try? SignedCertificate(pem: $0) }.filter { $0.publicKey.identifier == pin }.map(\.pem)
+    authorities.compactMap { text in
+      guard let authority = try? SignedCertificate(pem: text) else { return nil }
+      let isEndorsed = isServer && authorities.contains(Self.endorsement(of: text, secretHash: secret.digest))
+      return isEndorsed || authority.publicKey.identifier == pin ? authority.pem : nil
+    }
+  }
+
+  /// Proves to the holder of a token that a CA comes from someone who knows the token's record. Unlike the pin, this
+  /// works after any number of rotations. It is not for tokens of client agents, whose holders could deceive each other.
+  static func endorsement(of authority: String, secretHash: String) -> String {
+    let key = SymmetricKey(data: Array(secretHash.utf8))
+    return Hexadecimal.text(Array(HMAC<SHA256>.authenticationCode(for: Array(authority.utf8), using: key)))
   }
 }

@@ -1,4 +1,5 @@
 package import Model
+import ProconsulCertificates
 
 /// The servers' record of a join token.
 package struct JoinTokenRecord: Record {
@@ -24,6 +25,8 @@ package struct JoinTokenRecord: Record {
   /// The maximum number of uses; 0 for unlimited.
   package var usesMax = 0
   package var uses = 0
+  /// How long the token's machines may be gone before they are forgotten; zero if they stay enrolled.
+  package var forgetAfter = GoDuration.zero
   package var createdAt = Timestamp()
   package var expiresAt = Timestamp()
   /// The stored status is only `valid` or `revoked`; see `status(at:)`.
@@ -33,10 +36,22 @@ package struct JoinTokenRecord: Record {
 
   package init() {}
 
+  package var isEphemeral: Bool { forgetAfter > .zero }
+
   func status(at now: Timestamp) -> Status {
     if status == .revoked { return .revoked }
     if now >= expiresAt { return .expired }
     return usesMax > 0 && uses >= usesMax ? .usedUp : .valid
+  }
+
+  /// Gives the record its ID and secret.
+  ///
+  /// - Returns: the token's text, which cannot be derived from the record later.
+  mutating func issue(in enrolled: EnrolledDatacenter, servers: [String]) throws(CertificatesError) -> Secret {
+    let token = try JoinToken(for: self, enrolled, servers: servers)
+    id = token.id
+    secretHash = token.secret.digest
+    return token.text
   }
 
   /// The record as it is shown to operators.
@@ -56,6 +71,7 @@ package struct JoinTokenRecord: Record {
     $0.field("PartitionID", \.partitionID, .omitEmpty)
     $0.field("MaxUses", \.usesMax)
     $0.field("Uses", \.uses)
+    $0.field("ForgetAfter", \.forgetAfter, [.omitEmpty, .durationText])
     $0.field("CreateTime", \.createdAt)
     $0.field("ExpirationTime", \.expiresAt)
     $0.field("Status", \.status)

@@ -8,7 +8,11 @@ package import ProconsulStore
 package enum MachineToken: String, CaseIterable, Sendable {
   case agent, dns
 
-  func accessor(of machine: Machine) -> String { Identifier.derived(from: "\(rawValue) token of \(machine.id)") }
+  /// Precedes the machine's ID at the end of the description of an ephemeral machine's token.
+  private static let ephemeralMark = ", the ephemeral machine "
+
+  func accessor(of machine: Machine) -> String { accessor(ofMachine: machine.id) }
+  private func accessor(ofMachine id: String) -> String { Identifier.derived(from: "\(rawValue) token of \(id)") }
 
   /// Nil if the machine has no such token.
   package func secret(of machine: Machine, in state: StateSnapshot) -> Secret? {
@@ -36,6 +40,7 @@ package enum MachineToken: String, CaseIterable, Sendable {
       policy.templateName = PolicyTemplate.dns.name
       token.templatedPolicies = [policy]
     }
+    if machine.isEphemeral { token.description += Self.ephemeralMark + machine.id }
     token.hash = token.contentHash
     return token
   }
@@ -57,5 +62,20 @@ package enum MachineToken: String, CaseIterable, Sendable {
     let accessors = allCases.filter { $0.secret(of: machine, in: state) != nil }.map { $0.accessor(of: machine) }
     if accessors.isEmpty { return nil }
     return Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest(accessors))).in(machine.scope)
+  }
+
+  /// The commands that delete the tokens of forgotten machines, which a restore brings back. No record of those machines
+  /// is left, so each token is recognized by the ID in its description, from which its accessor is derived.
+  static func deletionsOfForgotten(in state: StateSnapshot) -> [Command] {
+    let enrolled = Set(state.machines.map(\.id))
+    return state.tables.partitions.filter(state.tables.isWritable).compactMap { scope in
+      let accessors = state.in(scope).aclTokens().value.filter { token in
+        let id = String(token.description.suffix(32))
+        return token.description.hasSuffix(ephemeralMark + id) && !enrolled.contains(id)
+          && allCases.contains { $0.accessor(ofMachine: id) == token.accessorID }
+      }.map(\.accessorID)
+      if accessors.isEmpty { return nil }
+      return Command(AccessControlCommand.deleteTokens(ACLTokenBatchDeleteRequest(accessors))).in(scope)
+    }
   }
 }

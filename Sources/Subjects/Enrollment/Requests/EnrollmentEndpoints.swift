@@ -43,8 +43,8 @@ enum EnrollmentEndpoints {
       Route(
         .put, .servers, in: .datacenter, createJoinToken,
         doc: .init(
-          "Creates a join token, with the optional fields `Server`, `TTL`, `MaxUses`, `Node`, `Partition`, `Addresses` and "
-            + "`Description`.", needs: changing, isAddition: true))),
+          "Creates a join token, with the optional fields `Server`, `TTL`, `MaxUses`, `Node`, `Partition`, `Addresses`, "
+            + "`Description` and `ForgetAfter`, which makes it ephemeral.", needs: changing, isAddition: true))),
     Endpoint(
       "/v1/operator/join-token/", [],
       Route(

@@ -6,6 +6,9 @@ import ProconsulStore
 
 /// An operator's request for a join token.
 package struct JoinTokenOrder: Record {
+  static let defaultPort = 8300
+  private static let forgetAfterRange = GoDuration.seconds(5)...GoDuration.hours(720)
+
   package var description = ""
   package var isServer = false
   package var node = ""
@@ -16,24 +19,45 @@ package struct JoinTokenOrder: Record {
   package var lifetime = GoDuration.zero
   /// Hosts, with or without a port; empty for the current addresses of the servers.
   package var addresses: [String] = []
+  /// If set, the token is ephemeral: its machines are forgotten when they leave, or have been gone for this long.
+  package var forgetAfter: GoDuration?
 
   package init() {}
 
   /// A token for servers gives full control, so it lasts only long enough to set them up.
   var defaultLifetime: GoDuration { .hours(isServer ? 1 : 24) }
 
-  var problem: String? {
+  package var problem: String? {
     if lifetime < .zero || lifetime > JoinTokenRecord.lifetimeMax {
       return "the TTL of a join token has to be positive, and at most \(JoinTokenRecord.lifetimeMax)"
     }
     if usesMax < 0 { return "the number of uses cannot be negative: omit it to allow unlimited uses" }
     if description.utf8.count > 256 { return "the description has more than 256 bytes" }
     if isServer, !Scope(partition: partition).isDefault { return "servers are always in the default partition" }
+    if isServer, forgetAfter != nil { return "only a join token for client agents can be ephemeral" }
+    if let forgetAfter, !Self.forgetAfterRange.contains(forgetAfter) {
+      return "the time after which ephemeral machines are forgotten has to be between 5s and 720h"
+    }
     if addresses.count > 16 { return "a join token can hold at most 16 addresses" }
     if let wrong = addresses.first(where: { Self.address($0, port: 1) == nil }) {
       return "the address \(wrong.goQuoted) is not a host name or an IP address, with or without a port"
     }
     return node.isEmpty ? nil : Machine.problem(withName: node)
+  }
+
+  /// The record of the token, which has yet to be issued.
+  func record(now: Timestamp) -> JoinTokenRecord {
+    var record = JoinTokenRecord()
+    record.description = description
+    record.isServer = isServer
+    record.node = node
+    record.partition = Scope(partition: partition).partitionOrEmpty
+    record.usesMax = usesMax
+    record.forgetAfter = forgetAfter ?? .zero
+    record.createdAt = Timestamp(unixSeconds: now.unixSeconds)
+    let end = now.adding(lifetime == .zero ? defaultLifetime : lifetime)
+    record.expiresAt = Timestamp(unixSeconds: end.unixSeconds + 1)
+    return record
   }
 
   static func address(_ text: String, port: Int) -> String? {
@@ -51,6 +75,7 @@ package struct JoinTokenOrder: Record {
     $0.field("MaxUses", \.usesMax)
     $0.field("TTL", \.lifetime, .durationText)
     $0.field("Addresses", \.addresses)
+    $0.field("ForgetAfter", \.forgetAfter, [.omitEmpty, .durationText])
   }
 }
 
@@ -96,26 +121,16 @@ struct JoinTokenCreate: DescribedWrite {
       throw ServerError.invalid("there are \(JoinTokenRecord.countMax) valid join tokens already: revoke some")
     }
     for token in removed { edit.remove(token) }
-    var record = JoinTokenRecord()
-    record.description = order.description
-    record.isServer = order.isServer
-    record.node = order.node
-    record.partition = Scope(partition: order.partition).partitionOrEmpty
+    var record = order.record(now: now)
     record.partitionID = state.partitionID(of: Scope(partition: order.partition)) ?? ""
-    record.usesMax = order.usesMax
-    record.createdAt = Timestamp(unixSeconds: now.unixSeconds)
-    let end = now.adding(order.lifetime == .zero ? order.defaultLifetime : order.lifetime)
-    record.expiresAt = Timestamp(unixSeconds: end.unixSeconds + 1)
     let servers = leader.host.servers.map(\.rpc)
-    let port = servers.first.flatMap { HostAndPort($0)?.portNumber(or: nil) } ?? 8300
+    let port = servers.first.flatMap { HostAndPort($0)?.portNumber(or: nil) } ?? JoinTokenOrder.defaultPort
     let named = order.addresses.compactMap { JoinTokenOrder.address($0, port: port) }
-    let token = try JoinToken(for: record, enrolled, servers: named.isEmpty ? servers : named)
-    record.id = token.id
-    record.secretHash = token.secret.digest
+    let text = try record.issue(in: enrolled, servers: named.isEmpty ? servers : named)
     edit.put(record)
     try await leader.commit(edit)
     var created = CreatedJoinToken()
-    created.text = token.text
+    created.text = text
     created.record = record.shown(at: now)
     return created
   }

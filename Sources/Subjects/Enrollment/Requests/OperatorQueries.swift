@@ -69,6 +69,8 @@ package struct ListedMachine: Record {
   /// When the machine enrolled; nil for a member that is not enrolled.
   package var enrolledAt: Timestamp?
   package var joinTokenID = ""
+  /// Zero unless the machine is ephemeral.
+  package var forgetAfter = GoDuration.zero
 
   package init() {}
 
@@ -79,6 +81,7 @@ package struct ListedMachine: Record {
     $0.field("Status", \.status)
     $0.field("EnrolledAt", \.enrolledAt)
     $0.field("JoinTokenID", \.joinTokenID)
+    $0.field("ForgetAfter", \.forgetAfter, [.omitEmpty, .durationText])
   }
 }
 
@@ -112,6 +115,7 @@ struct MachineList: PlainQuery, IndexedQuery, SinglePermissionQuery {
       var listed = Self.listed(machine.node, machine.scope, isServer: machine.isServer, own)
       listed.enrolledAt = Timestamp(unixSeconds: machine.enrolledAt.unixSeconds)
       listed.joinTokenID = machine.joinTokenID
+      listed.forgetAfter = machine.forgetAfter
       return listed
     }
     let others = members.values.joined().map { Self.listed($0.name, $0.scope, isServer: $0.isServer, $0) }

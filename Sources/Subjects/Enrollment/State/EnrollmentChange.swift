@@ -23,7 +23,13 @@ struct EnrollmentChange: Record, RecordCommand {
 
   static let commandType = CommandType(56, feature: .enrollment)
 
+  static var contentFeatures: [LogFeature] { [.ephemeralMachines] }
+
   var entries: [Entry] = []
+  /// Whether an entry stores an ephemeral machine or join token, which earlier releases would treat as permanent.
+  var storesEphemeral = false
+
+  var requiredFeatures: [LogFeature] { storesEphemeral ? [.enrollment, .ephemeralMachines] : [.enrollment] }
 
   func apply(to transaction: inout StateTransaction) throws -> CommandResult {
     let before = transaction.snapshot()
@@ -45,7 +51,10 @@ struct EnrollmentChange: Record, RecordCommand {
 
   func requiredPermissions(in state: StateSnapshot) -> [RequiredPermission] { [RequiredPermission(.aclWrite)] }
 
-  static let schema = Schema<EnrollmentChange>("EnrollmentChange") { $0.field("Entries", \.entries) }
+  static let schema = Schema<EnrollmentChange>("EnrollmentChange") {
+    $0.field("Entries", \.entries)
+    $0.field("Ephemeral", \.storesEphemeral, .omitEmptyOnWire)
+  }
 }
 
 /// Builds an `EnrollmentChange` against one version of the state.
@@ -63,12 +72,21 @@ struct EnrollmentEdit {
     set(EnrollmentKey.revision, enrolled.revision)
   }
 
-  mutating func put(_ machine: Machine) { set(EnrollmentKey.machine(machine.node, in: machine.scope), machine.json) }
-  mutating func put(_ token: JoinTokenRecord) { set(EnrollmentKey.joinTokens + token.id, token.json) }
+  mutating func put(_ machine: Machine) {
+    set(EnrollmentKey.machine(machine.node, in: machine.scope), machine.json)
+    if machine.isEphemeral { change.storesEphemeral = true }
+  }
+
+  mutating func put(_ token: JoinTokenRecord) {
+    set(EnrollmentKey.joinTokens + token.id, token.json)
+    if token.isEphemeral { change.storesEphemeral = true }
+  }
+
+  mutating func remove(_ machine: Machine) { set(EnrollmentKey.machine(machine.node, in: machine.scope), "") }
   mutating func remove(_ token: JoinTokenRecord) { set(EnrollmentKey.joinTokens + token.id, "") }
 
   mutating func expel(_ machine: Machine) {
-    set(EnrollmentKey.machine(machine.node, in: machine.scope), "")
+    remove(machine)
     set(EnrollmentKey.expelled + machine.id, machine.json)
   }
 
@@ -84,4 +102,6 @@ struct EnrollmentEdit {
 
 extension LogFeature {
   package static let enrollment = LogFeature(name: "enrollment", consul: nil, own: ReleaseNumber(0, 4, 2))
+  package static let ephemeralMachines = LogFeature(
+    name: "an ephemeral join token or machine", consul: nil, own: ReleaseNumber(0, 5))
 }

@@ -29,6 +29,21 @@ extension StateSnapshot {
   package var expelledMachines: [Machine] { records(EnrollmentKey.expelled) }
   var joinTokens: [JoinTokenRecord] { records(EnrollmentKey.joinTokens).map(revokedWithItsPartition) }
 
+  /// Reads only the keys, because decoding thousands of records would take too long for one request.
+  func nodeNames(ofMachinesOtherThan machine: Machine) -> [String] {
+    let own = EnrollmentKey.machine(machine.node, in: machine.scope)
+    return systemMetadata(prefix: EnrollmentKey.machines).value.map(\.value.key).filter { !$0.isSameName(as: own) }
+      .compactMap { $0.split(separator: "/").last.map(String.init) }
+  }
+
+  /// Whether gossip, rather than an external registration, has put the node into the catalog.
+  func hasAgent(_ node: Node) -> Bool { check(CheckID.serfHealth, node: node.node) != nil }
+
+  /// Whether there is an ephemeral machine or join token.
+  package var hasEphemeralRecords: Bool {
+    machines.contains(where: \.isEphemeral) || joinTokens.contains(where: \.isEphemeral)
+  }
+
   package func isExpelled(_ machine: Machine) -> Bool { systemMetadata(EnrollmentKey.expelled + machine.id) != nil }
 
   /// The nodes that the catalog has as servers, with their RPC ports.
@@ -66,6 +81,9 @@ extension StateSnapshot {
   func enrollmentListing<Element>() -> QueryResult<[Element]> {
     systemMetadata(prefix: EnrollmentKey.revision).map { _ in [] }
   }
+
+  /// An index that changes whenever a machine's record does.
+  var machinesIndex: UInt64 { systemMetadata(prefix: EnrollmentKey.revision).index }
 
   /// The log index at which the datacenter's record was written; 0 if there is none.
   var enrollmentIndex: UInt64 { systemMetadata(EnrollmentKey.datacenter)?.value.modifyIndex ?? 0 }

@@ -39,6 +39,9 @@ import Testing
         edit.put(machine)
       }
       edit.expel(Machine("stolen"))
+      var ephemeral = Machine("ephemeral")
+      ephemeral.forgetAfter = .minutes(5)
+      edit.put(ephemeral)
     }
     catalog.register("legacy", id: Machine("legacy").nodeID, address: "192.0.2.1")
   }
@@ -72,6 +75,7 @@ import Testing
     (Machine("alive", secret: "other", isServer: true, token: "server"), "later"),
     (Machine("stolen", token: "any"), "expelled:"), (Machine("renamed", secret: "stolen", token: "any"), "expelled:"),
     (Machine("stolen", secret: "other", token: "any"), "admitted"),
+    (Machine("ephemeral", secret: "other", token: "any"), "later: an ephemeral machine"),
     (Machine("legacy", token: "any"), "the catalog has another node"), (Machine("legacy", token: "named"), "admitted"),
     (Machine("legacy", secret: "other", token: "named"), "the catalog has another node"),
     (Machine("a\" { policy = \"write", token: "any"), "cannot be enrolled"),
@@ -126,7 +130,7 @@ import Testing
     var decoder = SnapshotDecoder()
     try archive.withUnsafeBytes { try decoder.consume($0) }
     let restored = try decoder.finish().snapshot
-    #expect(restored.machines.map(\.node) == ["alive", "failed", "later"])
+    #expect(restored.machines.map(\.node) == ["alive", "ephemeral", "failed", "later"])
     #expect(
       restored.isExpelled(Machine("web")) && restored.enrolledDatacenter == catalog.store.current.enrolledDatacenter)
   }

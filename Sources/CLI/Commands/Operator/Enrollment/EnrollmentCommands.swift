@@ -18,6 +18,7 @@ enum EnrollmentCommands {
       .command("enable", "Starts adopting enrollment in a running datacenter") { enable },
       .command("enforce", "Makes all agents use only their enrolled certificates and keys") { enforce },
       .command("expel", "Removes machines, and replaces the keys that they know") { expel },
+      .command("generate", "Generates the secrets of a new datacenter, before any machine exists") { generate },
       .command("list", "Lists the machines, and whether they are enrolled") { list },
       .command("rotate-ca", "Replaces the agent CA and all certificates") { rotateAuthority },
       .command("rotate-gossip-key", "Replaces the gossip key") { rotateGossipKey },
@@ -74,7 +75,7 @@ enum EnrollmentCommands {
       usage: "Usage: consul operator enrollment list [options]",
       about: """
         Lists the enrolled machines, and the cluster members that are not enrolled. A machine that has left the cluster
-        is shown as absent. It can rejoin until you expel it.
+        is shown as absent. It can rejoin until you expel it, unless it is ephemeral.
         """,
       clientFlags: ClientFlags.query, flags: [ReportFormat.flag.any]
     ) { invocation in
@@ -84,7 +85,8 @@ enum EnrollmentCommands {
         APIRequest("GET", path + "/machines", invocation.queryOptions), "Error listing the machines")
       let rows = try [ListedMachine](from: json, DecodingContext(.api)).map { machine in
         [
-          machine.node, machine.partition, machine.isServer ? "server" : "client", machine.status,
+          machine.node, machine.partition, machine.isServer ? "server" : clientType(machine.forgetAfter),
+          machine.status,
           machine.enrolledAt.map { "\($0)" } ?? "no", machine.joinTokenID.isEmpty ? "none" : machine.joinTokenID,
         ]
       }
@@ -92,6 +94,11 @@ enum EnrollmentCommands {
       invocation.console.out(isJSON ? json.prettyText : Columns.render([header] + rows))
       return 0
     }
+  }
+
+  /// How lists describe a client agent, or a join token for client agents.
+  static func clientType(_ forgetAfter: GoDuration) -> String {
+    forgetAfter > .zero ? "ephemeral (\(forgetAfter))" : "client"
   }
 
   // MARK: Changing

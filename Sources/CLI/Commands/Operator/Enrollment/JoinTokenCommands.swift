@@ -47,6 +47,7 @@ enum JoinTokenCommands {
 
             $ consul operator join-token create -server -uses=2
             $ consul operator join-token create -node=web-1 -ttl=10m
+            $ consul operator join-token create -ephemeral -forget-after=2m -ttl=8760h
 
         The token cannot be shown again. A machine that has joined stays enrolled after the token expires.
         """,
@@ -54,7 +55,7 @@ enum JoinTokenCommands {
       flags: [
         server.any, lifetime.any, uses.any, node.any, partition.any, addresses.any, description.any,
         ReportFormat.flag.any,
-      ]
+      ] + EphemeralFlags.all
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let isJSON = try ReportFormat.isJSON(invocation)
@@ -81,6 +82,7 @@ enum JoinTokenCommands {
     order.partition = invocation.namedScope.partition ?? ""
     order.addresses = invocation[addresses]
     order.description = invocation[description] ?? ""
+    order.forgetAfter = try EphemeralFlags.time(invocation)
     return order
   }
 
@@ -96,7 +98,7 @@ enum JoinTokenCommands {
         APIRequest("GET", path, invocation.queryOptions), "Error listing the join tokens")
       let rows = try [JoinTokenRecord](from: json, DecodingContext(.api)).map { token in
         [
-          token.id, token.isServer ? "server" : "client", token.status.rawValue,
+          token.id, token.isServer ? "server" : EnrollmentCommands.clientType(token.forgetAfter), token.status.rawValue,
           token.usesMax == 0 ? "\(token.uses)" : "\(token.uses) of \(token.usesMax)", "\(token.expiresAt)",
           token.node.isEmpty ? "any" : token.node, Scope(partition: token.partition).partition, token.description,
         ]
