@@ -247,7 +247,7 @@ package final class Agent: Sendable {
     try await pools.start(on: loops.gossip)
     cluster.backend.gossip.set(pools)
     if let server, configuration.hasTenancy { pools.partitions.follow(server.store, beside: pools.lan) }
-    cluster.form(configuration, on: group.next())
+    if enrollment.current?.mayBootstrap != false { cluster.form(configuration, on: group.next()) }
     cluster.balance(on: group.next())
     server?.observeLeadership { [pools] in pools.announceLeader() }
     try await startEnrollment()
