@@ -14,6 +14,7 @@ extension Agent {
   /// - Returns: warnings about what cannot be checked here.
   package static func validate(_ configuration: RuntimeConfiguration) throws -> [String] {
     if let problem = configuration.startProblem { throw problem }
+    try ConfiguredToken.validate(configuration.enrollment)
     try check(configuration)
     do throws(TLSError) {
       _ = try TransportSecurity(AgentTLSSettings(configuration))
