@@ -190,7 +190,8 @@ struct SerfCore: Sendable {
       timers.schedule(.snapshotFlush, at: now + SnapshotLog.flushInterval)
     case .queryEnd(let key): finishQuery(key, now)
     case .answerEnd(let key): incomingQueries[key] = nil
-    case .prune(let name): erase(name)
+    // A member that is alive has refuted the leave, or is a new holder of the name. Nothing would list it again.
+    case .prune(let name): if members[name]?.member.status != .alive { erase(name) }
     case .nameConflict: resolveNameConflict(now)
     case .leave(let phase): leavePhaseEnded(phase, now)
     }
