@@ -63,6 +63,7 @@ final class FeatureScanner: FeatureScanning {
     }
     // Older servers would keep these records as system metadata, but start without TLS and ACLs.
     if state.enrolledDatacenter != nil { found.insert(.enrollment) }
+    if state.hasEphemeralRecords { found.insert(.ephemeralMachines) }
     return found
   }
 }
