@@ -36,7 +36,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist deb glibc-source dist-programs \
   dist-test test-dist systems systems-tests older-debian-tests package-tests package-programs format kubernetes kubernetes-tests \
   manifests lint lint-swift lint-python lint-ui sources bundle lint-prose programs python system clean speed speed-tests rig rig-tests \
-  planted former twin limits
+  planted former former-tests twin limits
 
 # MARK: Building
 
@@ -166,10 +166,10 @@ integration: dynamic
 	$(MAKE) integration-tests
 
 integration-tests: programs
-	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig and not planted and not twin and not slow_limits'
+	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig and not planted and not twin and not slow_limits and not former'
 
 $(SUITES): build programs
-	$(PYTEST) -m '$@ and not slow_limits'
+	$(PYTEST) -m '$@ and not slow_limits and not former'
 
 # Some of their tests plant bugs, which only the unoptimised build has.
 cluster ui: quick
@@ -178,6 +178,10 @@ enrollment: dynamic
 # The limits of docs/reference/limits.md whose tests take long.
 limits: build programs
 	$(PYTEST) -m slow_limits
+
+# Data directories and servers of the previous release.
+former-tests: build former programs
+	$(PYTEST) -m former
 
 # The same scenarios against our datacenter and one of Consul. One process runs them all at the same time.
 twin: build programs
