@@ -171,7 +171,7 @@ actor EnrollmentKeeper {
     do {
       do {
         try await take(GrantRequest(held, nodeID: agent.nodeID, token: token, agent.configuration).send(to: servers))
-      } catch  where held.isForgotten(given: error) {
+      } catch let error where held.isForgotten(given: error) {
         try await enrollAgain(held, at: servers)
       }
       if agent.installer.isCertificateDue {
@@ -213,7 +213,8 @@ actor EnrollmentKeeper {
       agent.local.serversAvailable()
     } catch let error as GrantRequest.Unanswered where error.postponement == nil {
       throw error
-    } catch  where !Task.isCancelled {
+    } catch {
+      try Task.checkCancellation()
       logger.critical("\(MachineCredentials.forgottenNotice)", metadata: ["cannot_enroll_again_because": "\(error)"])
       isForgotten = true
       agent.exitContinuation.yield(.shutdown)

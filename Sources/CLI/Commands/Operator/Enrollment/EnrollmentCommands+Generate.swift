@@ -4,17 +4,20 @@ import ProconsulEnrollment
 import ProconsulKernel
 
 extension EnrollmentCommands {
-  private static let datacenter = Flag.string("datacenter", default: "dc1", "Name of the new datacenter.")
-  private static let domain = Flag.string("domain", default: "consul", "DNS domain of the new datacenter.")
+  private static let datacenter = Flag.string(
+    "datacenter", default: "dc1", "Name of the new datacenter. The default is dc1.")
+  private static let domain = Flag.string(
+    "domain", default: "consul", "DNS domain of the new datacenter. The default is consul.")
   private static let addresses = Flag.strings(
     "address", placeholder: "host",
     "Host name or IP address at which machines will reach a server, optionally with the RPC port. Client agents then "
       + "need no retry_join. May be given several times.")
   private static let lifetime = Flag.duration(
-    "ttl", default: .hours(8760), "How long client agents can join with their token. The maximum is 8760h.")
+    "ttl", default: .hours(8760), "How long client agents can join with their token. The default and maximum is 8760h.")
   private static let window = Flag.duration(
     "create-within", default: .hours(24),
-    "How long the servers' token can create the datacenter. After this time, it only adds servers to the existing one.")
+    "How long the servers' token can create the datacenter. After this time, it only adds servers to the existing one. "
+      + "The default is 24h.")
 
   static var generate: Command {
     Command(
