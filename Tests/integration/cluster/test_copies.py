@@ -58,6 +58,16 @@ def test_a_copy_stops_and_changes_nothing(cluster, role, keeps_name, files):
     original.assert_running()
 
 
+def test_another_machine_with_the_name_of_a_client_leaves_its_services_alone(cluster):
+    original = cluster.clients[0]
+    wait_until("all agents have synced", lambda: all(node["Meta"] for node in traces(cluster)[0]))
+    before = traces(cluster)
+    with Agent(original.binary, "127.84.9.2", original.config, mode="client", name=original.name, join=original.join) as namesake:
+        namesake.register("db", "db", "10.0.0.2", 80)
+        time.sleep(4)
+        assert traces(cluster) == before and not original.get("/v1/catalog/service/db")
+
+
 def test_a_copy_that_keeps_meeting_the_original_does_not_take_over_when_the_original_is_down(binary):
     with Cluster(binary, "127.85", QUICK, servers=1, clients=1) as cluster:
         original = cluster.clients[0]

@@ -21,7 +21,8 @@ extension Examination {
   var reportedFindings: [Finding] {
     Dictionary(grouping: measured.flatMap(\.vitals.findings), by: \.check).sorted { $0.key < $1.key }.flatMap {
       _, all in
-      let problems = all.filter { $0.status != Diagnosis.Status.passing.rawValue }
+      var seen: Set<String> = []
+      let problems = all.filter { $0.status != Diagnosis.Status.passing.rawValue && seen.insert($0.text).inserted }
       return problems.isEmpty ? Array(all.prefix(1)) : problems
     }
   }

@@ -17,6 +17,7 @@ extension CredentialsFile {
     let file = try CredentialsFile(at: options.path)
     try file.requireCredentialsIfLost(configuration)
     if let held = file.current, held.grant != nil {
+      try held.restoreNodeID(configuration)
       if held.isExpelled {
         try await file.joinAgain(held, configuration, loader)
       } else if await held.isForgotten(asking: loader) {
@@ -117,6 +118,15 @@ extension CredentialsFile {
 }
 
 extension MachineCredentials {
+  /// Gives a machine that has lost its node ID the one that belongs to its credentials, so that a copy without `node-id`
+  /// is recognized too. A server without its Raft state needs a new ID, because it has forgotten its votes.
+  fileprivate func restoreNodeID(_ configuration: RuntimeConfiguration) throws(AgentError) {
+    let path = "\(configuration.dataDirectory)/node-id"
+    guard !nodeID.isEmpty, !isServer || DataDirectory.hasServerState(configuration), try SmallFile.read(path) == nil
+    else { return }
+    try SmallFile.replace(path, with: nodeID)
+  }
+
   var expulsionNotice: String {
     "this machine was expelled from the datacenter, or another has taken its place. To bring it back, start it with a new join "
       + (isServer ? "token and an empty data directory" : "token")

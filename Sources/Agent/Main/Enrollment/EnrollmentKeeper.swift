@@ -85,7 +85,8 @@ actor EnrollmentKeeper {
   func round() async {
     do {
       if let server = agent.server { try await followState(of: server) }
-      guard let held = credentials, held.grant != nil, !held.isExpelled else { return }
+      guard var held = credentials, held.grant != nil, !held.isExpelled else { return }
+      held.nodeID = agent.nodeID
       await agent.enrollment.keep(held)
       if !usesLatestCredentials || (held.isServer && agent.installer.isCertificateDue) { try await take(held) }
       if needsRefresh, ContinuousClock.now >= earliestRefresh { await refresh() }

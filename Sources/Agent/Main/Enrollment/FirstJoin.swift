@@ -95,8 +95,8 @@ struct FirstJoin {
             """
             cannot join the datacenter: the servers at \(error.failures.map(\.server).joined(separator: ", ")) have \
             another CA than the join token names, so no secret was sent to them. The token is from another \
-            datacenter, or from before this datacenter was recreated: create a new token with `consul operator \
-            join-token create`
+            datacenter, or from before this datacenter was recreated, or is more than ten rotations of the CA old: \
+            create a new token with `consul operator join-token create`
             """)
         }
         var metadata: Logger.Metadata = ["error": "\(error)"]

@@ -30,6 +30,8 @@ struct MachineCredentials: Record {
   /// first sent.
   var secret = Secret()
   var joinTokenID = ""
+  /// The node ID with which the agent last ran; "" if it has not run yet.
+  var nodeID = ""
   /// The grant from the servers; nil until they have responded.
   var grant: Grant?
   /// The certificate chain and its key are in PEM. Servers sign a new certificate at each start instead.
@@ -110,6 +112,7 @@ struct MachineCredentials: Record {
     $0.field("Server", \.isServer)
     $0.field("Secret", \.secret)
     $0.field("JoinTokenID", \.joinTokenID)
+    $0.field("NodeID", \.nodeID, .omitEmpty)
     $0.field("Grant", \.grant)
     $0.field("Certificate", \.certificate)
     $0.field("Key", \.key)

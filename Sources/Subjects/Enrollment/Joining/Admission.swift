@@ -34,6 +34,10 @@ enum Admission: Equatable {
   case admitted(token: JoinTokenRecord?, replacing: Machine?)
   case refused(EnrollmentRefusal)
 
+  private static let imageAdvice =
+    "Start a copy with an empty data directory. To prepare a machine image, stop the agent and empty its data directory "
+    + "before you save the image"
+
   /// - Parameter isAlive: whether gossip reports a machine as alive.
   init(_ applicant: Applicant, _ state: StateSnapshot, now: Timestamp, isAlive: (Machine) -> Bool) {
     let machine = applicant.machine
@@ -44,6 +48,10 @@ enum Admission: Equatable {
     }
     let holder = state.machine(machine.node, in: machine.scope)
     if let holder, holder.secretHash == machine.secretHash, holder.isServer == machine.isServer {
+      if holder.nodeID != machine.nodeID, isAlive(holder) {
+        self = .refused(.init(.later, "an agent with another node ID has these credentials. \(Self.imageAdvice)"))
+        return
+      }
       let orphaned = EnrollmentRefusal(
         .denied, "the partition \(holder.partition) was deleted after this machine had joined it")
       self = holder.partitionID == state.partitionID(of: holder.scope) ? .known(holder) : .refused(orphaned)
@@ -53,6 +61,7 @@ enum Admission: Equatable {
       let needsToken = !applicant.isSender && !applicant.isCertified
       let token = needsToken ? try Self.token(of: applicant, state, now: now) : nil
       try Self.checkPlace(of: machine, state)
+      if needsToken { try Self.checkNodeID(of: applicant, state, isAlive: isAlive) }
       if let holder, holder.partitionID == state.partitionID(of: holder.scope) {
         try Self.checkReplacing(holder, by: machine, isAlive: isAlive)
       } else if !machine.isServer {
@@ -108,6 +117,20 @@ enum Admission: Equatable {
     guard machine.scope.isDefault || (!machine.isServer && state.tables.isWritable(machine.scope)) else {
       throw .init(.denied, "there is no partition \(machine.scope.partition.goQuoted) that this agent could join")
     }
+  }
+
+  /// The copy of a machine would otherwise expel the original, or occupy a name that it can never use.
+  private static func checkNodeID(of applicant: Applicant, _ state: StateSnapshot, isAlive: (Machine) -> Bool)
+    throws(EnrollmentRefusal)
+  {
+    let machine = applicant.machine
+    guard let node = state.in(machine.scope).node(id: machine.nodeID)?.value, node.address != applicant.address,
+      let original = state.machine(node.node, in: machine.scope), original.nodeID.isSameName(as: machine.nodeID),
+      isAlive(original)
+    else { return }
+    throw .init(
+      .denied,
+      "this machine is a copy of \(node.node) at \(node.address), which is running with the same node ID. \(imageAdvice)")
   }
 
   /// A server has full control anyway, so it may take the place of a server that has lost its disk.

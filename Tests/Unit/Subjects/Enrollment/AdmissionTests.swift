@@ -93,6 +93,22 @@ import Testing
     #expect(decision(Machine("legacy", token: "any")) { $0.address = "192.0.2.1" } == "admitted")
   }
 
+  @Test(arguments: ["alive", "copy"])
+  func theCopyOfALiveMachineIsRefusedUnderAnyName(name: String) {
+    let original = Machine("alive", isServer: true)
+    catalog.register("alive", id: original.nodeID, address: "192.0.2.2")
+    var copy = Machine(name, secret: "other", isServer: true, token: "server")
+    copy.nodeID = original.nodeID
+    #expect(decision(copy).hasPrefix("denied: this machine is a copy of alive"))
+    #expect(!decision(copy) { $0.address = "192.0.2.2" }.hasPrefix("denied"))
+  }
+
+  @Test func theCredentialsOfALiveMachineDoNotWorkWithAnotherNodeID() {
+    var copy = Machine("alive", isServer: true)
+    copy.nodeID = Identifier.random()
+    #expect(decision(copy).hasPrefix("later"))
+  }
+
   @Test func aCertificateReplacesTheTokenButNeitherANameNorAnExpulsion() {
     let certified: (inout Applicant) -> Void = { $0.isCertified = true }
     #expect(decision(Machine("new"), certified) == "admitted")
