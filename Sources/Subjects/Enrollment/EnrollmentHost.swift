@@ -13,8 +13,8 @@ package protocol EnrollmentHost: Sendable {
   var members: [GossipMember] { get }
   /// The agents of all partitions that have left, and that gossip still lists.
   var departedMembers: [GossipMember] { get }
-  /// Whether this server has only the keys of a `FoundingToken`, and has not been part of a datacenter yet.
-  var isProvisional: Bool { get }
+  /// The CA of a `FoundingToken`, while this server has only that token's keys; nil once it is part of a datacenter.
+  var provisionalAuthority: String? { get }
   /// The other datacenters in the WAN pool.
   var federatedDatacenters: [String] { get }
   var servers: [ServerAddresses] { get }

@@ -19,7 +19,7 @@ struct GrantRequest: Sendable {
     /// Whether a server responded that belongs to a datacenter, rather than waiting to create one.
     var hasReachedDatacenter: Bool {
       failures.contains { _, error in
-        if case RPCError.remote = error { return !"\(error)".contains(EnrollmentCall.notCreatedYet) }
+        if case RPCError.remote = error { return true }
         return error is OtherAuthority || error is EnrollmentRefusal
       }
     }
@@ -31,6 +31,10 @@ struct GrantRequest: Sendable {
   /// The server belongs to a different datacenter than the join token, or is impersonating a server.
   struct OtherAuthority: Error, CustomStringConvertible {
     var description: String { "its CA is not the one that the join token names" }
+  }
+
+  private struct NotCreatedYet: Error, CustomStringConvertible {
+    var description: String { "it is waiting for other servers to create the datacenter" }
   }
 
   private enum Event {
@@ -104,7 +108,9 @@ struct GrantRequest: Sendable {
     var authorities = held.grant?.authorities ?? []
     var name = held.grant.map { "server.\($0.datacenter).\($0.domain)" } ?? ""
     if let token {
-      authorities = token.pinned(among: try await dialer.authorities(at: server))
+      let listed = try await dialer.authorities(at: server)
+      if listed.contains(EnrollmentCall.provisionalMark) { throw NotCreatedYet() }
+      authorities = token.pinned(among: listed)
       if authorities.isEmpty { throw OtherAuthority() }
       name = "server.\(token.datacenter).\(token.domain)"
       call.joinTokenID = token.id

@@ -50,7 +50,7 @@ final class ServerEnrollmentHost: EnrollmentHost {
   var federatedDatacenters: [String] { table.datacenters.filter { $0 != table.datacenter } }
   var servers: [ServerAddresses] { table.serverAddresses }
 
-  var isProvisional: Bool { file.current?.foundingToken != nil }
+  var provisionalAuthority: String? { file.current?.foundingToken?.datacenter.authority.certificate }
   var members: [GossipMember] { members { $0.status != .left } }
   var departedMembers: [GossipMember] { members { $0.status == .left } }
 

@@ -5,8 +5,8 @@ package struct EnrollmentCall: Record {
   package static let method = "Enrollment.Enroll"
   /// The method that lists the agent CAs. It needs no secret, so a machine can call it before it has verified the server.
   package static let authoritiesMethod = "Enrollment.Authorities"
-  /// The error with which a provisional server answers that method. Any other response comes from an existing datacenter.
-  package static let notCreatedYet = "the servers have not created the datacenter yet"
+  /// Ends that list on a provisional server. Any other response comes from an existing datacenter.
+  package static let provisionalMark = "provisional"
 
   package var node = ""
   package var partition = ""

@@ -40,7 +40,7 @@ package final class EnrollmentService: Sendable {
   /// The current and former agent CAs, in PEM, followed by the endorsement for the founding token if there is one.
   package func authorities() throws(ServerError) -> [String] {
     let state = store.current
-    if host.isProvisional, state.enrollmentIndex == 0 { throw .rejected(EnrollmentCall.notCreatedYet) }
+    if let own = host.provisionalAuthority, state.enrollmentIndex == 0 { return [own, EnrollmentCall.provisionalMark] }
     let enrolled = try state.enrollment(of: host)
     guard let token = state.joinToken(id: enrolled.foundingTokenID) else { return enrolled.knownAuthorities }
     return enrolled.knownAuthorities
