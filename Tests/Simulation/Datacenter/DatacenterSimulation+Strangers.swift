@@ -54,8 +54,11 @@ extension DatacenterSimulation {
     guard let copy = pool.host(host) else { return }
     if plan.lie == .trustedCopies { pool.unansweredPings = copy }
     let deadline = clock.now + Self.copyLifetimeMax
-    while copy.isUp, original.isUp {
-      if clock.now > deadline { throw cluster.violation("the copy of \(original.name) does not stop") }
+    // The copy joins through the servers.
+    while copy.isUp, original.isUp, !cluster.running.isEmpty {
+      if clock.now > deadline {
+        throw cluster.violation("the copy of \(original.name) does not stop\n\(cluster.summary)")
+      }
       try step()
       if pool.hosts.contains(where: { !$0.isStranger && $0.core?.members[name]?.member.address == copy.address }) {
         throw cluster.violation("the copy of \(original.name) has become a member")

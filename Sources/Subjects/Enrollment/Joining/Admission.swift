@@ -130,7 +130,8 @@ enum Admission: Equatable {
     else { return }
     throw .init(
       .denied,
-      "this machine is a copy of \(node.node) at \(node.address), which is running with the same node ID. \(imageAdvice)")
+      "this machine is a copy of \(node.node) at \(node.address), which is running with the same node ID. \(imageAdvice)"
+    )
   }
 
   /// A server has full control anyway, so it may take the place of a server that has lost its disk.

@@ -58,7 +58,8 @@ import Testing
     #expect(String(decoding: value, as: UTF8.self) == "kept")
     // Another server with the id of a member is rejected with a reason.
     let stranger = try start(4, name: "s4", id: after[0])
-    _ = try await folder.until { stranger.output.contains("this machine is a copy of") ? true : nil }
+    #expect(folder.end(of: stranger) == 1)
+    #expect(stranger.output.contains("this machine is a copy of"))
     #expect(try await voters(client).count == 3)
   }
 }
