@@ -75,7 +75,8 @@ extension DatacenterSimulation {
 
   func checkStrangers() {
     for stranger in cluster.strangers where stranger.id == stranger.name {
-      if stranger.replica?.core.membership.latest.servers.count != 1
+      // It may add a server whose tags are outdated, but that server must refuse its entries.
+      if stranger.replica?.peers.contains(where: { $0.matchIndex > 0 }) == true
         || cluster.running.contains(where: { $0.replica?.core.membership.latest.server(stranger.id) != nil })
       {
         report("\(stranger.name) merges with the datacenter")

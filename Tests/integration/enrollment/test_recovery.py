@@ -96,8 +96,8 @@ def test_clients_with_a_newer_gossip_key_than_the_snapshot_find_a_server_at_a_ne
     def diagnosis():
         return " ".join(client.cli("operator", "diagnose", check=False).stdout.split())
 
-    wait_until("the advice for the lost server", lambda: "keep it stopped and run `consul force-leave server-1`" in diagnosis())
-    client.cli("force-leave", "server-1")
+    wait_until("the advice for the lost server", lambda: "1 failed: server-1" in diagnosis() and "`consul force-leave -prune NAME`" in diagnosis())
+    client.cli("force-leave", "-prune", "server-1")
     wait_until("the finding is gone", lambda: "server-1" not in diagnosis())
 
 
