@@ -21,7 +21,8 @@ extension AgentProblem.Cause {
       "If the servers are running, open ports.server (8300 by default) for TCP from these agents. Otherwise start them."
     case .authority where isEnrolled:
       """
-      Servers that were started with -init, or recovered from a snapshot older than the last CA rotation, have another \
+      Servers that have created the datacenter again (with -init or a founding token), or \
+      were recovered from a snapshot older than the last CA rotation, have another \
       CA. If you have a newer snapshot, recover from it with -init -restore. Otherwise enroll each agent again: \
       \(Self.enrollingAgain) If the servers started empty, then run `consul operator accept-cluster`.
       """
@@ -62,7 +63,7 @@ extension AgentProblem.Cause {
       set-agent-token agent TOKEN` on the agent.
       """
     case .credentials:
-      "If the servers do not know the machine, enroll it again: \(Self.enrollingAgain) Otherwise check its disk and clock."
+      "Check its disk and clock. If the servers do not know the machine, enroll it again: \(Self.enrollingAgain)"
     case .noCalls:
       "Open ports.server (8300 by default) for TCP from these agents, and check their TLS settings. Their logs show the error."
     }

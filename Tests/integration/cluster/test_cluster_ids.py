@@ -88,10 +88,7 @@ def test_after_peers_json_a_lost_server_follows_only_if_it_has_nothing_that_the_
         for server, value in (behind, "blue"), (survivor, "lost"):
             server.stop()
             wait_until("a write", lambda value=value: client.request("PUT", "/v1/kv/color", value).status == 200)
-        wait_until("the commit is on disk", lambda: ahead.request("GET", "/v1/kv/color?raw&stale").text == "lost")
-        time.sleep(1.5)
-        ahead.put("/v1/kv/last", "1")
-        time.sleep(1.5)
+        # At once, so that a follower does not know yet that the last write is committed.
         for server in ahead, *others:
             server.kill()
         recover(survivor, [survivor])
@@ -107,6 +104,12 @@ def test_after_peers_json_a_lost_server_follows_only_if_it_has_nothing_that_the_
         wait_until("the finding", lambda: f"recovered from {former} with peers.json" in diagnosis(client)[1])
         time.sleep(2)
         assert (cluster_id(ahead), color(client)) == (former, "new")
+
+        ahead.stop()
+        recover(ahead, [ahead])
+        ahead.start()
+        wait_until("its data can be saved", lambda: ahead.request("GET", "/v1/snapshot").status == 200)
+        assert (color(ahead), color(client)) == ("lost", "new")
 
 
 @pytest.mark.parametrize("count", [1, 3], ids=["on one server", "on all servers"])

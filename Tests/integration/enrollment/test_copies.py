@@ -32,6 +32,11 @@ def test_a_copy_stops_whichever_files_its_image_has(datacenter, mode):
         words = refusal(copy)
         assert f"this machine is a copy of original at {original.ip}" in words and "machine image" in words, (name, files)
         assert traces() == before
+    renamed = datacenter.machine("renamed", mode=mode)
+    original.pause()
+    shutil.copytree(original.data_dir, renamed.data_dir)
+    original.resume()
+    assert "If this machine is a copy of original" in refusal(renamed)
     original.assert_running()
     shutil.rmtree(copy.data_dir)
     datacenter.wait_until_serving(copy.start())

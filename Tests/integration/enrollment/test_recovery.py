@@ -92,13 +92,7 @@ def test_clients_with_a_newer_gossip_key_than_the_snapshot_find_a_server_at_a_ne
     datacenter.found(new)
     datacenter.wait_until_serving(client)
     assert members(new) == {"server-2", "client-1"}
-
-    def diagnosis():
-        return " ".join(client.cli("operator", "diagnose", check=False).stdout.split())
-
-    wait_until("the advice for the lost server", lambda: "1 failed: server-1" in diagnosis() and "`consul force-leave -prune NAME`" in diagnosis())
-    client.cli("force-leave", "-prune", "server-1")
-    wait_until("the finding is gone", lambda: "server-1" not in diagnosis())
+    wait_until("nobody is told to start the lost server", lambda: "server-1" not in client.cli("operator", "diagnose", check=False).stdout)
 
 
 def test_a_snapshot_that_cannot_be_read_leaves_the_data_directory_usable(datacenter, tmp_path):

@@ -59,9 +59,10 @@ extension Diagnosis.Finding {
         + descriptions.joined(separator: "; ") + ".",
       remedy:
         """
-        Keep the cluster that has the data you want. On each other server, run `consul snapshot save` if you need its \
-        data, and then `consul leave`; remove a failed one with `consul force-leave`. To use such a server again, empty \
-        its data directory, and start it without -bootstrap and -init.
+        Unless the servers of one cluster have just been stopped, decide which cluster to keep. If you need another's data, \
+        save a snapshot there; without a leader, first recover its most recent server with peers.json. Then run `consul \
+        leave` on its servers, or `consul force-leave` for failed ones. To use such a server again, empty its data \
+        directory, and start it without -bootstrap and -init.
         """)
   }
 }

@@ -52,8 +52,10 @@ extension Agent {
         for name in peered { group.addTask { await self.peerings(in: Scope(partition: name), token: token, on: loop) } }
         return await group.reduce([], +).sorted { ($0.partition, $0.name) < ($1.partition, $1.name) }
       }
+      // The servers from before a recovery must stay down, and the recovered ones may never have known them.
+      let lost = Set(members.otherServers.filter { $0.status == .failed }.map(\.name))
       return Examination(
-        reports: reports.sorted { $0.name < $1.name }, members: members.members(),
+        reports: reports.sorted { $0.name < $1.name }, members: members.members().filter { !lost.contains($0.name) },
         partitions: Dictionary(
           uniqueKeysWithValues: (server?.store.current.tables.partitions.dropFirst() ?? []).map {
             ($0.partition, members.members(ofPartition: $0))

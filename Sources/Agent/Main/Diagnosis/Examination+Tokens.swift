@@ -12,7 +12,7 @@ extension Examination {
           remedy:
             """
             Look for "blocked by ACLs" in their logs. For a node, run `consul acl set-agent-token agent TOKEN`. For \
-            a service, put a token with service:write in its definition.
+            a service or a check, put a token with service:write or node:write in its definition.
             """))
     }
     if let dnsProblem {

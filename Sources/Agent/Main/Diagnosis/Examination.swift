@@ -47,12 +47,14 @@ struct Examination {
   var isEnrolled = false
 
   var diagnosis: Diagnosis {
-    Diagnosis(
-      consensus + agentFindings + lastGoodFindings + discovery + deadMembers + tenancyFindings + versions + disks
-        + clocks
-        + certificates + reportedFindings + tokens + descriptors
-        + load + callers + throttles
-        + proxyFindings + peeringFindings + federationFindings)
+    // A second cluster explains the findings about consensus, so it comes first.
+    let reported = reportedFindings
+    let groups = [
+      reported.filter { $0.check == "clusters" }, consensus, agentFindings, lastGoodFindings, discovery, deadMembers,
+      tenancyFindings, versions, disks, clocks, certificates, reported.filter { $0.check != "clusters" }, tokens,
+      descriptors, load, callers, throttles, proxyFindings, peeringFindings, federationFindings,
+    ]
+    return Diagnosis(groups.flatMap(\.self))
   }
 
   /// `problems`, or one passing finding if there are none.
@@ -86,22 +88,22 @@ struct Examination {
 
   private var lastGoodFindings: [Finding] {
     guard let lastGood else { return [] }
-    let kept = "\(lastGood.answers) answers of \((lastGood.size + 1023) / 1024) KiB"
+    let kept = "last good answers (\(lastGood.answers), with \((lastGood.size + 1023) / 1024) KiB)"
     guard let outage = lastGood.outage else {
-      return [Finding("last-good", .passing, "This agent keeps \(kept) for an outage of the servers.")]
+      return [Finding("last-good", .passing, "This agent keeps its \(kept) for an outage of the servers.")]
     }
     if lastGood.isReplaced {
       return [
         Finding(
           "last-good", .critical,
-          "The servers belong to another cluster, which has started empty, so this agent serves its last good \(kept).",
+          "The servers belong to another cluster, which has started empty, so this agent serves its \(kept).",
           remedy: AgentProblem.Cause.otherCluster.remedy(isEnrolled: isEnrolled))
       ]
     }
     return [
       Finding(
         "last-good", .warning,
-        "No server has answered for \(GoDuration.seconds(Int(outage.inSeconds))), so this agent serves its last good \(kept).",
+        "No server has answered for \(GoDuration.seconds(Int(outage.inSeconds))), so this agent serves its \(kept).",
         remedy: """
           Restore the connection to the servers, or restart them. Each answer is dropped \(lastGood.ageMax) after a \
           server last confirmed it.

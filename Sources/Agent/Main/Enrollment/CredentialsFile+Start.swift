@@ -55,9 +55,10 @@ extension CredentialsFile {
     if let difference = held.difference(from: try loader.load().configuration) {
       throw AgentError.configuration(
         """
-        this machine is enrolled as \(difference), but its configuration says otherwise. Correct the configuration, \
-        or expel the machine with `consul operator enrollment expel \(held.node)` and enroll it again with an empty \
-        data directory
+        this machine is enrolled as \(difference), but its configuration says otherwise. If this machine is a copy of \
+        \(held.node), start it with an empty data directory and a join token; to prepare a machine image, stop the agent \
+        and empty its data directory before you save the image. If it is the original, correct the configuration, or \
+        expel it with `consul operator enrollment expel \(held.node)` and enroll it again with an empty data directory
         """
       )
     }

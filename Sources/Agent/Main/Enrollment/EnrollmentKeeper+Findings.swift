@@ -30,7 +30,9 @@ extension EnrollmentKeeper {
   }
 
   func report() {
-    agent.findings.credentialsFailure.withLock { [lastingProblem] in $0 = lastingProblem }
+    // A server's findings reach `diagnose` anyway.
+    let failure = lastingProblem ?? (agent.isServer ? nil : agent.enrollment.storageProblem)
+    agent.findings.credentialsFailure.withLock { $0 = failure }
     guard let certificate = agent.installer.certificate else { return }
     let lifetime = Double(max(certificate.agentLifetime.components.seconds, 1))
     let used = 1 - Double(certificate.notAfter - WallClock.seconds) / lifetime

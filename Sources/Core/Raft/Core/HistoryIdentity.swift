@@ -3,11 +3,10 @@ import Basics
 /// Names the history of a log. Raft assumes that entries with the same index and term are equal, which is false for two
 /// clusters that were bootstrapped or recovered separately. Servers with different identities therefore refuse each other.
 package struct HistoryIdentity: Sendable, Equatable {
-  /// The cluster that a manual recovery continued, and how much of its history the recovered server had.
+  /// The cluster that a manual recovery continued, and the last entry that the recovered server had of it.
   package struct Predecessor: Sendable, Equatable {
     package var id: String
     var lastIndex: LogIndex
-    /// The recovered cluster's own entries have higher terms.
     var term: Term
   }
 
@@ -95,9 +94,10 @@ extension RaftCore {
       return isOwnCluster && request.isFromLeader ? .join(sender) : .accept
     }
     if sender.id == own.id { return .accept }
-    // A server that a recovery has left behind may follow it, if it has applied nothing that the recovered cluster lacks,
-    // and if none of its entries can be mistaken for one of that cluster.
-    guard let fork = sender.predecessor, fork.id == own.id, commitIndex <= fork.lastIndex, log.lastTerm <= fork.term,
+    // A server that a recovery has left behind may follow it if it could have voted for the recovered server. That server
+    // then has all of its committed entries, also those that it does not know to be committed (the paper, section 5.4.1).
+    guard let fork = sender.predecessor, fork.id == own.id,
+      (log.lastTerm, log.lastIndex) <= (fork.term, fork.lastIndex),
       leaderKnownUntil.map({ now >= $0 }) ?? true
     else { return .refuse }
     return .join(sender)

@@ -53,7 +53,7 @@ package enum ManualRecovery {
       {
         try storage.term.store(HardState(term: state.term, votedFor: HardState.spentVote))
       }
-      try renewIdentity(storage, configuration, lastIndex: position.index)
+      try renewIdentity(storage, position)
     } catch let error as RaftError {
       throw error
     } catch let error as StorageError {
@@ -67,15 +67,12 @@ package enum ManualRecovery {
 
   /// The lost servers may have continued the history, so the recovered cluster is a different one. Several servers without
   /// an identity agree on one later.
-  private static func renewIdentity(_ storage: RaftStorage, _ configuration: RaftConfiguration, lastIndex: LogIndex)
-    throws(StorageError)
-  {
+  private static func renewIdentity(_ storage: RaftStorage, _ end: SnapshotPosition) throws(StorageError) {
     guard let file = storage.cluster else { return }
     let random = UInt64.random(in: 0...(.max))
     if let former = try file.loadUnlessDamaged() {
-      let term = try storage.term.load()?.term ?? 0
-      try file.store(former.recovered(with: configuration, lastIndex: lastIndex, term: term, random: random))
-    } else if configuration.servers.count == 1 {
+      try file.store(former.recovered(with: end.configuration, lastIndex: end.index, term: end.term, random: random))
+    } else if end.configuration.servers.count == 1 {
       try file.store(.random())
     }
   }

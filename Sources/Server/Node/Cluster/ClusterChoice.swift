@@ -50,7 +50,7 @@ extension ServerMember {
 
 /// Decides which servers an agent works with when a datacenter's servers belong to several clusters. A pure core.
 ///
-/// The agent stays with its cluster while that cluster has a live server, so a newcomer cannot draw it away.
+/// The agent stays with its cluster while that cluster has a live server, so a newcomer cannot draw it away. Only a recovery of that cluster can, once most of its servers are gone.
 struct ClusterChoice: Sendable {
   /// The members of one join arrive one by one, so a first choice can be revised for this long.
   private static let settlingTime = Duration.seconds(1)
@@ -89,14 +89,22 @@ struct ClusterChoice: Sendable {
     if wasAlive { aliveAt = now }
     defer { wasAlive = live[chosen] != nil }
     let isSettled = firstChoiceAt.map { now - $0 > Self.settlingTime } ?? false
+    // The servers that a recovery has left behind may be alive, but too few for a quorum.
+    let family = servers.count { $0.status != .left && ($0.clusterID == chosen || $0.cluster?.predecessor == chosen) }
+    let successor = claims.first { !chosen.isEmpty && $0.predecessor == chosen }
+    if let successor, 2 * live[chosen, default: []].count < family {
+      chosen = successor.id
+      return
+    }
     if live.isEmpty || (isSettled && live[chosen] != nil) { return }
     let mayReturn = isSettled && servers.contains { $0.clusterID == chosen && $0.status != .left }
-    let candidates = live.filter { id, claims in
-      !mayReturn || claims.contains { $0.predecessor == chosen } || aliveAt - (aliveSince[id] ?? now) < Self.overlapMax
+    let candidates = live.keys.filter { !mayReturn || aliveAt - (aliveSince[$0] ?? now) < Self.overlapMax }
+    // The cluster with the most live servers; among those one that no recovery has replaced, and then the oldest.
+    func rank(_ id: String) -> (Int, Int, String) {
+      (-live[id, default: []].count, claims.count { $0.predecessor == id }, id)
     }
-    // The cluster with the most live servers, and among those the oldest.
-    guard let best = candidates.min(by: { ($1.value.count, $0.key) < ($0.value.count, $1.key) }) else { return }
-    chosen = best.key
+    guard let best = candidates.min(by: { rank($0) < rank($1) }) else { return }
+    chosen = best
     firstChoiceAt = firstChoiceAt ?? now
   }
 }

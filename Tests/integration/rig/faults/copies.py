@@ -60,7 +60,7 @@ def second_recovery(datacenter: Datacenter, random: Random) -> Iterator[str]:
     time.sleep(3)
     datacenter.leader().agent.request("POST", "/v1/operator/raft/transfer-leader")
     yield f"{spare} through {contact}"
-    spare.agent.cli("leave")
+    spare.agent.put("/v1/agent/leave")
     spare.kill()
 
 

@@ -90,10 +90,10 @@ extension Expulsion {
   private var meshAdvice: [String] {
     guard let leafExpiry else { return [] }
     return [
-      "The mesh certificates of these services open connections until \(leafExpiry) at the latest, and a valid token "
+      "Mesh certificates that were issued there open connections until \(leafExpiry) at the latest, and a valid token "
         + "renews them. To end this access now, delete the tokens, and then run:",
       "    consul connect ca rotate-root",
-      "  Connections that are already open stay open, so then restart the proxies that these services could reach.",
+      "  Connections that are already open stay open, so then restart the proxies that the services there could reach.",
     ]
   }
 }

@@ -40,8 +40,10 @@ import Testing
   }
 
   /// The server has committed entry 2, and its log ends with entry 3 of term 2.
-  @Test(arguments: [(2, 2, false, true), (1, 2, false, false), (3, 1, false, false), (3, 2, true, false)])
-  func aServerFollowsARecoveryThatHasAllItsCommittedEntries(index: Int, term: Int, hasLeader: Bool, follows: Bool) {
+  @Test(arguments: [
+    (3, 2, false, true), (2, 3, false, true), (2, 2, false, false), (9, 1, false, false), (3, 2, true, false),
+  ])
+  func aServerFollowsARecoveryWhoseLogIsAtLeastAsUpToDate(index: Int, term: Int, hasLeader: Bool, follows: Bool) {
     var harness = CoreHarness(term: 2, logTerms: [1, 2, 2])
     let commit = AppendEntriesRequest(term: 2, previousIndex: 3, previousTerm: 2, leaderCommitIndex: 2)
     _ = harness.request(.appendEntries(commit), from: "b")

@@ -28,6 +28,8 @@ struct ClusterChoiceTests {
       [(0, "a1", "a1"), (5, "a1-", "a1"), (500, "a1- b1?", "a1"), (503, "a1- b1", "b1")],
       [(0, "a1", "a1"), (5, "a1 b1", "a1"), (500, "a1- b1", "a1"), (600, "a1x b1", "b1")],
       [(0, "a1", "a1"), (5, "a1 b1^", "a1"), (500, "a1- b1^", "b1")],
+      [(0, "a1 a2 a3", "a1 a2 a3"), (5, "a1 a2 b3^", "a1 a2"), (9, "a1 a2- b3^", "b3"), (12, "a1 a2 b3^", "b3")],
+      [(0, "a1 b1^", "b1")],
     ] as [[(Int, String, String)]])
   func aClientStaysWithItsClusterUntilThatIsReplaced(_ steps: [(Int, String, String)]) {
     var choice = ClusterChoice()
