@@ -12,7 +12,8 @@ FINDING = "clusters with different histories"
 
 
 def cluster_id(server):
-    return (server.ask("/v1/agent/self") or {}).get("Member", {}).get("Tags", {}).get("cluster")
+    file = server.data_dir / "raft/cluster-id"
+    return file.read_text().split()[0] if file.exists() else None
 
 
 def shared_id(servers):

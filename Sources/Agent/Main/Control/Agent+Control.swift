@@ -23,9 +23,7 @@ extension Agent: AgentControl {
 
   /// This agent as a member of the LAN pool.
   var ownMember: ClusterMember {
-    var member = ClusterMember(configuration, nodeID: nodeID, usesTLS: security.usesTLSForRPC)
-    member.tags = members.tags(member.tags)
-    return member
+    ClusterMember(configuration, nodeID: nodeID, usesTLS: security.usesTLSForRPC)
   }
 
   package func members(wan: Bool, in partition: Scope) -> [AgentMember]? {
@@ -125,7 +123,8 @@ extension AgentMember {
     name = member.name
     address = member.address
     port = member.port
-    tags = StringMap(member.tags.map { (key: $0.key, value: $0.value) })
+    // The tags of `ClusterClaim` are left out, so that scripts which parse `members -detailed` see Consul's list.
+    tags = StringMap(member.tags.filter { !$0.key.hasPrefix("cluster") }.map { (key: $0.key, value: $0.value) })
     status =
       switch member.status {
       case .none: 0
