@@ -130,7 +130,7 @@ def test_everything_works_after_thirty_rotations(create):
             answer = subprocess.run([conda_program("nomad"), "operator", "api", f"-address={url}", f"-ca-cert={files[age]}", "-X", "GET",
                                      "/v1/status/leader"], capture_output=True, text=True, check=False)
             assert server.ip in answer.stdout, answer.stderr
-            assert verifies(agent, 8501, files[age], agent.ip) and verifies(agent, 8503, files[age], agent.ip)
+            assert verifies(agent, 8501, files[age], agent.ip) and verifies(agent, 8503, files[age], "localhost")
     for agent in server, client:
         start_envoy(agent, files[9])
         assert not verifies(agent, 8501, files[10])
