@@ -1,8 +1,8 @@
 import Model
 
 /// A node that has this node's identity at another address.
-struct Twin: Sendable {
-  /// The answer to a push/pull that waits until the twin has been examined.
+struct DuplicateNode: Sendable {
+  /// The answer to a push/pull that waits until the duplicate has been examined.
   struct Answer: Sendable {
     var state: PushPull
     var address: NodeAddress
@@ -15,8 +15,8 @@ struct Twin: Sendable {
   var waiting: [Answer] = []
 }
 
-/// What a node tells its twin, so that both reach the same decision without comparing clocks.
-struct Seniority: Record {
+/// What a node tells its duplicate, so that both reach the same decision without comparing clocks.
+struct MembershipAge: Record {
   var identity = ""
   /// Distinguishes processes, because a node may reach itself at its former address.
   var process: UInt64 = 0
@@ -24,7 +24,7 @@ struct Seniority: Record {
   var membership = GoDuration.zero
   var uptime = GoDuration.zero
 
-  static let schema = Schema<Seniority>("seniority") {
+  static let schema = Schema<MembershipAge>("membershipAge") {
     $0.field("ID", \.identity)
     $0.field("Process", \.process)
     $0.field("Membership", \.membership)
@@ -36,8 +36,8 @@ struct Seniority: Record {
 // that address before it claims the identity (wire/gossip.md, section 4).
 extension SwimCore {
   /// Leaves time for one lost TCP packet. A node that has moved is delayed by this time if nothing answers.
-  private static let twinTimeout = GoDuration.milliseconds(1500)
-  private static let twinsMax = 16
+  private static let duplicateTimeout = GoDuration.milliseconds(1500)
+  private static let duplicatesMax = 16
   /// How long a restarted node refutes messages with an address that does not answer. Later ones come from a second node
   /// that is out of reach, and both would refute each other forever.
   private static let movingTime = GoDuration.seconds(60)
@@ -52,13 +52,13 @@ extension SwimCore {
     return node
   }
 
-  // MARK: Asking a twin
+  // MARK: Asking a duplicate
 
-  /// Pings the node if it is a twin whose claim this node has not superseded.
+  /// Pings the node if it is a duplicate whose claim this node has not superseded.
   ///
   /// - Returns: its address, if an answer is awaited.
   @discardableResult
-  mutating func examineIfTwin(_ node: RemoteNode, _ now: GossipInstant) -> NodeAddress? {
+  mutating func examineIfDuplicate(_ node: RemoteNode, _ now: GossipInstant) -> NodeAddress? {
     let isNamesake = node.name == settings.name
     guard !hasLeft, let own, let ownIdentity, node.state != NodeState.left.rawValue,
       isNamesake ? node.incarnation >= own.incarnation : settings.hasUniqueIdentities && isNew(node),
@@ -66,18 +66,18 @@ extension SwimCore {
     else { return nil }
     let address = NodeAddress(ip, node.port == 0 ? settings.advertised.port : node.port)
     guard address != own.address else { return nil }
-    if let known = twins[address] {
-      twins[address]?.incarnation = max(known.incarnation, node.incarnation)
+    if let known = duplicates[address] {
+      duplicates[address]?.incarnation = max(known.incarnation, node.incarnation)
       return address
     }
-    guard twins.count < Self.twinsMax else { return nil }
+    guard duplicates.count < Self.duplicatesMax else { return nil }
     let recipient = GossipRecipient(name: node.name, address: address)
-    twins[address] = Twin(recipient: recipient, incarnation: node.incarnation, askedAt: now)
+    duplicates[address] = DuplicateNode(recipient: recipient, incarnation: node.incarnation, askedAt: now)
     lastStream &+= 1
-    streams[lastStream] = .twin(address)
-    // Only a twin names the recipient as the source.
+    streams[lastStream] = .duplicate(address)
+    // Only a duplicate names the recipient as the source.
     let ping = Ping(sequence: nextSequence(), node: node.name, sourceNode: node.name)
-    effects.append(.open(lastStream, to: recipient, .ping(ping), timeout: Self.twinTimeout))
+    effects.append(.open(lastStream, to: recipient, .ping(ping), timeout: Self.duplicateTimeout))
     return address
   }
 
@@ -86,8 +86,8 @@ extension SwimCore {
     node.state != NodeState.dead.rawValue && nodes[node.name]?.meta != node.meta.bytes
   }
 
-  func seniority(at now: GossipInstant) -> Seniority {
-    Seniority(
+  func membershipAge(at now: GossipInstant) -> MembershipAge {
+    MembershipAge(
       identity: ownIdentity ?? "", process: process, membership: joinedAt.map { max(now - $0, .zero) } ?? .zero,
       uptime: now - (own?.changedAt ?? now))
   }
@@ -96,28 +96,28 @@ extension SwimCore {
   func payload(answering ping: Ping, _ now: GossipInstant) -> [UInt8] {
     guard ping.sourceNode == settings.name else { return [] }
     var writer = MessagePackWriter()
-    seniority(at: now).encode(&writer)
+    membershipAge(at: now).encode(&writer)
     return writer.bytes
   }
 
   // MARK: The decision
 
-  /// - Parameter ack: nil if no node with the twin's name has answered.
-  mutating func twinAnswered(at address: NodeAddress, _ ack: Ack?, _ now: GossipInstant) {
-    guard let twin = twins.removeValue(forKey: address), let own, !hasLeft else { return }
+  /// - Parameter ack: nil if no node with the duplicate's name has answered.
+  mutating func duplicateAnswered(at address: NodeAddress, _ ack: Ack?, _ now: GossipInstant) {
+    guard let duplicate = duplicates.removeValue(forKey: address), let own, !hasLeft else { return }
     // Measured before the question, so that two nodes of nearly the same age both yield instead of both staying.
-    let mine = seniority(at: twin.askedAt)
+    let mine = membershipAge(at: duplicate.askedAt)
     let theirs = ack?.payload.bytes.withUnsafeBytes { bytes in
       var reader = MessagePackReader(bytes)
-      return try? Seniority(from: &reader)
+      return try? MembershipAge(from: &reader)
     }
     let isYoung = mine.uptime < Self.movingTime
     let isAlive = theirs.map { $0.identity == mine.identity && $0.process != mine.process } ?? (ack != nil)
     // Consul and earlier releases do not tell their age.
     let yields = theirs.map { ($0.membership, $0.uptime) >= (mine.membership, mine.uptime) } ?? isYoung
     if isAlive, yields {
-      notices.append(.copy(of: twin.recipient))
-      for answer in twin.waiting {
+      notices.append(.copy(of: duplicate.recipient))
+      for answer in duplicate.waiting {
         finishExchange(answer.address, answer.ticket, .mergeRefused("the agent at \(address) has this agent's ID"))
       }
       return
@@ -125,15 +125,15 @@ extension SwimCore {
     if isAlive {
       log(.warning, "the agent at \(address) is a copy of this agent: stop it, and empty its data directory")
     }
-    if twin.recipient.name == own.name, twin.incarnation >= own.incarnation {
+    if duplicate.recipient.name == own.name, duplicate.incarnation >= own.incarnation {
       if isYoung || (isAlive && theirs != nil) {
-        refute(twin.incarnation)
+        refute(duplicate.incarnation)
         log(.info, "announcing the address of \(own.name): \(own.address)")
       } else {
         notices.append(.conflict(own, claimant: address))
       }
     }
-    for answer in twin.waiting { mergeAnswer(answer, now) }
+    for answer in duplicate.waiting { mergeAnswer(answer, now) }
   }
 }
 

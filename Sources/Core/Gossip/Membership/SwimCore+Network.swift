@@ -4,7 +4,7 @@ import Model
 enum StreamPurpose: Sendable {
   case exchange(NodeAddress, JoinTicket?)
   case ping(sequence: UInt32)
-  case twin(NodeAddress)
+  case duplicate(NodeAddress)
 }
 
 // Incoming packets, and push/pulls (wire/gossip.md, sections 1 and 3).
@@ -81,17 +81,17 @@ extension SwimCore {
     guard let purpose = streams.removeValue(forKey: stream) else { return }
     switch purpose {
     case .ping(let sequence): streamPingAnswered(sequence, message)
-    case .twin(let address):
-      guard case .ack(let ack) = message else { return twinAnswered(at: address, nil, now) }
-      twinAnswered(at: address, ack, now)
+    case .duplicate(let address):
+      guard case .ack(let ack) = message else { return duplicateAnswered(at: address, nil, now) }
+      duplicateAnswered(at: address, ack, now)
     case .exchange(let address, let ticket):
       switch message {
       case .pushPull(let state):
-        let answer = Twin.Answer(state: state, address: address, ticket: ticket)
+        let answer = DuplicateNode.Answer(state: state, address: address, ticket: ticket)
         // A copy must not learn of the servers, or it would overwrite what the original has registered.
         for node in state.nodes {
-          guard let twin = examineIfTwin(node, now) else { continue }
-          twins[twin]?.waiting.append(answer)
+          guard let duplicate = examineIfDuplicate(node, now) else { continue }
+          duplicates[duplicate]?.waiting.append(answer)
           return
         }
         mergeAnswer(answer, now)
@@ -101,7 +101,7 @@ extension SwimCore {
     }
   }
 
-  mutating func mergeAnswer(_ answer: Twin.Answer, _ now: GossipInstant) {
+  mutating func mergeAnswer(_ answer: DuplicateNode.Answer, _ now: GossipInstant) {
     do throws(GossipError) {
       try merge(answer.state, isJoin: answer.ticket != nil, ticket: answer.ticket, now)
       finishExchange(answer.address, answer.ticket, nil)
@@ -114,7 +114,7 @@ extension SwimCore {
     guard let purpose = streams.removeValue(forKey: stream) else { return }
     switch purpose {
     case .ping: break
-    case .twin(let address): twinAnswered(at: address, nil, now)
+    case .duplicate(let address): duplicateAnswered(at: address, nil, now)
     case .exchange(let address, let ticket): finishExchange(address, ticket, error)
     }
   }

@@ -23,7 +23,7 @@ extension SwimCore {
       guard versions.count >= 6 else { return log(.warning, "ignoring \(message.node): no versions") }
       let member = Member(message, address: address)
       let id = settings.identityTag.isEmpty ? "" : member.tags[settings.identityTag] ?? ""
-      if id == ownIdentity, examineIfTwin(RemoteNode(message), now) != nil { return }
+      if id == ownIdentity, examineIfDuplicate(RemoteNode(message), now) != nil { return }
       if let reason = refusal([member]) {
         return log(.warning, "ignoring alive message of \(message.node): \(reason)")
       }

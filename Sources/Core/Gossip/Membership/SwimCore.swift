@@ -55,7 +55,7 @@ struct SwimCore: Sendable {
   var identityHolders: [String: String] = [:]
   private(set) var ownIdentity: String?
   /// The nodes with this node's identity whose answer is awaited.
-  var twins: [NodeAddress: Twin] = [:]
+  var duplicates: [NodeAddress: DuplicateNode] = [:]
   /// When this node first knew another one.
   var joinedAt: GossipInstant?
   /// A random number for this run.

@@ -22,10 +22,10 @@ extension EnrollmentLeader {
       state.joinToken(id: $0)?.status(at: WallClock.now()) == .valid
     }
     let observations = machines.map { machine in
-      var presence = Absences.Observation.Presence.missing
+      var presence = AbsenceTracker.Observation.Presence.missing
       if member(of: machine, in: departed) != nil { presence = .left }
       if member(of: machine, in: present)?.isAlive == true { presence = .alive }
-      return Absences.Observation(
+      return AbsenceTracker.Observation(
         id: machine.id, presence: presence, forgetAfter: machine.forgetAfter.duration,
         canReturn: validTokens.contains(machine.joinTokenID))
     }

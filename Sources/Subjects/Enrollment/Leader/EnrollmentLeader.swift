@@ -30,7 +30,7 @@ package final class EnrollmentLeader: LeaderTask {
   let host: any EnrollmentHost
   let datacenter: String
   let logger: Logger
-  let absences = Mutex(Absences())
+  let absences = Mutex(AbsenceTracker())
   private let store: StateStore
   private let proposals: LeaderProposals
   private let hasLocalTokens: @Sendable () -> Bool
@@ -61,7 +61,7 @@ package final class EnrollmentLeader: LeaderTask {
       state.rounds?.cancel()
       state = State()
     }
-    absences.withLock { $0 = Absences() }
+    absences.withLock { $0 = AbsenceTracker() }
   }
 
   package func applied(_ batch: AppliedBatch) {

@@ -252,10 +252,10 @@ import Testing
     #expect(core.claims.isEmpty)
   }
 
-  /// Answers the ping that an agent has sent to its twin.
+  /// Answers the ping that an agent has sent to its duplicate.
   ///
   /// - Parameter payload: nil if nobody is at that address.
-  private func answerTwin(of core: inout SwimCore, with payload: [UInt8]?, _ now: GossipInstant) {
+  private func answerDuplicate(of core: inout SwimCore, with payload: [UInt8]?, _ now: GossipInstant) {
     guard let payload else { return core.streamFailed(core.lastStream, .timeout, now) }
     core.answered(core.lastStream, .ack(Ack(sequence: core.lastSequence, payload: Bytes(payload))), now)
   }
@@ -265,7 +265,7 @@ import Testing
     core.alive(alive("me", id: "1", 1, at: 9), isOwnWord: false, now)
     core.alive(alive("me", id: "1", 7, at: 9), isOwnWord: false, now)
     #expect(core.own?.incarnation == 1)
-    answerTwin(of: &core, with: nil, now)
+    answerDuplicate(of: &core, with: nil, now)
     #expect(core.own?.incarnation == 8)
     #expect(core.own?.address == GossipSimulation.address(1))
   }
@@ -274,7 +274,7 @@ import Testing
     var core = agent()
     let later = now + .seconds(61)
     core.alive(alive("me", id: "1", 7, at: 9), isOwnWord: false, later)
-    answerTwin(of: &core, with: nil, later)
+    answerDuplicate(of: &core, with: nil, later)
     #expect(core.own?.incarnation == 1)
     #expect(core.notices.contains { if case .conflict = $0 { true } else { false } })
   }
@@ -282,22 +282,22 @@ import Testing
   /// The agent has run for 20 s, and has been a member for 10 s.
   @Test(
     arguments: [
-      (Seniority(identity: "1", process: 2, membership: .seconds(11), uptime: .seconds(11)), true),
-      (Seniority(identity: "1", process: 2, membership: .seconds(10), uptime: .seconds(20)), true),
-      (Seniority(identity: "1", process: 2, membership: .seconds(9), uptime: .hours(1)), false),
+      (MembershipAge(identity: "1", process: 2, membership: .seconds(11), uptime: .seconds(11)), true),
+      (MembershipAge(identity: "1", process: 2, membership: .seconds(10), uptime: .seconds(20)), true),
+      (MembershipAge(identity: "1", process: 2, membership: .seconds(9), uptime: .hours(1)), false),
       // Another agent has its former name and address, or it has reached itself.
-      (Seniority(identity: "2", process: 2, membership: .hours(1), uptime: .hours(1)), false),
-      (Seniority(identity: "1", process: 1, membership: .hours(1), uptime: .hours(1)), false),
+      (MembershipAge(identity: "2", process: 2, membership: .hours(1), uptime: .hours(1)), false),
+      (MembershipAge(identity: "1", process: 1, membership: .hours(1), uptime: .hours(1)), false),
       // Consul.
       (nil, true),
-    ] as [(Seniority?, Bool)])
-  func ofTwoAgentsWithOneIdentityTheLongerMemberStays(_ other: Seniority?, yields: Bool) {
+    ] as [(MembershipAge?, Bool)])
+  func ofTwoAgentsWithOneIdentityTheLongerMemberStays(_ other: MembershipAge?, yields: Bool) {
     var core = agent()
     core.alive(alive("a", id: "7", 1, at: 2), isOwnWord: false, now + .seconds(10))
     core.alive(alive("me", id: "1", 7, at: 9), isOwnWord: false, now + .seconds(20))
     var writer = MessagePackWriter()
     other?.encode(&writer)
-    answerTwin(of: &core, with: writer.bytes, now + .seconds(20))
+    answerDuplicate(of: &core, with: writer.bytes, now + .seconds(20))
     #expect(core.notices.contains { if case .copy = $0 { true } else { false } } == yields)
     #expect(core.own?.incarnation == (yields ? 1 : 8))
   }

@@ -2,8 +2,8 @@ import Testing
 
 @testable import ProconsulEnrollment
 
-@Suite struct AbsencesTests {
-  private typealias Presence = Absences.Observation.Presence
+@Suite struct AbsenceTrackerTests {
+  private typealias Presence = AbsenceTracker.Observation.Presence
 
   /// Runs a round every second. All machines are alive in the first, and may be gone for 30 seconds.
   ///
@@ -13,12 +13,12 @@ import Testing
     call: (second: Int, id: String)? = nil, _ presence: (Int) -> Presence
   ) -> Int? {
     let start = ContinuousClock.now
-    var absences = Absences()
+    var absences = AbsenceTracker()
     for second in 0...120 where !skipped.contains(second) {
       let now = start + .seconds(second)
       if let call, call.second == second { absences.noteCall(by: call.id, at: now) }
       let machines = (0..<count).map { number in
-        Absences.Observation(
+        AbsenceTracker.Observation(
           id: "\(number)", presence: second == 0 ? .alive : presence(second), forgetAfter: .seconds(30),
           canReturn: canReturn)
       }
@@ -51,11 +51,11 @@ import Testing
 
   @Test func aPrunedMachineStaysOverdueUntilItIsSeen() {
     let start = ContinuousClock.now
-    var absences = Absences()
+    var absences = AbsenceTracker()
     let rounds: [Presence] = [.alive, .left, .missing, .alive, .missing]
     var overdue: [Bool] = []
     for (round, presence) in rounds.enumerated() {
-      let machine = Absences.Observation(id: "a", presence: presence, forgetAfter: .seconds(30), canReturn: true)
+      let machine = AbsenceTracker.Observation(id: "a", presence: presence, forgetAfter: .seconds(30), canReturn: true)
       overdue.append(!absences.overdue(among: [machine], hasLiveClients: true, at: start + .seconds(3 * round)).isEmpty)
     }
     #expect(overdue == [false, true, true, false, false])

@@ -1,7 +1,7 @@
 import Model
 
 /// Decides when ephemeral machines are forgotten. It performs no I/O, and knows only what one leader has observed.
-struct Absences {
+struct AbsenceTracker {
   /// What gossip and the state say about an ephemeral machine in one round.
   struct Observation {
     enum Presence { case alive, left, missing }
