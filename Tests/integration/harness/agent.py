@@ -3,6 +3,7 @@ import contextlib
 import http.server
 import json
 import os
+import re
 import shutil
 import signal
 import socketserver
@@ -22,6 +23,8 @@ from .waiting import DEADLINE, wait_until
 Config = Mapping[str, Any]
 Mode = Literal["dev", "server", "client"]
 AnyServer = TypeVar("AnyServer", bound=socketserver.BaseServer)
+
+JOIN_OUTCOME = re.compile(r"\(LAN\) (joined|gave up)|Join cluster failed")
 
 # What suits tests better than the agent's own defaults.
 TUNING: dict[Mode, Config] = {
@@ -99,6 +102,7 @@ class Agent:
         try:
             self.start()
             self.wait_until_ready()
+            self._wait_for_first_join()
         except BaseException as problem:
             self.__exit__(type(problem))
             raise
@@ -154,6 +158,12 @@ class Agent:
             return bool(self.request("GET", "/v1/agent/self"))
 
         wait_until(f"{self.name} is ready", is_ready)
+
+    def _wait_for_first_join(self) -> None:
+        """A client agent answers before it has joined, and until then it denies every token and fails every call to a server."""
+        has_server = any(agent.ip in self.join and agent.is_running and not agent.is_paused for agent in Agent.unclosed)
+        if self.mode == "client" and has_server and self.config.get("log_level", "info").lower() in ("info", "debug", "trace"):
+            wait_until(f"{self.name} has tried to join", lambda: JOIN_OUTCOME.search(self.process.output()))
 
     def assert_running(self) -> None:
         assert self.is_running, f"{self.name} has ended with status {self.process.returncode}"

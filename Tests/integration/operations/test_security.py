@@ -109,7 +109,8 @@ def test_no_listener_resumes_a_session_of_an_expired_certificate(start, tmp_path
     for name, text in files.items():
         (tmp_path / name).write_text(text)
     tls = {name: str(tmp_path / name) for name in files} | {"verify_incoming": True}
-    ip = start("127.129.4.1", {"tls": {"defaults": tls}, "ports": {"https": 8501, "grpc_tls": 8503}}).ip
+    # Without a mesh, because a server forgets all sessions when the mesh CA issues its certificate, soon after the start.
+    ip = start("127.129.4.1", {"tls": {"defaults": tls}, "ports": {"https": 8501, "grpc_tls": 8503}, "connect": {"enabled": False}}).ip
     (tmp_path / "caller").write_text(pem(key) + certificate(key, LIFETIME))
     expired = time.time() + LIFETIME + 1
     callers = [
