@@ -77,7 +77,9 @@ final class LeaderChangeLogger: Sendable {
     case .lost(let leader):
       logger.warning("lost contact with the leader", metadata: ["leader": "\(leader.name)", "term": "\(leader.term)"])
     case .missing(let duration):
-      var quorum = QuorumStatus(raft.latestConfiguration, ownID: raft.ownID) { members.server(id: $0) }
+      var quorum = QuorumStatus(raft.latestConfiguration, ownID: raft.ownID, others: members.otherServers) {
+        members.server(id: $0)
+      }
       quorum.hasLostLog = raft.isIncomplete
       logger.error("no leader for \(duration), \(quorum.summary)")
     }

@@ -13,20 +13,28 @@ struct QuorumStatus: Sendable, Equatable {
   var hasLostLog = false
   /// Sorted by name.
   var unreachable: [UnreachableVoter]
+  /// The sorted names of the voters that are alive, but belong to another cluster by now, and so do not vote here.
+  var inOtherCluster: [String]
 
   /// - Parameters:
   ///   - ownID: this server, which is always reachable.
+  ///   - others: the servers of other clusters.
   ///   - member: looks up a server in gossip.
-  init(_ configuration: RaftConfiguration, ownID: ServerID, member: (ServerID) -> ServerMember?) {
+  init(
+    _ configuration: RaftConfiguration, ownID: ServerID, others: [ServerMember] = [],
+    member: (ServerID) -> ServerMember?
+  ) {
     let voters = configuration.servers.filter { $0.suffrage == .voter }
     count = voters.count
     unreachable = voters.filter { $0.id != ownID }.compactMap { voter in
       let known = member(voter.id)
       return known?.status == .alive ? nil : UnreachableVoter(name: known?.name ?? voter.address, status: known?.status)
     }.sorted { $0.name < $1.name }
+    inOtherCluster = voters.filter { $0.id != ownID }.compactMap { member($0.id) }
+      .filter { $0.status == .alive && others.contains($0) }.map(\.name).sorted()
   }
 
-  private var reachable: Int { count - unreachable.count }
+  private var reachable: Int { count - unreachable.count - inOtherCluster.count }
   /// The quorum.
   private var needed: Int { count / 2 + 1 }
 
@@ -37,11 +45,18 @@ struct QuorumStatus: Sendable, Equatable {
       return "this server belongs to no cluster yet; check bootstrap_expect and retry_join of all servers"
     }
     let numbers = ["\(reachable) of \(count) voters reachable"] + unreachableNames
-    let advice =
-      reachable >= needed
-      ? "they are enough to elect one: check that the servers reach each other at their server port (ports.server)"
-      : "\(needed) are needed: start them again or, if they are lost for good, see raft/peers.info in the data directory"
-    return (numbers + [advice]).joined(separator: "; ")
+    let others = Self.phrase(inOtherCluster, "in another cluster").map { [$0] } ?? []
+    return (numbers + others + [advice]).joined(separator: "; ")
+  }
+
+  private var advice: String {
+    if reachable >= needed {
+      return "they are enough to elect one: check that the servers reach each other at their server port (ports.server)"
+    }
+    // Following raft/peers.info here would create yet another cluster.
+    if !inOtherCluster.isEmpty { return "\(needed) are needed: `consul operator diagnose` says which cluster to keep" }
+    return
+      "\(needed) are needed: start them again or, if they are lost for good, see raft/peers.info in the data directory"
   }
 
   /// The unreachable voters by status, such as `n2 and n3 failed`.
@@ -50,10 +65,14 @@ struct QuorumStatus: Sendable, Equatable {
       ("failed", [.failed]), ("left", [.leaving, .left]), ("not heard of", [nil, ClusterMember.Status.none]),
     ]
     return groups.compactMap { words, statuses in
-      let names = unreachable.filter { statuses.contains($0.status) }.map(\.name)
-      guard let last = names.last else { return nil }
-      return (names.count == 1 ? last : "\(names.dropLast().joined(separator: ", ")) and \(last)") + " \(words)"
+      Self.phrase(unreachable.filter { statuses.contains($0.status) }.map(\.name), words)
     }
+  }
+
+  /// Nil without names.
+  private static func phrase(_ names: [String], _ words: String) -> String? {
+    guard let last = names.last else { return nil }
+    return (names.count == 1 ? last : "\(names.dropLast().joined(separator: ", ")) and \(last)") + " \(words)"
   }
 }
 

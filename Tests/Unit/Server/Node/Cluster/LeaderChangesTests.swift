@@ -113,6 +113,18 @@ struct QuorumStatusTests {
     #expect(summary(statuses) == expected)
   }
 
+  @Test func votersThatWereRecoveredWithoutThisServerAreNotBlamedOnTheNetwork() throws {
+    let configuration = RaftConfiguration(
+      servers: ["n1", "n2", "n3"].map { RaftServer(id: $0, address: "\($0):8300") })
+    let others = try ["n2", "n3"].map { try #require(ServerMember(.server($0, status: .alive))) }
+    let quorum = QuorumStatus(configuration, ownID: "n1", others: others) { id in others.first { $0.name == id } }
+    #expect(
+      quorum.summary == """
+        1 of 3 voters reachable; n2 and n3 in another cluster; 2 are needed: `consul operator diagnose` says which \
+        cluster to keep
+        """)
+  }
+
   @Test func aServerWithoutAClusterIsToldWhereToLook() {
     let quorum = QuorumStatus(RaftConfiguration(servers: []), ownID: "a") { _ in nil }
     #expect(quorum.summary.contains("retry_join"))
