@@ -46,6 +46,13 @@ def test_an_empty_token_stops_a_new_machine(newcomer, source, text):
     assert "the join token is empty" in refusal(newcomer)
 
 
+@pytest.mark.parametrize("source", ["option", "file option"])
+def test_null_in_json_is_an_empty_token(newcomer, source):
+    give(newcomer, source, None)
+    assert "the join token is empty" in validate(newcomer).stderr
+    assert "the join token is empty" in refusal(newcomer)
+
+
 def test_an_enrolled_machine_starts_with_an_empty_token(datacenter):
     client = datacenter.add("client-1")
     for source in SOURCES:

@@ -32,6 +32,8 @@ package struct Setting: Sendable {
     package static let unwritable = Traits(rawValue: 1 << 3)
     /// An option that Consul does not have.
     package static let ours = Traits(rawValue: 1 << 4)
+    /// A string whose absence turns a protection off. JSON's null, which templates write for a missing value, counts as "".
+    package static let nullIsEmpty = Traits(rawValue: 1 << 5)
   }
 
   init(

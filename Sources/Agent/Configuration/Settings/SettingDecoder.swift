@@ -25,7 +25,12 @@ struct SettingDecoder {
   ///   - shown: the same as written in the file.
   private mutating func decode(_ object: DynamicObject, _ node: SettingNode, prefix: String, shown: String) {
     for (key, value) in object {
-      if case .null = value { continue }
+      if case .null = value {
+        if case (let name, .setting(let setting))? = node.member(key), setting.traits.contains(.nullIsEmpty) {
+          add("", at: prefix + name, setting.type)
+        }
+        continue
+      }
       guard let (name, member) = node.member(key) else {
         unknown.append(shown + key)
         continue

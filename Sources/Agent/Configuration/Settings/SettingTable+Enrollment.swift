@@ -9,13 +9,13 @@ extension SettingTable {
       starts use the existing data.
       """),
     Setting(
-      "enrollment.join_token", .string, traits: [.ours, .secret],
+      "enrollment.join_token", .string, traits: [.ours, .secret, .nullIsEmpty],
       """
       The join token with which the agent enrolls at its first start. Defaults to `CONSUL_JOIN_TOKEN`. If it is set but \
-      empty, an agent that is not enrolled yet refuses to start.
+      empty or null, an agent that is not enrolled yet refuses to start.
       """),
     Setting(
-      "enrollment.join_token_file", .string, traits: [.ours],
+      "enrollment.join_token_file", .string, traits: [.ours, .nullIsEmpty],
       "A file that contains the join token. Defaults to `CONSUL_JOIN_TOKEN_FILE`."),
     Setting(
       "enrollment.restore_from", .string, default: "", traits: [.ours],
