@@ -12,6 +12,7 @@ extension AgentProblem.Cause {
     case .token: "The servers do not know the agent token of"
     case .credentials: "The credentials cannot be updated on"
     case .noCalls: "Gossip works, but no server has a connection from"
+    case .noAnswers: "No other agent answers the gossip queries of"
     }
   }
 
@@ -66,6 +67,11 @@ extension AgentProblem.Cause {
       "Check its disk and clock. If the servers do not know the machine, enroll it again: \(Self.enrollingAgain)"
     case .noCalls:
       "Open ports.server (8300 by default) for TCP from these agents, and check their TLS settings. Their logs show the error."
+    case .noAnswers:
+      """
+      Unless the other agents have just stopped, open ports.serf_lan (8301 by default) for UDP and TCP in both \
+      directions. Until then, they may consider this agent failed, and it cannot ask them for their problems.
+      """
     }
   }
 

@@ -4,6 +4,7 @@ package import Model
 package struct AgentProblem: Record {
   package enum Cause: String, FieldChoice {
     case unreachable, authority, validity, handshake, gossipKey, noServer, otherCluster, token, credentials, noCalls
+    case noAnswers
 
     /// Classifies the description of a failed connection to the server port, from either end.
     package init(failure text: String) {

@@ -20,13 +20,13 @@ from .tools import QUICK_GOSSIP, command, finds
 
 
 @contextlib.contextmanager
-def closed_port(port, verdict, source="127.0.0.0/8", destination="127.0.0.0/8", only_new=False):
+def closed_port(port, verdict, source="127.0.0.0/8", destination="127.0.0.0/8", only_new=False, protocol="tcp"):
     def nft(rules):
         subprocess.run([program("nft", "Debian: nftables"), "-f", "-"], input=rules, text=True, check=True)
 
     if not is_in_own_network():
         raise Missing("a firewall needs a network namespace of its own")
-    rule = f"ip saddr {source} ip daddr {destination} tcp dport {port} {'tcp flags syn' if only_new else ''} {verdict}"
+    rule = f"ip saddr {source} ip daddr {destination} {protocol} dport {port} {'tcp flags syn' if only_new else ''} {verdict}"
     nft(f"table ip closed {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}")
     try:
         yield
@@ -123,6 +123,14 @@ def test_servers_that_were_rebuilt_without_enrollment(binary):
         finds(server, f"are not accepted by {client.name}", 2)
         server.cli("operator", "accept-cluster")
         turns_green(server)
+
+
+def test_an_agent_that_receives_no_gossip_packets(binary):
+    with Cluster(binary, "127.119", QUICK_GOSSIP, servers=1, clients=2) as cluster:
+        client = cluster.clients[0]
+        with closed_port(8301, "drop", destination=client.ip, protocol="udp"):
+            finds(client, f"No other agent answers the gossip queries of {client.name}", 1)
+        turns_green(client)
 
 
 @pytest.mark.duration(25)

@@ -22,7 +22,7 @@ extension Examination {
   private func finding(about problems: [AgentProblem], cutOff: Set<String>) -> Finding? {
     guard let first = problems.min(by: { $0.agent < $1.agent }) else { return nil }
     // What a server observes is not verified, so only an agent's own word is critical.
-    let isOutage = first.server.isEmpty && ![.token, .credentials, .gossipKey].contains(first.cause)
+    let isOutage = first.server.isEmpty && ![.token, .credentials, .gossipKey, .noAnswers].contains(first.cause)
     let status: Diagnosis.Status = isOutage && problems.contains { cutOff.contains($0.agent) } ? .critical : .warning
     let names = list(Array(Set(problems.map(\.agent))))
     let place = first.server.isEmpty ? "" : " at \(first.server)"

@@ -47,7 +47,11 @@ extension GossipPools {
       problems += reported.map { AgentProblem($0.cause, agent: label, server: $0.server, detail: $0.detail) }
       if awaited.isEmpty { break }
     }
-    return problems
+    // A single answer can get lost, and in a large datacenter healthy agents do not answer.
+    guard awaited.count == others.count, others.count > 1, members.datacenterSize <= Self.rollCallSample,
+      let own = pool.members.first(where: { $0.name == pool.settings.name })
+    else { return problems }
+    return [AgentProblem(.noAnswers, agent: ClusterMember(own).label)]
   }
 }
 
