@@ -84,6 +84,16 @@ def test_a_copy_that_keeps_meeting_the_original_does_not_take_over_when_the_orig
         wait_until("the node has moved", lambda: cluster.servers[0].get(f"/v1/catalog/node/{copy.name}")["Node"]["Address"] == copy.ip)
 
 
+def test_a_copy_of_a_raft_log_never_takes_over_after_one_meeting(binary):
+    with Cluster(binary, "127.83", QUICK, clients=0) as cluster:
+        original = cluster.servers[0]
+        copy = copy_of(original, "127.83.9.1", "copy")
+        cluster.clients.append(copy)
+        last_words(copy)
+        original.stop()
+        assert f"delete {copy.data_dir / 'is-a-copy'}" in last_words(copy)
+
+
 def test_an_original_that_was_frozen_takes_its_place_back(binary):
     with Cluster(binary, "127.86", QUICK, servers=1, clients=1) as cluster:
         server, original = cluster.agents

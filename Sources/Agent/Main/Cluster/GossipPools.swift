@@ -176,7 +176,11 @@ final class GossipPools: Sendable {
       LogOutput.logger("agent.gossip").critical(
         "another agent has this node name, shutting down: restart with a unique `node_name`")
       shutDown(.shutdown)
-    case .copy(let name, let address): shutDown(.copy(of: "\(name) at \(address.ip)"))
+    case .copy(let name, let address):
+      // A server may meet the original in either pool first, and names in the WAN pool end with the datacenter.
+      let suffix = ".\(members.datacenter)"
+      let node = pool == .wan && name.hasSuffix(suffix) ? String(name.dropLast(suffix.count)) : name
+      shutDown(.copy(of: "\(node) at \(address.ip)"))
     }
   }
 

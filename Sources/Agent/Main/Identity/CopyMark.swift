@@ -6,19 +6,24 @@ import ProconsulAgentConfiguration
 ///
 /// A service manager restarts the copy again and again, and the copy would take over as soon as the original reboots. A
 /// machine that has moved may also meet its former self for a moment. The mark therefore becomes final only when the
-/// copy has met the original for some time.
+/// copy has met the original for some time. The exception is a copy of a Raft log, which is final at once: it lacks
+/// whatever the original has acknowledged since.
 struct CopyMark {
   private struct Content: Record {
     var nodeID = ""
     var original = ""
     var firstMet = Timestamp()
     var lastMet = Timestamp()
+    var hasRaftLog = false
+
+    var isFinal: Bool { hasRaftLog || lastMet.since(firstMet) >= CopyMark.finalAfter }
 
     static let schema = Schema<Content>("CopyMark") {
       $0.field("NodeID", \.nodeID)
       $0.field("Original", \.original)
       $0.field("FirstMet", \.firstMet)
       $0.field("LastMet", \.lastMet)
+      $0.field("HasRaftLog", \.hasRaftLog)
     }
   }
 
@@ -44,7 +49,7 @@ struct CopyMark {
 
   /// - Throws: if the mark is final.
   func check() throws(AgentError) {
-    guard let path, let content, content.lastMet.since(content.firstMet) >= Self.finalAfter else { return }
+    guard let path, let content, content.isFinal else { return }
     throw .configuration(
       notice(content.original) + ". If this machine is meant to replace the other one, stop that one and delete \(path)"
     )
@@ -53,9 +58,10 @@ struct CopyMark {
   /// Notes a meeting with the original.
   ///
   /// - Returns: the reason why the agent stops.
-  func note(_ original: String) -> AgentError {
+  func note(_ original: String, hasRaftLog: Bool) -> AgentError {
     let now = WallClock.now()
-    let new = Content(nodeID: nodeID, original: original, firstMet: content?.firstMet ?? now, lastMet: now)
+    let new = Content(
+      nodeID: nodeID, original: original, firstMet: content?.firstMet ?? now, lastMet: now, hasRaftLog: hasRaftLog)
     // The agent stops whether or not the disk accepts the mark.
     if let path { try? SmallFile.replace(path, with: new.json) }
     return .configuration(notice(original))

@@ -4,6 +4,8 @@ import NIOCore
 package import ProconsulAgentConfiguration
 import ProconsulFileDescriptors
 import ProconsulStore
+import ProconsulRaft
+import ProconsulServer
 import ProconsulSystem
 import ProconsulTelemetry
 import UnixSignals
@@ -104,9 +106,10 @@ extension Agent {
     case .stay, .shutdown, .terminate: await transferLeadership()
     }
     await answerLeaveRequests()
+    let hasRaftLog = server.map { $0.raft.currentStatus.lastLogIndex > 0 } ?? false
     await stop()
     let mark = CopyMark(configuration, nodeID: nodeID)
-    if case .copy(let original) = mode { throw mark.note(original) }
+    if case .copy(let original) = mode { throw mark.note(original, hasRaftLog: hasRaftLog) }
     mark.remove()
     logger.info(mode == .expelled ? "exiting, because this machine was expelled" : "exiting")
     return switch mode {
