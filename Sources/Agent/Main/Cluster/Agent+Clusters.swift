@@ -60,9 +60,10 @@ extension Diagnosis.Finding {
       remedy:
         """
         Unless the servers of one cluster have just been stopped, decide which cluster to keep. If you need another's data, \
-        save a snapshot there; without a leader, first recover its most recent server with peers.json. Then run `consul \
-        leave` on its servers, or `consul force-leave` for failed ones. To use such a server again, empty its data \
-        directory, and start it without -bootstrap and -init.
+        save a snapshot there; without a leader, first use peers.json on its server with the highest last_log_index in \
+        `consul info`. Then run `consul leave` on its servers, or `consul force-leave` for failed ones. To use such a \
+        server again, empty its data directory, and start it without -bootstrap and -init, and with a new join token if \
+        it was enrolled.
         """)
   }
 }

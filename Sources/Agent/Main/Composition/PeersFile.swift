@@ -117,7 +117,8 @@ struct PeersFile {
        non_voter: true for a server without a vote; optional.
     3. Start them. Each server applies its whole log, including uncommitted entries, and deletes the file.
 
-    The recovered cluster gets a new ID. A lost server that returns with later entries cannot join it: empty its data directory.
+    The recovered cluster gets a new ID. A lost server that returns with later entries cannot join it. These entries
+    may be acknowledged writes: `consul operator diagnose` says how to save them before you empty its data directory.
 
     While a majority of servers is alive, remove a dead server with `consul operator raft remove-peer` instead.
     The file is read only at startup, and ignored on a server without any state.

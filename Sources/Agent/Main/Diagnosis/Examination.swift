@@ -49,12 +49,22 @@ struct Examination {
   var diagnosis: Diagnosis {
     // A second cluster explains the findings about consensus, so it comes first.
     let reported = reportedFindings
+    let clusters = reported.filter { $0.check == "clusters" }
     let groups = [
-      reported.filter { $0.check == "clusters" }, consensus, agentFindings, lastGoodFindings, discovery, deadMembers,
+      clusters, clusters.isEmpty ? consensus : consensus.map(deferringToClusters), agentFindings, lastGoodFindings,
+      discovery, deadMembers,
       tenancyFindings, versions, disks, clocks, certificates, reported.filter { $0.check != "clusters" }, tokens,
       descriptors, load, callers, throttles, proxyFindings, peeringFindings, federationFindings,
     ]
     return Diagnosis(groups.flatMap(\.self))
+  }
+
+  /// The usual advice about missing voters would revive an abandoned cluster, or expel the servers of the other one.
+  private func deferringToClusters(_ finding: Finding) -> Finding {
+    guard ["leader", "quorum"].contains(finding.check), !finding.remedy.isEmpty else { return finding }
+    var changed = finding
+    changed.remedy = "Resolve the finding `clusters` first. Missing voters may be running in the other cluster."
+    return changed
   }
 
   /// `problems`, or one passing finding if there are none.

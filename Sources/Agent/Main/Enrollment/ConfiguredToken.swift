@@ -26,7 +26,7 @@ struct ConfiguredToken: Sendable {
   static func blank(_ source: String) -> AgentError {
     .configuration(
       """
-      the join token is empty: \(source) is set but contains nothing, and this machine is not enrolled yet. Provide a \
+      the join token is empty: \(source) contains nothing, and this machine is not enrolled yet. Provide a \
       token from `consul operator join-token create`. Only without this setting does the agent start without \
       enrollment, and so without its TLS and ACLs
       """)

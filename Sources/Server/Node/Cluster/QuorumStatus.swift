@@ -54,7 +54,9 @@ struct QuorumStatus: Sendable, Equatable {
       return "they are enough to elect one: check that the servers reach each other at their server port (ports.server)"
     }
     // Following raft/peers.info here would create yet another cluster.
-    if !inOtherCluster.isEmpty { return "\(needed) are needed: `consul operator diagnose` says which cluster to keep" }
+    if !inOtherCluster.isEmpty {
+      return "\(needed) are needed: `consul operator diagnose` lists the clusters and the next steps"
+    }
     return
       "\(needed) are needed: start them again or, if they are lost for good, see raft/peers.info in the data directory"
   }

@@ -120,8 +120,8 @@ struct QuorumStatusTests {
     let quorum = QuorumStatus(configuration, ownID: "n1", others: others) { id in others.first { $0.name == id } }
     #expect(
       quorum.summary == """
-        1 of 3 voters reachable; n2 and n3 in another cluster; 2 are needed: `consul operator diagnose` says which \
-        cluster to keep
+        1 of 3 voters reachable; n2 and n3 in another cluster; 2 are needed: `consul operator diagnose` lists the \
+        clusters and the next steps
         """)
   }
 
