@@ -105,6 +105,19 @@ def test_after_peers_json_a_lost_server_follows_only_if_it_has_nothing_that_the_
         wait_until("the finding", lambda: f"recovered from {former} with peers.json" in diagnosis(client)[1])
         time.sleep(2)
         assert (cluster_id(ahead), color(client)) == (former, "new")
+        wait_until("the advice fits", lambda: f"{survivor.name} in another cluster" in ahead.process.output())
+        assert "Restart the missing servers" not in diagnosis(ahead)[1]
+
+        # The former cluster is in the majority again, and has a leader.
+        for server in others:
+            server.start()
+        wait_until("the client sees them", lambda: all(server.name in diagnosis(client)[1] for server in others))
+        client.restart()
+        wait_until("the client reads", lambda: client.ask("/v1/kv/color?consistent"))
+        time.sleep(1.5)
+        assert color(client) == "new"
+        for server in others:
+            server.kill()
 
         ahead.stop()
         recover(ahead, [ahead])

@@ -165,7 +165,11 @@ package final class Agent: Sendable {
     loops = EventLoops(isServer: configuration.isServer)
     let group = loops.clients
     let loop = group.next()
-    members = MemberTable(datacenter: configuration.datacenter, usesGateways: configuration.federatesThroughGateways)
+    let lastCluster = LastClusterFile(configuration, dataDirectory: dataDirectory)
+    members = MemberTable(
+      datacenter: configuration.datacenter, usesGateways: configuration.federatesThroughGateways,
+      formerCluster: lastCluster?.initial ?? "")
+    lastCluster?.follow(members)
     let usesTLS = security.usesTLSForRPC
     members.put(ClusterMember(configuration, nodeID: nodeID, usesTLS: usesTLS))
     if configuration.isServer {

@@ -50,7 +50,8 @@ extension ServerMember {
 
 /// Decides which servers an agent works with when a datacenter's servers belong to several clusters. A pure core.
 ///
-/// The agent stays with its cluster while that cluster has a live server, so a newcomer cannot draw it away. Only a recovery of that cluster can, once most of its servers are gone.
+/// The agent stays with its cluster while that cluster has a live server, so a newcomer cannot draw it away. Only a
+/// recovery of that cluster can, once most of its servers are gone.
 struct ClusterChoice: Sendable {
   /// The members of one join arrive one by one, so a first choice can be revised for this long.
   private static let settlingTime = Duration.seconds(1)
@@ -58,13 +59,18 @@ struct ClusterChoice: Sendable {
   /// replacement.
   private static let overlapMax = Duration.seconds(60)
 
-  private var chosen = ""
+  /// The cluster that the agent used before it was restarted; "" if there was none.
+  private let former: String
+  /// "" until a server names a cluster.
+  private(set) var chosen = ""
   private var firstChoiceAt: Duration?
   /// When the chosen cluster was last known to have a live server.
   private var aliveAt = Duration.zero
   private var wasAlive = false
   /// Since when each cluster has had a live server.
   private var aliveSince: [String: Duration] = [:]
+
+  init(former: String = "") { self.former = former }
 
   /// - Parameters:
   ///   - own: on a server of this datacenter, its node ID and its cluster.
@@ -104,7 +110,9 @@ struct ClusterChoice: Sendable {
       (-live[id, default: []].count, claims.count { $0.predecessor == id }, id)
     }
     guard let best = candidates.min(by: { rank($0) < rank($1) }) else { return }
-    chosen = best
+    // The former cluster may have been recovered while the agent was stopped.
+    let mayResume = !isSettled && live[former, default: []].count > claims.count { $0.predecessor == former }
+    chosen = mayResume ? former : best
     firstChoiceAt = firstChoiceAt ?? now
   }
 }

@@ -63,13 +63,16 @@ package final class MemberTable: Sendable {
 
   /// - Parameters:
   ///   - usesGateways: whether the servers of other datacenters are reached through mesh gateways.
+  ///   - formerCluster: the ID of the cluster that this agent used before it was restarted.
   ///   - now: a monotonic clock, in nanoseconds.
   package init(
-    datacenter: String, usesGateways: Bool = false, now: @escaping @Sendable () -> UInt64 = { MonotonicClock.now() }
+    datacenter: String, usesGateways: Bool = false, formerCluster: String = "",
+    now: @escaping @Sendable () -> UInt64 = { MonotonicClock.now() }
   ) {
     self.now = now
     self.datacenter = datacenter
     self.usesGateways = usesGateways
+    state.withLock { $0.lanChoice = ClusterChoice(former: formerCluster) }
   }
 
   // MARK: writing
@@ -264,6 +267,9 @@ package final class MemberTable: Sendable {
 
   /// The servers of this datacenter that belong to other clusters, or are still recovering it.
   package var otherServers: [ServerMember] { state.withLock { $0.otherServers } }
+
+  /// The ID of the cluster that `servers` belong to; "" until a server names one.
+  package var chosenCluster: String { state.withLock { $0.lanChoice.chosen } }
 
   /// Nil on client agents, and on servers in memory.
   package var ownCluster: ClusterClaim? { state.withLock { $0.own?.cluster } }

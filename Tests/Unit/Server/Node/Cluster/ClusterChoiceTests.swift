@@ -39,6 +39,19 @@ struct ClusterChoiceTests {
     }
   }
 
+  /// The agent's former cluster, the servers in the order in which it hears of them, and those that it then uses.
+  @Test(
+    arguments: [
+      ("b", "a1 a2 b3^", "b3"), ("b", "b3^ a1 a2", "b3"), ("b", "a1 a2 b1", "b1"), ("a", "b3^ a1 a2", "a1 a2"),
+      ("a", "a1 b3^", "b3"), ("c", "b1 a1 a2", "a1 a2"), ("b", "b1- a1", "a1"),
+    ])
+  func aRestartedClientReturnsToItsClusterUnlessThatWasReplaced(former: String, pool: String, expected: String) {
+    var choice = ClusterChoice(former: former)
+    let servers = Self.servers(pool)
+    let choices = servers.indices.map { choice.split(Array(servers[...$0]), own: nil, now: .zero).ours }
+    #expect(choices.last?.map(\.name).joined(separator: " ") == expected)
+  }
+
   @Test func aServerWorksWithItsOwnClusterAndWhileItIsPendingWithNobody() {
     var choice = ClusterChoice()
     var claim = ClusterClaim(nil)
