@@ -147,6 +147,22 @@ def test_peers_json_with_all_servers_keeps_them_together(binary, count):
         assert shared_id(cluster.servers) != former and color(cluster.servers[2]) == "blue"
 
 
+def test_a_client_that_cannot_save_the_id_says_so_and_tries_again(binary):
+    with Cluster(binary, "127.82", QUICK, servers=1, clients=1) as cluster:
+        server, client = cluster.agents
+        file, obstacle = client.data_dir / "last-cluster-id", client.data_dir / "last-cluster-id.tmp"
+        wait_until("the file", file.exists)
+        client.stop()
+        file.write_bytes(b"\xff\0")
+        obstacle.mkdir()
+        client.start()
+        wait_until("the warning", lambda: "cannot save the cluster ID" in client.process.output())
+        wait_until("the client works", lambda: client.request("PUT", "/v1/kv/color", "blue").status == 200)
+        obstacle.rmdir()
+        server.kill()
+        wait_until("the file is repaired", lambda: file.read_bytes() == cluster_id(server).encode())
+
+
 def test_a_server_learns_a_lost_or_damaged_id_again(binary):
     with Cluster(binary, "127.92", QUICK) as cluster:
         known = shared_id(cluster.servers)
