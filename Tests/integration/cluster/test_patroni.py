@@ -1,7 +1,8 @@
 """Patroni keeps two PostgreSQL servers with one leader by means of our cluster, through `kill -9` of our leader and of its own.
 
 Rows are inserted all the time through whoever leads. No row that PostgreSQL acknowledged may be missing in the end, our
-fail-over must not cost PostgreSQL its leader, and the one that was killed must come back as a follower.
+fail-over must not cost PostgreSQL its leader, and the one that was killed must come back as a follower. Patroni has the
+settings and the ACL policy of docs/guides/common-setups.md.
 """
 import contextlib
 import glob
@@ -13,14 +14,12 @@ import subprocess
 import threading
 
 import pytest
-from harness import Cluster, Missing, get, program, wait_until
+from harness import Missing, get, program, wait_until
+from peers import setups
 
-SCOPE = "orders"
 CONFIG = """
-scope: {scope}
 name: {name}
 restapi: {{listen: "{ip}:8008", connect_address: "{ip}:8008"}}
-consul: {{host: "{ip}:8500"}}
 bootstrap:
   dcs:
     ttl: 20
@@ -51,13 +50,15 @@ postgresql:
 class Member:
     """A machine with Patroni, its PostgreSQL and a client agent."""
 
-    def __init__(self, name, agent, programs):
+    def __init__(self, name, agent, programs, token):
         self.agent = agent
         self.ip = agent.ip
         self.folder = agent.folder / name
         self.folder.mkdir(0o700)
         self.process = None
-        config = agent.write("patroni.yml", CONFIG.format(scope=SCOPE, name=name, ip=self.ip, folder=self.folder, programs=programs))
+        self.environment = {"PATRONI_CONSUL_HOST": f"{self.ip}:8500", "PATRONI_CONSUL_TOKEN": token}
+        rest = CONFIG.format(name=name, ip=self.ip, folder=self.folder, programs=programs)
+        config = agent.write("patroni.yml", setups.file("yaml") + rest)
         self.command = [program("patroni", "Debian: patroni and python3-consul"), config]
         if os.getuid() == 0:
             # PostgreSQL does not run as root.
@@ -69,7 +70,7 @@ class Member:
         if not self.agent.is_running:
             self.agent.start()
         wait_until("a client agent that answers", lambda: self.agent.ask("/v1/status/leader"))
-        self.process = self.agent.spawn(self.command)
+        self.process = self.agent.spawn(self.command, self.environment)
 
     def kill(self):
         """Everything is gone at once, as if the machine were."""
@@ -139,10 +140,18 @@ def programs():
     return os.path.dirname(found[-1])
 
 
+def wait_for_roles(primary, replica):
+    for tag, member in ("primary", primary), ("replica", replica):
+        name = f"{tag}.orders.service.consul"
+        wait_until(f"{name} is {member.ip}", lambda name=name, ip=member.ip: setups.addresses(name, primary.ip, 8600) == {ip})
+
+
 @pytest.mark.duration(50)
-def test_postgresql_keeps_every_row_when_either_leader_dies(binary, programs):
-    with Cluster(binary, clients=2) as cluster, contextlib.ExitStack() as stack:
-        first, second = (Member(f"pg{number}", agent, programs) for number, agent in enumerate(cluster.clients, 1))
+def test_postgresql_keeps_every_row_when_either_leader_dies(binary, programs, tmp_path):
+    with setups.datacenter(binary, tmp_path, servers=3, clients=2) as (cluster, shell), contextlib.ExitStack() as stack:
+        setups.run(shell, "Patroni", "sh")
+        token = (tmp_path / "patroni.token").read_text().strip()
+        first, second = (Member(f"pg{number}", agent, programs, token) for number, agent in enumerate(cluster.clients, 1))
         writer = Writer([first, second], programs)
         first.start()
         wait_until("a first PostgreSQL that leads", lambda: first.leads, 120)
@@ -152,6 +161,11 @@ def test_postgresql_keeps_every_row_when_either_leader_dies(binary, programs):
         writer.start()
         stack.callback(writer.stop)
         writer.wait_for_rows("rows")
+        setups.run(shell, "Patroni", "console")
+        wait_for_roles(first, second)
+        [lock] = first.agent.get("/v1/kv/service/orders/leader")
+        [session] = first.agent.get(f"/v1/session/info/{lock['Session']}")
+        assert not session["NodeChecks"]
 
         # Our leader dies. Patroni's must stay, and rows go on.
         timeline = first.state()["timeline"]
@@ -174,6 +188,7 @@ def test_postgresql_keeps_every_row_when_either_leader_dies(binary, programs):
         wait_until("the one that died follows", lambda: second.has_follower("state", "streaming"), 120)
         assert second.leads
         assert not first.leads
+        wait_for_roles(second, first)
 
         writer.stop()
         found = wait_until("the rows", lambda: writer.sql("select number from rows"))
