@@ -1,10 +1,7 @@
 import Basics
 import Model
 import ProconsulAge
-import ProconsulKernel
 import ProconsulSnapshotArchive
-import ProconsulStore
-import ProconsulSubjects
 
 /// An archive in a destination, as restores and drills read it.
 struct StoredSnapshot: Sendable {
@@ -35,12 +32,11 @@ struct StoredSnapshot: Sendable {
   /// Builds the whole state in memory, as a server does during a restore. No server is started on that state, because
   /// it would contact the peers, CA providers and external nodes of the real datacenter.
   func rehearse(_ decryptor: AgeDecryptor?) async throws -> SnapshotArchiveMetadata {
-    var decoder: SnapshotDecoder? = SnapshotDecoder(Subjects.snapshotFormat)
-    let metadata = try await read(ArchiveReading(decryptor) { try decoder?.consume($0) })
     try await explaining("Error restoring \(place)") {
-      if let field = try decoder.take()?.finish().unknownField { throw SnapshotError.unknownField(field) }
+      try await RestoredSnapshot { try await read(ArchiveReading(decryptor, state: $0)) }.metadata
+    } unless: {
+      $0 as? CommandFailure
     }
-    return metadata
   }
 
   private func read(_ reading: ArchiveReading) async throws -> SnapshotArchiveMetadata {
