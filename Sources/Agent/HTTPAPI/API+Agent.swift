@@ -34,6 +34,7 @@ extension API {
     components[(any AgentControl).self] = control
     components[(any ACLServers).self] = control
     components[(any DatacenterDirectory).self] = control
+    components[(any RaftDirectory).self] = control
     components[LocalAgent.self] = local
     components[UsageJournal.self] = usage
     components[AuditJournal.self] = auditedCalls
@@ -49,6 +50,7 @@ extension API {
 
   /// The agent itself: identity, members, lifecycle.
   var control: any AgentControl { components.required((any AgentControl).self) }
+  var raft: any RaftDirectory { components.required((any RaftDirectory).self) }
   /// The agent's own services and checks.
   var local: LocalAgent { components.required(LocalAgent.self) }
 }

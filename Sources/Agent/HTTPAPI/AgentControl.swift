@@ -7,15 +7,19 @@ package import ProconsulOperator
 package import ProconsulProxySpec
 import ProconsulRoutes
 
-/// What the API needs from the agent: its identity, membership and lifecycle. Supplied by the composition root.
-package protocol AgentControl: ACLServers, DatacenterDirectory {
-  var nodeName: String { get }
-  var isServer: Bool { get }
-  var version: AgentVersion { get }
+/// The Raft leader and peers of each datacenter.
+package protocol RaftDirectory: Sendable {
   /// The RPC address of a datacenter's leader; "" if there is none.
   func leaderAddress(in datacenter: String, on loop: any EventLoop) -> EventLoopFuture<String>
   /// The RPC addresses of a datacenter's Raft peers.
   func peerAddresses(in datacenter: String, on loop: any EventLoop) -> EventLoopFuture<[String]>
+}
+
+/// What the API needs from the agent: its identity, membership and lifecycle. Supplied by the composition root.
+package protocol AgentControl: ACLServers, DatacenterDirectory, RaftDirectory {
+  var nodeName: String { get }
+  var isServer: Bool { get }
+  var version: AgentVersion { get }
 
   /// The Raft configuration, from the leader or, for a stale read, from any server.
   func raftServers(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<[RaftPeer]>

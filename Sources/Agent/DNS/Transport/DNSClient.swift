@@ -7,7 +7,7 @@ package enum DNSClient {
   ///
   /// - Parameter servers: `host` or `host:port`.
   package static func ask(
-    _ question: DNSQuestion, at servers: [String], on loop: any EventLoop, logger: Logger
+    _ question: DNSQuestion, at servers: [String], onlyOverTCP: Bool = false, on loop: any EventLoop, logger: Logger
   ) async throws -> DNSMessage? {
     var settings = DNSSettings()
     settings.recursors = servers
@@ -27,6 +27,7 @@ package enum DNSClient {
         }
       }
     }
+    if onlyOverTCP { return await ask(over: .stream) }
     let response = await ask(over: .datagram)
     return response?.header.flags.contains(.truncated) == true ? await ask(over: .stream) : response
   }

@@ -21,14 +21,14 @@ extension Endpoints {
 enum Status {
   static func leader(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let datacenter = request.readOptions(exchange).datacenter
-    exchange.respond(api.control.leaderAddress(in: datacenter, on: exchange.loop)) { address in
+    exchange.respond(api.raft.leaderAddress(in: datacenter, on: exchange.loop)) { address in
       exchange.json { $0.string(address) }
     }
   }
 
   static func peers(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let datacenter = request.readOptions(exchange).datacenter
-    exchange.respond(api.control.peerAddresses(in: datacenter, on: exchange.loop)) { addresses in
+    exchange.respond(api.raft.peerAddresses(in: datacenter, on: exchange.loop)) { addresses in
       exchange.json { $0.array(addresses) { $0.string($1) } }
     }
   }

@@ -184,7 +184,11 @@ extension HTTPServer {
   ///   - group: the event loops that connections run on; it outlives the server.
   ///   - report: is told of clients that do not get as far as a request.
   package convenience init(api: API, group: any EventLoopGroup, report: @escaping HandshakeProblem.Report) {
-    let gate = Gate(api: api)
+    self.init(Gate(api: api), group: group, report: report)
+  }
+
+  convenience init(_ gate: Gate, group: any EventLoopGroup, report: @escaping HandshakeProblem.Report) {
+    let api = gate.api
     let sharedBodies = SharedBodies()
     self.init(group: group, limits: { api.settings.limits }, timeouts: api.settings.timeouts, report: report) { loop in
       APIHandler(
