@@ -13,6 +13,9 @@ struct PacedReader {
     case disabled
     case denied
     case failed(String)
+
+    /// Null unless the read succeeded.
+    var value: Dynamic { if case .value(let value, _) = self { value } else { .null } }
   }
 
   private static let attempts = 4
@@ -39,26 +42,45 @@ struct PacedReader {
   /// - Parameter switches: query parameters without a value.
   /// - Throws: `CancellationError`
   mutating func get(_ path: String, _ switches: String...) async throws -> Outcome {
-    guard failures < Self.failuresMax else { return .failed("not asked, after \(failures) failed requests in a row") }
     var request = APIRequest("GET", path)
+    for name in switches { request.add(name) }
+    return try await read(request).outcome
+  }
+
+  /// - Returns: also the index of the response; 0 if it has none.
+  /// - Throws: `CancellationError`
+  mutating func read(_ request: APIRequest, fromLeader: Bool = false) async throws -> (outcome: Outcome, index: UInt64)
+  {
+    guard failures < Self.failuresMax else {
+      return (.failed("not asked, after \(failures) failed requests in a row"), 0)
+    }
+    var request = request
     request.timeout = Self.timeout
-    for name in switches + ["stale"] { request.add(name) }
+    request.add(fromLeader ? "consistent" : "stale")
     let outcome: Outcome
+    var index: UInt64 = 0
     do {
-      outcome = Self.outcome(of: try await response(to: request))
+      let response = try await response(to: request)
+      outcome = Self.outcome(of: response)
+      index = response.metadata.index
     } catch let error as ClientError {
       outcome = .failed(Self.cause(of: error))
     }
     if case .failed = outcome { failures += 1 } else { failures = 0 }
-    return outcome
+    return (outcome, index)
+  }
+
+  /// Returns when the rate allows the next request.
+  mutating func waitForTurn() async throws {
+    try await Task.sleep(until: next)
+    next = .now + interval
   }
 
   /// Waits and asks again while the agent is overloaded.
   private mutating func response(to request: APIRequest) async throws -> APIResponse {
     var attempt = 1
     while true {
-      try await Task.sleep(until: next)
-      next = .now + interval
+      try await waitForTurn()
       let response = try await send(request)
       guard [429, 503].contains(response.status), attempt < Self.attempts else { return response }
       next = max(next, .now + backoff.delay(after: attempt))
@@ -66,7 +88,7 @@ struct PacedReader {
     }
   }
 
-  private static func outcome(of response: APIResponse) -> Outcome {
+  static func outcome(of response: APIResponse) -> Outcome {
     let isFiltered = response.header("X-Consul-Results-Filtered-By-ACLs") == "true"
     if response.status == 200 {
       guard let value = try? response.json() else { return .failed("the response is not JSON") }

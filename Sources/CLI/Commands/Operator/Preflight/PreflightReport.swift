@@ -15,6 +15,7 @@ struct PreflightFinding: Equatable {
   /// The part of the datacenter.
   enum Area: String {
     case members, agent, enterprise, peerings, ca, services, queries, kv, acl, state, log
+    case snapshot, dns, chains, intentions
     case configEntries = "config-entries"
   }
 
@@ -60,6 +61,8 @@ struct PreflightReport {
   var otherDatacenters: [String] = []
   /// How many objects were examined in each area.
   var examined: [PreflightFinding.Area: Int] = [:]
+  /// Nil without a rehearsal.
+  var rehearsal: RehearsalTally?
   private var merged: [PreflightFinding] = []
   private var places: [[String]: Int] = [:]
 
@@ -88,8 +91,14 @@ struct PreflightReport {
     }
   }
 
-  private var counts: [(key: String, value: Int)] {
-    examined.map { (key: $0.key.rawValue, value: $0.value) }.sorted { $0.key < $1.key }
+  /// The counts of each area, under their name in JSON and their label in text.
+  private var counts: [(name: String, label: String, areas: [(key: String, value: Int)])] {
+    var all = [("Examined", "Examined", examined)]
+    if let rehearsal {
+      all.append(("Compared", "Compared with a copy", rehearsal.compared))
+      all.append(("LeftOut", "Left out, because it has changed since the snapshot", rehearsal.leftOut))
+    }
+    return all.map { ($0, $1, $2.map { (key: $0.key.rawValue, value: $0.value) }.sorted { $0.key < $1.key }) }
   }
 
   /// For `-format=json`.
@@ -101,11 +110,14 @@ struct PreflightReport {
         "Items": .array(finding.items.map { .string($0) }),
       ]
     }
-    return [
-      "Verdict": .string(verdict.rawValue), "Agent": .string(agent), "Findings": .array(findings),
-      "OtherDatacenters": .array(otherDatacenters.map { .string($0) }),
-      "Examined": .object(DynamicObject(counts.map { ($0.key, .int(Int64($0.value))) })),
-    ]
+    var members = DynamicObject([
+      ("Verdict", .string(verdict.rawValue)), ("Agent", .string(agent)), ("Findings", .array(findings)),
+      ("OtherDatacenters", .array(otherDatacenters.map { .string($0) })),
+    ])
+    for (name, _, areas) in counts {
+      members.append(name, .object(DynamicObject(areas.map { ($0.key, .int(Int64($0.value))) })))
+    }
+    return .object(members)
   }
 
   var text: String {
@@ -119,8 +131,9 @@ struct PreflightReport {
   }
 
   private var summary: [String] {
-    var lines: [String] = []
-    if !counts.isEmpty { lines.append("Examined: " + counts.map { "\($0.key) \($0.value)" }.joined(separator: ", ")) }
+    var lines = counts.filter { !$0.areas.isEmpty }.map { _, label, areas in
+      "\(label): " + areas.map { "\($0.key) \($0.value)" }.joined(separator: ", ")
+    }
     let validator = downgradeTarget.map { "the \"proconsul validate\" of \($0)" } ?? "\"proconsul validate\""
     lines.append("Configuration files are not visible through the API: run \(validator) on every machine.")
     if !otherDatacenters.isEmpty {
