@@ -25,6 +25,9 @@ package protocol WriteRequest: Sendable {
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply>
   /// In a secondary datacenter, whether the primary executes it.
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool
+  /// What the servers of the primary datacenter must support to execute it. Consul drops the fields of a forwarded
+  /// request that it does not know, and reports success.
+  var forwardedFeatures: [LogFeature] { get }
   /// The write's fence, if any. If its epoch is stale, the command is not logged, and the result is a `StaleEpoch`.
   var fence: WriteFence? { get }
   /// Whether `prepare` has to see the result of every earlier write for which this is true.
@@ -59,6 +62,7 @@ extension WriteRequest {
   package var fence: WriteFence? { nil }
   package var waitsForItsTurn: Bool { false }
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { false }
+  package var forwardedFeatures: [LogFeature] { [] }
 }
 
 /// A write that the leader has validated.

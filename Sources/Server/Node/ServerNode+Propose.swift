@@ -19,7 +19,7 @@ extension ServerNode {
   /// Proposes the command of a request; `completion` runs like that of `RaftNode.propose`.
   func propose(_ command: Command, _ completion: @escaping ProposalCompletion) {
     // Followers that run Consul would give an unchanged entry a new index, and then disagree about the next check-and-set.
-    if members.hasConsulServers, members.outdatedPeers(for: command) == nil {
+    if members.hasConsulServers, members.outdatedServers(for: command) == nil {
       let state = store.current.in(command.scope)
       if let result = command.body.resultWithoutChange(in: state) {
         return completion(.success(Applied(index: state.appliedIndex, result: result)))
@@ -35,7 +35,7 @@ extension RaftNode {
   ///
   /// - Parameter members: the servers that will have to apply the command, now and at every restart.
   func propose(_ command: Command, among members: MemberTable, completion: @escaping ProposalCompletion) {
-    if let outdated = members.outdatedPeers(for: command) {
+    if let outdated = members.outdatedServers(for: command) {
       return completion(.failure(.entryTooNew(outdated.description)))
     }
     do throws(CommandError) {

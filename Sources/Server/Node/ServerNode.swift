@@ -33,6 +33,8 @@ package final class ServerNode: Sendable {
     package var coordinates = CoordinateBatching()
     /// The primary datacenter, for replication; nil in the primary itself.
     package var primary: PrimaryDatacenter?
+    /// Whether `primary_datacenter` names this datacenter, which is also the primary if the option is not set.
+    package var isNamedPrimary = false
     /// Nil without ACLs.
     package var accessControl: AccessControlSettings?
     /// The transport to identity providers, for logins.
@@ -148,7 +150,7 @@ package final class ServerNode: Sendable {
       }
       return own.settings.isDryRun ? DryRun.resolver(resolver, logger: settings.logger) : resolver
     }
-    let proposals = LeaderProposals(logger: settings.logger) { members.outdatedPeers(for: $0)?.description }
+    let proposals = LeaderProposals(logger: settings.logger) { members.outdatedServers(for: $0)?.description }
     let comparedState = ComparedState(settings.comparison, logger: settings.logger)
     self.comparedState = comparedState
     comparer = StateComparer(comparedState, settings.comparison, members: members, logger: settings.logger)
@@ -204,6 +206,15 @@ package final class ServerNode: Sendable {
       resume: { [weak leaderTasks] in leaderTasks?.resume() })
     members.observeServers { [weak proposals] in proposals?.membersChanged() }
     members.observeIncompatible { [weak proposals] in proposals?.membersChanged() }
+    members.setSnapshotSender { [weak raft] in raft?.replaceState(of: $0) }
+    if secondary == nil {
+      // Datacenters may share a WAN pool without replicating. A secondary publishes its state in its primary.
+      members.setSecondaries { [isNamed = settings.isNamedPrimary] in
+        isNamed || store.current.federationState(of: $0).value != nil
+      } observer: { [weak proposals] in
+        proposals?.membersChanged()
+      }
+    }
     memberReconciler.start(raft)
     leaderLogger.start(raft)
     watchdog.start(raft, on: loop)
@@ -236,6 +247,9 @@ package final class ServerNode: Sendable {
 
   /// The state of ACL replication. Only a leader knows it.
   package var replicationStatus: ACLReplicationStatus { aclTasks.replicationStatus }
+
+  /// Why replication from the primary datacenter keeps failing; empty unless this server leads a secondary one.
+  package var replicationFailures: [String] { secondary?.replicationFailures ?? [] }
 
   private var aclTasks: ACLLeaderTasks { leaderTasks.components.required(ACLLeaderTasks.self) }
 

@@ -76,7 +76,9 @@ package final class ACLLeaderTasks: LeaderTask {
     _ settings: AccessControlSettings, _ state: StateSnapshot, now: Timestamp
   ) -> [Command] {
     var commands: [Command] = []
-    for policy in BuiltinPolicies.all where state.aclPolicy(id: policy.id).value?.value.rules != policy.rules {
+    // The text of an older release stays: Consul's servers refuse a change of it, and its secondary datacenters would
+    // stop replicating policies. `PolicySource` uses today's rules instead.
+    for policy in BuiltinPolicies.all where state.aclPolicy(id: policy.id).value == nil {
       commands.append(Command(AccessControlCommand.setPolicies(ACLPolicyBatchSetRequest([policy]))))
     }
     if !settings.initialManagement.isEmpty, state.aclTokenRow(secret: settings.initialManagement) == nil {

@@ -88,7 +88,7 @@ struct ConfigPlan {
   /// The entries of `set`, in all namespaces.
   var members: [ConfigEntryID] {
     let state = context.state
-    return state.allScopes.flatMap { ConfigEntryListAll().evaluate(state.in($0)).value }
+    return state.allScopes.flatMap { ConfigEntryListAll(ConfigEntryKind.allCases).evaluate(state.in($0)).value }
       .filter { $0.owningSet == set }.map(ConfigEntryID.init)
   }
 

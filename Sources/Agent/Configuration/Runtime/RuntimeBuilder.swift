@@ -35,7 +35,8 @@ struct RuntimeBuilder {
     let bootstrap = bootstrap()
     var configuration = RuntimeConfiguration(
       settings: reader.values, isDevelopment: isDevelopment, isServer: isServer, datacenter: datacenter,
-      primaryDatacenter: primary.isEmpty ? datacenter : primary.lowercased(), nodeName: nodeName(),
+      primaryDatacenter: primary.isEmpty ? datacenter : primary.lowercased(), namesPrimaryDatacenter: !primary.isEmpty,
+      nodeName: nodeName(),
       nodeID: reader.string("node_id").lowercased(), nodeMeta: reader.stringMap("node_meta"),
       disableHostNodeID: reader.bool("disable_host_node_id"), locality: locality(),
       dataDirectory: reader.string("data_dir"), pidFile: reader.string("pid_file"),

@@ -52,6 +52,7 @@ enum ServerSetup {
     settings.coordinates.batchSize = configuration.raft.coordinateUpdateBatchSize
     settings.coordinates.batchLimit = configuration.raft.coordinateUpdateMaxBatches
     settings.primary = PrimaryDatacenter(configuration)
+    settings.isNamedPrimary = configuration.namesPrimaryDatacenter && settings.primary == nil
     settings.accessControl = AccessControlSettings(configuration, dataDirectory: dataDirectory)
     settings.accessControl?.usage = usage
     settings.providers = OutboundClient.shared

@@ -150,8 +150,10 @@ extension ACLTemplatedPolicy {
 extension PolicySource {
   /// - Throws: if the policy's rules do not parse.
   package init(_ policy: ACLPolicy) throws(RuleError) {
+    // The stored text of a built-in policy may be that of an older release, which lacks later resources.
+    let text = policy.isBuiltin ? BuiltinPolicies.all.first { $0.id == policy.id }?.rules : nil
     let parsed = try PolicyRules(
-      policy.rules, readsBlocks: policy.appliesNamespaceBlocks, readsGlobs: policy.appliesGlobs)
+      text ?? policy.rules, readsBlocks: policy.appliesNamespaceBlocks, readsGlobs: policy.appliesGlobs)
     self.init(id: policy.id, name: policy.name, rules: parsed.rules)
     blocks = parsed.blocks
     scope = policy.scope

@@ -13,16 +13,16 @@ package final class LeaderProposals: Sendable {
     var log: Log?
     var waiting: [(command: Command, completion: ProposalCompletion)] = []
     var resume: (@Sendable () -> Void)?
-    /// The features of commands that were deferred because of outdated servers.
-    var deferred: Set<[LogFeature]> = []
+    /// The needs of commands that were deferred because of outdated servers.
+    var deferred: Set<FeatureNeeds> = []
   }
 
   private let logger: Logger
-  private let obstacle: @Sendable ([LogFeature]) -> String?
+  private let obstacle: @Sendable (FeatureNeeds) -> String?
   private let state = Mutex(State())
 
   /// - Parameter obstacle: names the outdated servers that lack one of the features; nil if there are none.
-  package init(logger: Logger, obstacle: @escaping @Sendable ([LogFeature]) -> String? = { _ in nil }) {
+  package init(logger: Logger, obstacle: @escaping @Sendable (FeatureNeeds) -> String? = { _ in nil }) {
     self.logger = logger
     self.obstacle = obstacle
   }
@@ -114,20 +114,20 @@ package final class LeaderProposals: Sendable {
 
   /// Whether such commands can be proposed now. If not, `resume` is called once they can.
   package func canPropose(_ command: Command) -> Bool {
-    guard let reason = obstacle(command.features) else { return true }
+    guard let reason = obstacle(command.needs) else { return true }
     deferProposal(command, reason)
     return false
   }
 
   /// Names the outdated servers that keep a command out of the log; nil if there are none.
-  package func obstacle(to command: Command) -> String? { obstacle(command.features) }
+  package func obstacle(to command: Command) -> String? { obstacle(command.needs) }
 
   /// Names the outdated servers that lack a feature; nil if there are none.
-  package func obstacle(to feature: LogFeature) -> String? { obstacle([feature]) }
+  package func obstacle(to feature: LogFeature) -> String? { obstacle(FeatureNeeds(local: [feature])) }
 
   /// Logs each reason once.
   private func deferProposal(_ command: Command, _ reason: String) {
-    if state.withLock({ $0.deferred.insert(command.features).inserted }) {
+    if state.withLock({ $0.deferred.insert(command.needs).inserted }) {
       logger.info("a leader task is waiting for other servers", metadata: ["reason": "\(reason)"])
     }
     // The last outdated server may have gone since the command was rejected.

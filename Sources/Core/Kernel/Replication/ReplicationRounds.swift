@@ -7,6 +7,9 @@ package final class ReplicationRounds: Sendable {
   /// Waits for a change after an index of the primary, applies it here, and returns the index of what was taken over.
   package typealias Round = @Sendable (_ index: UInt64, _ token: Secret) async throws(ServerError) -> UInt64
 
+  /// Fewer failures in a row are usual while the primary elects a leader.
+  private static let lastingFailures = 3
+
   private let secondary: SecondaryDatacenter
   /// What is replicated, in the names of metrics.
   private let subject: String
@@ -41,6 +44,7 @@ package final class ReplicationRounds: Sendable {
     var index: UInt64 = 0
     var failures = 0
     var token = secondary.replicationToken
+    defer { secondary.report(nil, of: self) }
     while !Task.isCancelled {
       // Another token may see other things, so the next request does not block.
       if token != secondary.replicationToken {
@@ -52,12 +56,14 @@ package final class ReplicationRounds: Sendable {
         // A lower index means that the primary was restored or replaced.
         index = new < index ? 0 : new
         failures = 0
+        secondary.report(nil, of: self)
         // The indexes of namespaces differ, and would make the metric jump.
         if scope.isDefault { ReplicationMetrics.record(subject, index: new) }
       } catch {
         if Task.isCancelled { return }
         index = 0
         failures += 1
+        if failures >= Self.lastingFailures { secondary.report("\(failure): \(error)", of: self) }
         if scope.isDefault { ReplicationMetrics.record(subject, index: nil) }
         var metadata: Logger.Metadata = ["primary": "\(secondary.primary.name)", "error": "\(error)"]
         if !scope.isDefault { metadata["namespace"] = "\(scope)" }

@@ -15,6 +15,7 @@ package final class SecondaryDatacenter: Sendable {
   private let state: @Sendable () -> StateSnapshot
   private let token: Mutex<Secret>
   private let backend = Mutex(WeakBackend())
+  private let failures = Mutex<[ObjectIdentifier: String]>([:])
 
   package init(_ primary: PrimaryDatacenter, datacenter: String, state: @escaping @Sendable () -> StateSnapshot) {
     self.primary = primary
@@ -36,6 +37,14 @@ package final class SecondaryDatacenter: Sendable {
   /// Determines which ACL requests belong to the primary.
   package func view(in scope: Scope) -> ForwardingContext {
     ForwardingContext(allowsLocalTokens: allowsLocalTokens, state: state().in(scope))
+  }
+
+  /// Why replication keeps failing on this server, sorted; empty unless it leads.
+  package var replicationFailures: [String] { failures.withLock { Set($0.values).sorted() } }
+
+  /// - Parameter failure: nil if the rounds succeed, or have stopped.
+  func report(_ failure: String?, of rounds: ReplicationRounds) {
+    failures.withLock { $0[ObjectIdentifier(rounds)] = failure }
   }
 
   // MARK: Requests to the primary

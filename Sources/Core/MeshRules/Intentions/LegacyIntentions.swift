@@ -35,6 +35,30 @@ extension Intention {
 }
 
 extension ServiceIntentions {
+  /// The entries for a whole table of legacy intentions, sorted by destination.
+  ///
+  /// - Parameter existing: the entry of a destination, into which its intentions are merged.
+  /// - Returns: only the entries that need a change.
+  /// - Throws: `ConfigEntryError` if any intention cannot be converted: the missing one might deny access.
+  package static func converted(
+    _ intentions: [Intention], existing: (String) -> ServiceIntentions? = { _ in nil }
+  ) throws(ConfigEntryError) -> [ServiceIntentions] {
+    var entries: [ServiceIntentions] = []
+    for (_, group) in Dictionary(grouping: intentions, by: \.destinationName.folded).sorted(by: { $0.key < $1.key }) {
+      let group = group.sorted { ($0.createIndex, $0.id) < ($1.createIndex, $1.id) }
+      guard let destination = group.first?.destinationName else { continue }
+      do throws(ConfigEntryError) {
+        let entry = try converted(group, destination: destination, entry: existing(destination))
+        if let entry { entries.append(entry) }
+      } catch {
+        throw ConfigEntryError(
+          "intentions of an older release with the destination \(destination.goQuoted) cannot be converted "
+            + "to a service-intentions entry: \(error)")
+      }
+    }
+    return entries
+  }
+
   /// Merges legacy intentions into the entry of their destination.
   ///
   /// - Parameters:

@@ -1,3 +1,4 @@
+import Basics
 package import Logging
 import Model
 import ProconsulBaseSubjects
@@ -10,12 +11,18 @@ import ProconsulSubjects
 import ProconsulSystem
 import Synchronization
 
-/// Keeps Raft data that would crash servers of older releases from them. They receive no log entry that they cannot apply, and
-/// snapshots without unknown records, if a leader can recreate those. Otherwise they stay behind, and the log says why.
+/// Keeps Raft data that would crash servers of older releases from them. Instead of log entries that they cannot apply,
+/// they receive a snapshot, without the unknown records that a leader can recreate. If the snapshot has other unknown
+/// records, they stay behind, and the log says why.
 package final class CompatibilityFilter: Sendable {
+  /// Nanoseconds between two snapshots for the same server, which may be unable to restore any of them.
+  private static let snapshotPause: UInt64 = 30_000_000_000
+
   private let members: MemberTable
   private let folder: String
   private let logger: Logger
+  /// When a snapshot was last requested for each server, by the monotonic clock.
+  private let snapshotRequests = Mutex<[ServerID: UInt64]>([:])
   /// Reasons already logged, since every transfer is retried.
   private let logged = Mutex<Set<String>>([])
 
@@ -40,7 +47,7 @@ package final class CompatibilityFilter: Sendable {
   private func logOnce(_ reason: String, _ server: ServerMember) {
     guard logged.withLock({ $0.insert(reason).inserted }) else { return }
     logger.error(
-      "replication to an outdated server is paused: it would crash on the next entries or misapply them",
+      "replication to an outdated server is paused: it cannot restore the state",
       metadata: ["server": "\(server.name)", "reason": "\(reason)"])
   }
 
@@ -51,10 +58,24 @@ package final class CompatibilityFilter: Sendable {
     guard !entries.isEmpty, let server = outdatedServer(id) else { return nil }
     for entry in entries {
       guard let problem = OutdatedServers(entry.features, among: [server]) else { continue }
-      logOnce(problem.description, server)
+      requestSnapshot(for: server, because: problem)
       return problem.description
     }
     return nil
+  }
+
+  private func requestSnapshot(for server: ServerMember, because problem: OutdatedServers) {
+    let now = MonotonicClock.now()
+    let isDue = snapshotRequests.withLock { requests in
+      if let last = requests[server.id], now < last + Self.snapshotPause { return false }
+      requests[server.id] = now
+      return true
+    }
+    guard isDue else { return }
+    logger.info(
+      "an outdated server receives a snapshot instead of log entries that it cannot apply",
+      metadata: ["server": "\(server.name)", "reason": "\(problem)"])
+    members.requestSnapshot(for: server.id)
   }
 
   // MARK: Snapshots

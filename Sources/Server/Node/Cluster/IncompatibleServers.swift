@@ -1,31 +1,19 @@
 import ProconsulKernel
 import ProconsulRaft
 
-/// New servers of older releases that cannot join the Raft cluster, because something already in the log would crash them. A
+/// New servers of older releases that cannot join the Raft cluster, because something in the state would crash them. A
 /// pure core.
 struct IncompatibleServers: Sendable, Equatable {
-  /// By server, the index of the last restore. Deleted objects remain in the log until the next one.
-  private var restores: [ServerID: UInt64] = [:]
-
-  var ids: Set<ServerID> { Set(restores.keys) }
+  private(set) var ids: Set<ServerID> = []
 
   /// - Parameters:
   ///   - newcomers: all servers that could be added now.
-  ///   - features: the features used by the state.
-  ///   - restoredAt: the index of the last restore.
+  ///   - features: the features that a snapshot of the state uses.
   /// - Returns: the reasons for servers that are newly excluded.
-  mutating func update(_ newcomers: [ServerMember], features: [LogFeature], restoredAt: UInt64) -> [OutdatedServers] {
-    let before = restores
-    restores = [:]
-    var reasons: [OutdatedServers] = []
-    for server in newcomers {
-      if before[server.id] == restoredAt {
-        restores[server.id] = restoredAt
-      } else if let reason = OutdatedServers(features, among: [server]) {
-        restores[server.id] = restoredAt
-        reasons.append(reason)
-      }
-    }
-    return reasons
+  mutating func update(_ newcomers: [ServerMember], features: [LogFeature]) -> [OutdatedServers] {
+    let before = ids
+    let reasons = newcomers.compactMap { OutdatedServers(features, among: [$0]) }
+    ids = Set(reasons.flatMap(\.servers).map(\.id))
+    return reasons.filter { before.isDisjoint(with: $0.servers.map(\.id)) }
   }
 }

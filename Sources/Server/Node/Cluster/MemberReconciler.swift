@@ -272,11 +272,11 @@ final class MemberReconciler: Sendable {
     let newcomers = members.outdatedServers.filter { $0.status == .alive && configuration.server($0.id) == nil }
     let current = store.current
     let entries = newcomers.isEmpty ? [] : current.configEntries(ConfigEntryKind.allCases).value
-    // They receive the part from before the last restore as a snapshot, the rest as log entries.
-    var features = entries.flatMap { $0.modifyIndex <= current.restoredAt ? $0.restoredFeatures : $0.features }
+    // The log does not matter: a server that cannot apply its entries receives a snapshot instead.
+    var features = entries.flatMap(\.restoredFeatures)
     if !newcomers.isEmpty { features += Subjects.snapshotFormat.recordFeatures(in: current) }
     let (ids, reasons) = state.withLock { state in
-      let reasons = state.incompatible.update(newcomers, features: features, restoredAt: current.restoredAt)
+      let reasons = state.incompatible.update(newcomers, features: features)
       return (state.incompatible.ids, reasons)
     }
     members.setIncompatible(ids)
@@ -285,7 +285,7 @@ final class MemberReconciler: Sendable {
         "a server cannot take part in consensus",
         metadata: [
           "reason": "\(reason)",
-          "remedy": "delete what older releases do not know, then save a snapshot and restore it",
+          "remedy": "delete what this release does not support, or upgrade the server",
         ])
     }
     return ids

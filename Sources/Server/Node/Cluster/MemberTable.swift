@@ -33,10 +33,16 @@ package final class MemberTable: Sendable {
     var incompatible: Set<String> = []
     var incompatibleObserver: (@Sendable () -> Void)?
     var wanServers: [String: [ServerMember]] = [:]
+    /// Those in other datacenters that do not support everything that this release stores.
+    var outdatedRemoteServers: [ServerMember] = []
+    /// Whether a datacenter replicates from this one.
+    var isSecondary: @Sendable (String) -> Bool = { _ in false }
+    var remoteObserver: (@Sendable () -> Void)?
     var distances: [String: Double] = [:]
     var observers: [@Sendable (MemberChange) -> Void] = []
     var serverObservers: [@Sendable () -> Void] = []
     var forceLeave: (@Sendable (String) -> Void)?
+    var sendSnapshot: (@Sendable (ServerID) -> Void)?
     /// On servers, the client agents of each non-default partition.
     var partitions: [Scope: Roster] = [:]
     var partitionObserver: (@Sendable (Scope, MemberChange) -> Void)?
@@ -56,7 +62,8 @@ package final class MemberTable: Sendable {
   private let usesGateways: Bool
   private let now: @Sendable () -> UInt64
   private let state = Mutex(State())
-  /// Whether any Raft peer is outdated. Outside the lock, because every write checks it.
+  /// Whether any Raft peer, or any server of another datacenter, is outdated. Outside the lock, because every write
+  /// checks it.
   private let mayHaveOutdatedPeers = Atomic<Bool>(false)
   /// Outside the lock for the same reason.
   private let includesConsul = Atomic<Bool>(false)
@@ -103,8 +110,9 @@ package final class MemberTable: Sendable {
         if concernsServer { updateServers(&state) }
         return (state.observers, concernsServer ? state.serverObservers : [])
       case .wan:
-        if state.wan.apply(change) { updateRemoteServers(&state) }
-        return ([], [])
+        guard state.wan.apply(change) else { return ([], []) }
+        updateRemoteServers(&state)
+        return ([], state.remoteObserver.map { [$0] } ?? [])
       }
     }
     for observer in observers { observer(change) }
@@ -134,6 +142,9 @@ package final class MemberTable: Sendable {
       choices[name] = choice
     }
     state.wanChoices = choices
+    state.outdatedRemoteServers = Self.outdated(
+      state.wanServers.filter { $0.key != datacenter }.flatMap(\.value).sorted { bytewiseLess($0.name, $1.name) })
+    updateOutdatedFlag(state)
   }
 
   /// Records a change in a partition's gossip pool. A member of that pool is never treated as a server, whatever it
@@ -164,13 +175,27 @@ package final class MemberTable: Sendable {
     state.lanServers = split.ours
     state.otherServers = split.others
     includesConsul.store(state.lanServers.contains { $0.isActiveConsul }, ordering: .relaxed)
-    let alive = Set(state.lanServers.filter { $0.status == .alive }.map(\.id))
-    state.outdatedServers = state.lanServers.filter { server in
+    state.outdatedServers = Self.outdated(state.lanServers)
+    updateOutdatedFlag(state)
+  }
+
+  private static func outdated(_ servers: [ServerMember]) -> [ServerMember] {
+    let alive = Set(servers.filter { $0.status == .alive }.map(\.id))
+    return servers.filter { server in
       // A renamed server remains in gossip for a while under its old name, as failed.
       let isGone = server.status == .left || (server.status != .alive && alive.contains(server.id))
       return !isGone && !Subjects.features.allSatisfy { $0.isKnown(to: server.software) }
     }
-    updateOutdatedFlag(state)
+  }
+
+  /// Tells a server of the primary datacenter which other datacenters replicate from it.
+  ///
+  /// - Parameter observer: called after every change of a server in the WAN pool, on the thread that made it.
+  func setSecondaries(_ isSecondary: @escaping @Sendable (String) -> Bool, observer: @escaping @Sendable () -> Void) {
+    state.withLock {
+      $0.isSecondary = isSecondary
+      $0.remoteObserver = observer
+    }
   }
 
   /// Sets the servers that cannot join the Raft cluster, so that no command waits for them.
@@ -190,7 +215,7 @@ package final class MemberTable: Sendable {
   }
 
   private func updateOutdatedFlag(_ state: State) {
-    mayHaveOutdatedPeers.store(!state.outdatedPeers.isEmpty, ordering: .relaxed)
+    mayHaveOutdatedPeers.store(!state.outdatedPeers.isEmpty || !state.outdatedRemoteServers.isEmpty, ordering: .relaxed)
   }
 
   /// Calls `observer` after every change in the LAN pool, on the thread that made it.
@@ -210,6 +235,14 @@ package final class MemberTable: Sendable {
 
   /// Forces a failed member to leave.
   func forceLeave(_ name: String) { state.withLock { $0.forceLeave }?(name) }
+
+  /// Sets the action that sends a server a new snapshot.
+  func setSnapshotSender(_ action: @escaping @Sendable (ServerID) -> Void) {
+    state.withLock { $0.sendSnapshot = action }
+  }
+
+  /// Has a server receive a new snapshot, which takes it past the log entries that it cannot apply.
+  func requestSnapshot(for id: ServerID) { state.withLock { $0.sendSnapshot }?(id) }
 
   // MARK: reading
 
@@ -303,10 +336,35 @@ package final class MemberTable: Sendable {
     mayHaveOutdatedPeers.load(ordering: .relaxed) ? state.withLock { $0.outdatedPeers } : []
   }
 
-  /// The outdated peers that prevent a command from being logged; nil if there are none.
-  func outdatedPeers(for command: Command) -> OutdatedServers? {
-    guard mayHaveOutdatedPeers.load(ordering: .relaxed) else { return nil }
-    return outdatedPeers(for: command.features)
+  /// The outdated servers, here or in a secondary datacenter, that keep a command out of the log; nil if there are none.
+  func outdatedServers(for command: Command) -> OutdatedServers? {
+    mayHaveOutdatedPeers.load(ordering: .relaxed) ? outdatedServers(for: command.needs) : nil
+  }
+
+  func outdatedServers(for needs: FeatureNeeds) -> OutdatedServers? {
+    if let outdated = outdatedPeers(for: needs.local) { return outdated }
+    guard !needs.replicated.isEmpty else { return nil }
+    let (remote, isSecondary) = state.withLock { ($0.outdatedRemoteServers, $0.isSecondary) }
+    let replicating = remote.filter {
+      isSecondary($0.datacenter) && (!needs.isInNamespace || LogFeature.namespaces.isKnown(to: $0.software))
+    }
+    var outdated = OutdatedServers(needs.replicated, among: replicating)
+    outdated?.place = "the secondary datacenters"
+    return outdated
+  }
+
+  /// Names the servers of the primary datacenter that lack one of the features; nil if there are none.
+  package func obstacle(to features: [LogFeature], inPrimary name: String) -> String? {
+    let servers = state.withLock { $0.outdatedRemoteServers }.filter { $0.datacenter == name }
+    var outdated = OutdatedServers(features, among: servers)
+    outdated?.place = "the primary datacenter"
+    return outdated?.description
+  }
+
+  /// The datacenters that replicate from this one, sorted by name.
+  package var secondaries: [String] {
+    let isSecondary = state.withLock { $0.isSecondary }
+    return datacenters.filter { $0 != datacenter && isSecondary($0) }
   }
 
   func outdatedPeers(for features: [LogFeature]) -> OutdatedServers? {

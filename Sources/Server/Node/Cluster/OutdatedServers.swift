@@ -4,6 +4,8 @@ import ProconsulKernel
 struct OutdatedServers: Error, Equatable, CustomStringConvertible {
   var feature: LogFeature
   var servers: [ServerMember]
+  /// Where the servers are; nil for this datacenter.
+  var place: String?
 
   /// Nil if all servers support the features.
   init?(_ features: [LogFeature], among servers: [ServerMember]) {
@@ -21,6 +23,7 @@ struct OutdatedServers: Error, Equatable, CustomStringConvertible {
   var description: String {
     let needed = Set(servers.map { feature.requirement(insteadOf: $0.software) }).sorted().joined(separator: " or ")
     let found = servers.map { "\($0.name) runs \($0.software)" }.joined(separator: ", ")
-    return "\(feature.name) needs every server to run \(needed) or newer; \(found)"
+    let subject = place.map { "every server of \($0)" } ?? "every server"
+    return "\(feature.name) needs \(subject) to run \(needed) or newer; \(found)"
   }
 }

@@ -20,11 +20,15 @@ extension ClusterBackend {
   }
 
   /// The datacenter that executes a write: the requested one, or the primary.
-  func executingDatacenter<Request: WriteRequest>(of request: Request, in scope: Scope, _ datacenter: String) -> String
+  func executingDatacenter<Request: WriteRequest>(of request: Request, in scope: Scope, _ datacenter: String)
+    throws(ServerError) -> String
   {
     guard let secondary = server?.secondary, isOwn(datacenter), request.isForwardedToPrimary(secondary.view(in: scope))
     else {
       return datacenter
+    }
+    if let obstacle = server?.members.obstacle(to: request.forwardedFeatures, inPrimary: secondary.primary.name) {
+      throw .invalid(obstacle)
     }
     return secondary.primary.name
   }
@@ -56,11 +60,12 @@ extension ClusterBackend {
     return true
   }
 
-  func redirect<Request: WriteRequest>(_ type: Request.Type, _ request: inout Request.Request, in scope: Scope) -> Bool
+  func redirect<Request: WriteRequest>(_ type: Request.Type, _ request: inout Request.Request, in scope: Scope)
+    throws(ServerError) -> Bool
   {
     guard server?.secondary != nil, isOwn(request.datacenter) else { return redactToken(&request) }
     guard let write = try? Request(request: request) else { return false }
-    let executingDatacenter = executingDatacenter(of: write, in: scope, request.datacenter)
+    let executingDatacenter = try executingDatacenter(of: write, in: scope, request.datacenter)
     if isOwn(executingDatacenter) { return false }
     request.datacenter = executingDatacenter
     _ = redactToken(&request)

@@ -213,8 +213,12 @@ extension ClusterBackend: Backend {
     if Request.usesGRPC, let request = request as? any GRPCWrite {
       return routed(overGRPC: request, in: scope, token: token, on: loop) { completion($0.flatMap(Self.typed)) }
     }
-    let datacenter = executingDatacenter(of: request, in: scope, datacenter)
-    RoutedWrite(request, in: scope, datacenter: datacenter, token: token, self, on: loop, completion).start()
+    do throws(ServerError) {
+      let datacenter = try executingDatacenter(of: request, in: scope, datacenter)
+      RoutedWrite(request, in: scope, datacenter: datacenter, token: token, self, on: loop, completion).start()
+    } catch {
+      loop.execute { completion(.failure(error)) }
+    }
   }
 
   private static func typed<Value>(_ value: any Sendable) -> Result<Value, ServerError> {

@@ -176,7 +176,9 @@ struct RPCMethodTable {
   /// A write, executed by the leader.
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func write<Request: WriteRequest>(_ type: Request.Type) {
-    write(Request.method, redirect: { $0.redirect(Request.self, &$1, in: $2) }) { (request: Request.Request, call) in
+    write(Request.method) { (backend, request, scope) throws(ServerError) in
+      try backend.redirect(Request.self, &request, in: scope)
+    } _: { (request: Request.Request, call) in
       call.perform { () throws(ServerError) in try Request(request: request) }
     }
   }
@@ -186,7 +188,8 @@ struct RPCMethodTable {
   @inline(never) @_semantics("optimize.sil.specialize.generic.never")
   mutating func write<Arguments: RPCWriteRequest>(
     _ name: String,
-    redirect: @escaping @Sendable (ClusterBackend, inout Arguments, Scope) -> Bool = { backend, request, _ in
+    redirect: @escaping @Sendable (ClusterBackend, inout Arguments, Scope) throws(ServerError) -> Bool = {
+      backend, request, _ in
       backend.redactToken(&request)
     },
     _ choose: @escaping @Sendable (Arguments, RPCWriteCall) throws(ServerError) -> Void
@@ -199,7 +202,13 @@ struct RPCMethodTable {
         completion(.failure(.undecodable(error)))
         return nil
       }
-      let isChanged = redirect(backend, &request, scope ?? .default)
+      let isChanged: Bool
+      do throws(ServerError) {
+        isChanged = try redirect(backend, &request, scope ?? .default)
+      } catch {
+        completion(.failure(RPCFailure(error)))
+        return nil
+      }
       let forwarded = backend.forwarded(&request, body, isChanged: isChanged).keeping(scope)
       return backend.route(
         RouteRequirements(write: name, datacenter: request.datacenter), forwarded, on: loop, completion

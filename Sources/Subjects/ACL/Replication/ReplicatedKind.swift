@@ -21,6 +21,11 @@ protocol ReplicatedKind: Sendable {
   static func items(_ batch: Batch.Reply) throws(ServerError) -> [Item]
   /// The replicated objects in this datacenter.
   static func stubs(_ state: StateSnapshot) -> [ReplicationStub]
+  /// The hashes of their contents by ID, where these differ from the stored hashes. A release of Consul keeps the
+  /// primary's hash even if it drops fields that it does not know.
+  static func doubtful(_ state: StateSnapshot) -> [String: Bytes]
+  /// The ID of an object, and the hash of its contents.
+  static func contents(_ item: Item) -> (id: String, hash: Bytes)
   /// Whether all linked policies and roles exist here. Without them, the objects would grant less than in the primary.
   static func areComplete(_ items: [Item], _ state: StateSnapshot) -> Bool
   static func upsert(_ items: [Item]) -> AccessControlCommand
@@ -30,6 +35,15 @@ protocol ReplicatedKind: Sendable {
 
 extension ReplicatedKind {
   static func areComplete(_ items: [Item], _ state: StateSnapshot) -> Bool { true }
+
+  fileprivate static func doubtful(_ items: [Item], stored: (Item) -> Bytes) -> [String: Bytes] {
+    var found: [String: Bytes] = [:]
+    for item in items {
+      let (id, hash) = contents(item)
+      if hash != stored(item) { found[id] = hash }
+    }
+    return found
+  }
 }
 
 enum ReplicatedPolicies: ReplicatedKind {
@@ -50,6 +64,9 @@ enum ReplicatedPolicies: ReplicatedKind {
     }
   }
 
+  static func doubtful(_ state: StateSnapshot) -> [String: Bytes] { [:] }
+  static func contents(_ item: ACLPolicy) -> (id: String, hash: Bytes) { (item.id, item.contentHash) }
+
   static func upsert(_ items: [ACLPolicy]) -> AccessControlCommand { .setPolicies(ACLPolicyBatchSetRequest(items)) }
   static func deletion(_ ids: [String]) -> AccessControlCommand { .deletePolicies(ACLPolicyBatchDeleteRequest(ids)) }
   static func record(_ index: UInt64, _ status: inout ACLReplicationStatus) { status.replicatedIndex = index }
@@ -67,6 +84,9 @@ enum ReplicatedRoles: ReplicatedKind {
   static func batch(_ ids: [String]) -> RoleBatchRead { RoleBatchRead(ids) }
   static func items(_ batch: [ACLRole]) -> [ACLRole] { batch }
   static func stubs(_ state: StateSnapshot) -> [ReplicationStub] { stubs(state.aclRoles().value) }
+
+  static func doubtful(_ state: StateSnapshot) -> [String: Bytes] { doubtful(state.aclRoles().value, stored: \.hash) }
+  static func contents(_ item: ACLRole) -> (id: String, hash: Bytes) { (item.id, item.contentHash) }
 
   static func areComplete(_ items: [ACLRole], _ state: StateSnapshot) -> Bool {
     items.allSatisfy { $0.policyLinks.allSatisfy { state.aclPolicy(id: $0.id).value != nil } }
@@ -110,6 +130,12 @@ enum ReplicatedTokens: ReplicatedKind {
   }
 
   static func stubs(_ state: StateSnapshot) -> [ReplicationStub] { stubs(state.aclTokens().value) }
+
+  static func doubtful(_ state: StateSnapshot) -> [String: Bytes] {
+    doubtful(state.aclTokens().value.filter { !$0.local }, stored: \.hash)
+  }
+
+  static func contents(_ item: ACLToken) -> (id: String, hash: Bytes) { (item.accessorID, item.contentHash) }
 
   static func areComplete(_ items: [ACLToken], _ state: StateSnapshot) -> Bool {
     items.allSatisfy { token in

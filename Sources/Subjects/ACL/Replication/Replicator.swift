@@ -100,8 +100,13 @@ package final class Replicator: LeaderTask {
     let answer = try await query(Kind.list, since: index)
     let plan = ReplicationPlan(local: Kind.stubs(current()), primary: Kind.stubs(answer.value))
     for ids in ReplicationBatches.ids(plan.deletions) { try await log(Kind.deletion(ids)) }
-    for ids in ReplicationBatches.ids(plan.upserts) {
-      let items = try Kind.items(try await query(Kind.batch(ids)).value)
+    let doubtful = index == 0 ? Kind.doubtful(current()) : [:]
+    let changed = Set(plan.upserts)
+    for ids in ReplicationBatches.ids(changed.union(doubtful.keys).sorted(by: bytewiseLess)) {
+      let items = try Kind.items(try await query(Kind.batch(ids)).value).filter { item in
+        let (id, hash) = Kind.contents(item)
+        return changed.contains(id) || doubtful[id] != hash
+      }
       if !Kind.areComplete(items, current()) {
         // The objects have arrived before the ones that they link to.
         _ = try await round(ReplicatedPolicies.self, since: 0)

@@ -1,16 +1,31 @@
 import Model
+import ProconsulAuthorization
 package import ProconsulKernel
 import ProconsulStore
 
 // Which ACL requests are forwarded to the primary datacenter. Only the primary changes policies, roles and global tokens, and
 // it knows the tokens that are not replicated.
 
-extension PolicySet { package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true } }
 extension PolicyDelete { package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true } }
-extension RoleSet { package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true } }
 extension RoleDelete { package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true } }
 
+extension PolicySet {
+  package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+
+  package var forwardedFeatures: [LogFeature] {
+    let hasGlobs = (try? PolicyRules(policy.rules))?.rules.contains(where: \.isGlob) == true
+    return policy.features + (hasGlobs ? [.globRules] : [])
+  }
+}
+
+extension RoleSet {
+  package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+  package var forwardedFeatures: [LogFeature] { role.replicatedFeatures }
+}
+
 extension TokenSet {
+  package var forwardedFeatures: [LogFeature] { token.replicatedFeatures }
+
   /// An existing token stays local or global, whatever the request says.
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool {
     !token.local && (creates || !here.isLocalToken(accessor: token.accessorID))

@@ -99,6 +99,15 @@ package enum AccessControlCommand: LogCommand {
     }
   }
 
+  package var replicatedFeatures: [LogFeature] {
+    switch self {
+    case .setTokens(let request): request.tokens.filter { !$0.local }.flatMap(\.replicatedFeatures)
+    case .setPolicies(let request): request.policies.flatMap(\.replicatedFeatures)
+    case .setRoles(let request): request.roles.flatMap(\.replicatedFeatures)
+    default: []
+    }
+  }
+
   package static var contentFeatures: [LogFeature] { [.globRules, .storedTemplates, .disabledTokens, .recordedTokens] }
 
   /// These commands let an operator remove the permissions of a client that causes an overload.

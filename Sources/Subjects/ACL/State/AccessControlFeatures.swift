@@ -10,6 +10,10 @@ extension LogFeature {
   static let recordedTokens = addition("recording a token")
   static let wideRulesInBlocks = ofTenants("a rule about the whole partition in a namespace block")
 
+  /// A secondary datacenter without support would store the token or role without these permissions.
+  fileprivate static let templatedPolicies = LogFeature(name: "a templated policy", consul: ReleaseNumber(1, 17))
+  fileprivate static let nodeIdentities = LogFeature(name: "a node identity", consul: ReleaseNumber(1, 8, 1))
+
   private static func addition(_ name: String) -> LogFeature {
     LogFeature(name: name, consul: nil, own: ReleaseNumber(0, 4))
   }
@@ -17,10 +21,23 @@ extension LogFeature {
 
 extension ACLPolicy {
   var features: [LogFeature] { (appliesGlobs ? [.globRules] : []) + (isTemplate ? [.storedTemplates] : []) }
+  var replicatedFeatures: [LogFeature] { features + (appliesNamespaceBlocks ? [.namespaces] : []) }
+}
+
+extension ACLRole {
+  var replicatedFeatures: [LogFeature] {
+    (templatedPolicies.isEmpty ? [] : [.templatedPolicies]) + (nodeIdentities.isEmpty ? [] : [.nodeIdentities])
+  }
 }
 
 extension ACLToken {
   var features: [LogFeature] { (isDisabled ? [.disabledTokens] : []) + (recording == nil ? [] : [.recordedTokens]) }
+
+  /// A secondary datacenter that ignores a recording still grants the same.
+  var replicatedFeatures: [LogFeature] {
+    (isDisabled ? [.disabledTokens] : []) + (templatedPolicies.isEmpty ? [] : [.templatedPolicies])
+      + (nodeIdentities.isEmpty ? [] : [.nodeIdentities])
+  }
 }
 
 extension WriteContext {

@@ -44,7 +44,7 @@ package enum ConfigEntrySubject: Subject {
       ConfigEntryReplicator(
         secondary, datacenter: leader.datacenter, needsToken: needsToken, current: leader.current, loop: leader.loop,
         logger: leader.logger,
-        hasBatches: { [proposals = leader.proposals] in proposals.obstacle(to: ConfigEntryBatch.feature) == nil },
+        isSupported: { [proposals = leader.proposals] in proposals.obstacle(to: $0) == nil },
         propose: leader.proposals.proposeOrDefer))
   }
 

@@ -150,8 +150,8 @@ import Testing
     check.type = HealthCheck.sessionType
     var request = RegisterRequest()
     request.checks = [check]
-    #expect(Self.members("1.20.6:x").outdatedPeers(for: .register(request)) != nil)
-    #expect(Self.members("1.21.0:x").outdatedPeers(for: .register(request)) == nil)
+    #expect(Self.members("1.20.6:x").outdatedServers(for: .register(request)) != nil)
+    #expect(Self.members("1.21.0:x").outdatedServers(for: .register(request)) == nil)
   }
 
   @Test func followersOfConsulAreToldToAssignAddresses() {

@@ -19,7 +19,12 @@ final class ReceivedRead<Query: ReadQuery>: ReceivedCall, @unchecked Sendable {
     _ completion: @escaping RPCMethods.Completion
   ) throws(MessagePackError) {
     var request = try Query.Request(decoding: body)
-    let isChanged = backend.redirect(Query.self, &request, in: scope ?? .default)
+    var isChanged = backend.redirect(Query.self, &request, in: scope ?? .default)
+    if Query.isNeverStale, request.options.allowStale {
+      request.options.allowStale = false
+      request.options.requireConsistent = true
+      isChanged = true
+    }
     let argument = backend.forwarded(&request, body, isChanged: isChanged).keeping(scope)
     received = request.options
     options = received.queryOptions(in: scope ?? .default, datacenter: request.datacenter)

@@ -40,6 +40,8 @@ package struct IndexedIntentions: RPCReply, GuardedReply {
     self.dataOrigin = dataOrigin
   }
 
+  var isFromLegacyTable: Bool { dataOrigin == "legacy" }
+
   package mutating func limit(to reader: Reader) -> Bool { intentions.limit(to: reader) }
   package mutating func filter(_ expression: String) throws(FilterError) { try intentions.filter(expression) { $0 } }
 

@@ -49,6 +49,11 @@ package struct IntentionApply: NamespacedWrite {
   /// In a secondary datacenter, config entries come from the primary.
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
 
+  package var forwardedFeatures: [LogFeature] {
+    let isByEnds = op == .upsert || (op == .delete && intention.id.isEmpty)
+    return (isByEnds ? [.intentionsWithoutID] : []) + SourceIntention(intention).features.compactMap { $0 }
+  }
+
   package var request: IntentionRequest {
     var request = IntentionRequest()
     request.op = op.rawValue

@@ -1,4 +1,5 @@
 import Model
+import ProconsulMeshRules
 
 /// The changes that make this datacenter's config entries equal to the primary's. A pure core.
 ///
@@ -6,6 +7,9 @@ import Model
 struct ConfigEntryReplicationPlan: Equatable {
   /// In an order in which most succeed: dependencies are written first and deleted last.
   private(set) var changes: [ConfigEntryRequest] = []
+
+  /// The intentions that this datacenter has now, by the key of their entry.
+  private var localIntentions: [Key: ServiceIntentions] = [:]
 
   /// The replicated kinds, dependencies first.
   static let kinds =
@@ -30,6 +34,23 @@ struct ConfigEntryReplicationPlan: Equatable {
     changes = deletions.map { ConfigEntryRequest(.delete, $0) }
     changes += writes.sorted { Key($0).precedes(Key($1)) }.map { ConfigEntryRequest(.upsert, $0) }
     for place in changes.indices { changes[place].datacenter = datacenter }
+    for entry in local { localIntentions[Key(entry)] = entry.as(ServiceIntentions.self) }
+  }
+
+  /// Removes the changes of intentions that have IDs, and returns them as commands that releases before 1.9 apply.
+  mutating func takeLegacyIntentions() -> [IntentionRequest] {
+    var before: [Intention] = []
+    var after: [Intention] = []
+    let datacenter = changes.first?.datacenter ?? ""
+    changes.removeAll { [localIntentions] change in
+      guard let entry = change.entry.as(ServiceIntentions.self), entry.isLegacy else { return false }
+      let old = localIntentions[Key(change.entry)]
+      guard old?.isLegacy != false else { return false }
+      before += old?.intentions ?? []
+      if change.op != ConfigEntryOp.delete.rawValue { after += entry.intentions }
+      return true
+    }
+    return LegacyIntentionPlan(from: before, to: after, datacenter: datacenter).requests
   }
 
   private struct Key: Hashable {

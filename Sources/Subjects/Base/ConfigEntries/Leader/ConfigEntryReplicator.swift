@@ -7,29 +7,28 @@ import ProconsulStore
 
 /// Replicates the primary datacenter's config entries while this server leads a secondary one.
 final class ConfigEntryReplicator: LeaderTask {
-  private let secondary: SecondaryDatacenter
+  private let primary: PrimaryEntries
   private let datacenter: String
   /// Returns the state of the namespace that is being replicated.
   private let current: @Sendable () -> StateSnapshot
-  private let loop: any EventLoop
   /// Whether requests without a token see nothing (default policy `deny`).
   private let needsToken: Bool
-  /// Whether all servers of this datacenter can apply a `ConfigEntryBatch`.
-  private let hasBatches: @Sendable () -> Bool
+  /// Whether all servers of this datacenter support a feature.
+  private let isSupported: @Sendable (LogFeature) -> Bool
   private let propose: Replicator.Propose
   private let rounds: ReplicationRounds
 
   init(
     _ secondary: SecondaryDatacenter, datacenter: String, needsToken: Bool,
     current: @escaping @Sendable () -> StateSnapshot, loop: any EventLoop,
-    logger: Logger, hasBatches: @escaping @Sendable () -> Bool = { true }, propose: @escaping Replicator.Propose
+    logger: Logger, isSupported: @escaping @Sendable (LogFeature) -> Bool = { _ in true },
+    propose: @escaping Replicator.Propose
   ) {
-    self.secondary = secondary
+    primary = PrimaryEntries(secondary, on: loop)
     self.datacenter = datacenter
     self.needsToken = needsToken
     self.current = current
-    self.loop = loop
-    self.hasBatches = hasBatches
+    self.isSupported = isSupported
     self.propose = propose
     rounds = ReplicationRounds(
       secondary, of: "config-entries", in: current().scope, failure: "failed to replicate config entries",
@@ -53,20 +52,15 @@ final class ConfigEntryReplicator: LeaderTask {
       throw .permissionDenied("acl.tokens.replication is not set")
     }
     options.minIndex = index
-    let call = CancellableCall<Answer<[ConfigEntry]>>()
-    let answer = try await call.result { [options] completion in
-      self.secondary.query(ConfigEntryListAll(ConfigEntryReplicationPlan.kinds), options, on: self.loop, completion)
+    let listed = try await primary.next(options)
+    var plan = ConfigEntryReplicationPlan(
+      local: ConfigEntryListAll(ConfigEntryReplicationPlan.kinds).evaluate(current()).value, primary: listed.entries,
+      datacenter: datacenter)
+    if !isSupported(.intentions) {
+      for change in plan.takeLegacyIntentions() { try await log(change) }
     }
-    if answer.isFiltered {
-      // Filtered entries would look deleted.
-      throw .permissionDenied("the replication token may not read all config entries of the primary datacenter")
-    }
-    try await apply(
-      ConfigEntryReplicationPlan(
-        local: ConfigEntryListAll(ConfigEntryReplicationPlan.kinds).evaluate(current()).value, primary: answer.value,
-        datacenter: datacenter
-      ).changes)
-    return answer.index
+    try await apply(plan.changes)
+    return listed.index
   }
 
   /// A change may depend on another one, so rejected changes are retried as long as any succeeds.
@@ -96,7 +90,7 @@ final class ConfigEntryReplicator: LeaderTask {
   private func applyTogether(_ changes: [ConfigEntryRequest]) async throws(ServerError) -> Bool {
     let state = current()
     let concernsOtherNamespaces = state.tables.hasNamespaces && changes.first?.entry.kind == .proxyDefaults
-    guard changes.count > 1 || concernsOtherNamespaces, hasBatches() else { return false }
+    guard changes.count > 1 || concernsOtherNamespaces, isSupported(ConfigEntryBatch.feature) else { return false }
     let batch = ConfigEntryBatch(
       changes.map { ConfigEntryBatch.Operation($0, in: state.scope) }, datacenter: datacenter,
       author: CommandAuthor(.replication))
@@ -105,6 +99,12 @@ final class ConfigEntryReplicator: LeaderTask {
   }
 
   private func log(_ change: ConfigEntryRequest) async throws(ServerError) {
+    var change = change
+    change.token = CommandAuthor(.replication).logged
+    _ = try await log(Command(change)).success(prefix: "")
+  }
+
+  private func log(_ change: IntentionRequest) async throws(ServerError) {
     var change = change
     change.token = CommandAuthor(.replication).logged
     _ = try await log(Command(change)).success(prefix: "")

@@ -81,14 +81,18 @@ package struct ConfigEntryQuery: RPCReadRequest {
 /// The config entries of several kinds, for other datacenters.
 package struct ConfigEntryListAll: DescribedQuery, NamespacedQuery {
   package static let method = "ConfigEntry.ListAll"
-  /// Empty for all kinds. Unknown kinds have no entries.
+  /// Unknown kinds have no entries. Releases before 1.9 name no kinds, and cannot decode a response with a later kind.
   private var kinds: [String] = []
 
   package init() {}
   package init(_ kinds: [ConfigEntryKind]) { self.kinds = kinds.map(\.rawValue) }
 
+  private static let kindsBeforeIntentions = ConfigEntryKind.allCases.filter {
+    ReleaseNumber($0.traits.since.major, $0.traits.since.minor) < ReleaseNumber(1, 9)
+  }
+
   package func evaluate(_ state: StateSnapshot) -> QueryResult<[ConfigEntry]> {
-    let wanted = kinds.isEmpty ? ConfigEntryKind.allCases : kinds.compactMap(ConfigEntryKind.init)
+    let wanted = kinds.isEmpty ? Self.kindsBeforeIntentions : kinds.compactMap(ConfigEntryKind.init)
     return state.configEntries(wanted.filter { state.scope.isDefaultNamespace || $0.traits.isNamespaced })
   }
 

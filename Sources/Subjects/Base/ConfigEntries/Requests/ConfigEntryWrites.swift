@@ -27,6 +27,7 @@ package struct ConfigEntryApply: NamespacedWrite {
 
   /// In a secondary datacenter, entries come from the primary.
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+  package var forwardedFeatures: [LogFeature] { entry.features }
 
   package var request: ConfigEntryRequest {
     var entry = entry

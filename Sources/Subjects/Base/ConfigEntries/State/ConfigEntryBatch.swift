@@ -122,6 +122,10 @@ package struct ConfigEntryBatch: Record, RecordCommand {
     Array(Set(operations.flatMap(\.request.requiredFeatures))).sorted { $0.name < $1.name } + [Self.feature]
   }
 
+  package var replicatedFeatures: [LogFeature] {
+    operations.filter(\.scope.isDefaultPartition).flatMap(\.request.replicatedFeatures)
+  }
+
   package static var contentFeatures: [LogFeature] { ConfigEntryRequest.contentFeatures }
   package var otherScopes: [Scope] { Set(operations.map(\.scope)).subtracting([.default]).sorted() }
   package var isReplicated: Bool { token == CommandAuthor(.replication).logged }

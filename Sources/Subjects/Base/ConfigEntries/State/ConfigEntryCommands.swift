@@ -23,6 +23,11 @@ extension ConfigEntryRequest: RecordCommand {
     return [.configEntries] + entry.features + [operation].compactMap { $0 }
   }
 
+  /// Any release can replicate a deletion, and the status of a gateway belongs to an entry that was accepted before.
+  package var replicatedFeatures: [LogFeature] {
+    [.upsert, .upsertIfUnchanged].contains(ConfigEntryOp(rawValue: op)) ? entry.replicatedFeatures : []
+  }
+
   package static var contentFeatures: [LogFeature] {
     ConfigEntryKind.allCases.map(LogFeature.entry) + ConfigEntryOp.allCases.compactMap(LogFeature.operation)
       + IntentionRequest.contentFeatures + LogFeature.entryFields + [.samenessGroups, .partitions]
@@ -63,6 +68,14 @@ extension IntentionRequest: RecordCommand {
     // The form logged by leaders before 1.9.
     if mutation == nil, intention != nil { return [] }
     return [.intentions] + (mutation?.value?.features ?? []).compactMap { $0 }
+  }
+
+  /// Releases before 1.9 replicate intentions by their IDs.
+  package var replicatedFeatures: [LogFeature] {
+    guard let mutation, let source = mutation.value else { return [] }
+    let namesNamespaces = !mutation.source.scope.isDefault || !mutation.destination.scope.isDefault
+    return (source.legacyID.isEmpty ? [.intentionsWithoutID] : []) + source.features.compactMap { $0 }
+      + (namesNamespaces ? [.namespaces] : [])
   }
 
   package static var contentFeatures: [LogFeature] { [.tokenOfCaller, .sourceOfPeer, .sourceOfGroup, .auditedDenials] }

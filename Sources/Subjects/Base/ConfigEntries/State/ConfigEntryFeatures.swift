@@ -6,6 +6,8 @@ extension LogFeature {
   static let configEntries = LogFeature(name: "a config entry", consul: ReleaseNumber(1, 5))
   /// Stored as sources in the config entry of the destination.
   static let intentions = LogFeature(name: "an intention", consul: ReleaseNumber(1, 9))
+  /// Created by its source and destination, or as part of a config entry.
+  static let intentionsWithoutID = LogFeature(name: "an intention without an ID", consul: ReleaseNumber(1, 9))
   /// Servers without support allow every caller that the rest of the intention allows.
   static let tokenOfCaller = LogFeature(name: "an intention that asks for a JWT", consul: ReleaseNumber(1, 16))
   /// Servers without support take the source for a local service.
@@ -38,6 +40,13 @@ extension ConfigEntry {
   /// What a server must support to restore it from a snapshot: legacy intentions also have an older form.
   package var restoredFeatures: [LogFeature] {
     self.as(ServiceIntentions.self)?.isLegacy == true ? contentFeatures : features
+  }
+
+  /// What a secondary datacenter must support to replicate it. Without support for namespaces, the servers there would
+  /// take the services that it names for those of the default namespace.
+  var replicatedFeatures: [LogFeature] {
+    if kind.traits.isServerManaged { return [] }
+    return restoredFeatures + (record.common.namesNamespaces ? [.namespaces] : [])
   }
 
   private var sharingFeatures: [LogFeature] {

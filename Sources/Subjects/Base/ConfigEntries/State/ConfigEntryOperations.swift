@@ -184,21 +184,15 @@ extension StateTransaction {
   /// Converts the intentions of a release before 1.9 to config entries. If any cannot be converted, the restore fails: the
   /// missing one might deny access.
   mutating func restore(_ intentions: [Intention]) throws(SnapshotError) {
-    let groups = Dictionary(grouping: intentions, by: \.destinationName.folded)
-    for key in groups.keys.sorted() {
-      let group = (groups[key] ?? []).sorted { ($0.createIndex, $0.id) < ($1.createIndex, $1.id) }
-      guard let destination = group.first?.destinationName else { continue }
-      do throws(ConfigEntryError) {
-        let entry = tables.entry(ServiceIntentions.self, destination)
-        let converted = try ServiceIntentions.converted(group, destination: destination, entry: entry)
-        guard let converted else { continue }
-        put(ConfigEntry(converted))
-        bumpIndex(IndexName.configEntries, to: converted.common.modifyIndex)
-      } catch {
-        throw .inconsistent(
-          "intentions of an older release with the destination \(destination.goQuoted) cannot be converted "
-            + "to a service-intentions entry: \(error)")
-      }
+    let entries: [ServiceIntentions]
+    do throws(ConfigEntryError) {
+      entries = try ServiceIntentions.converted(intentions) { tables.entry(ServiceIntentions.self, $0) }
+    } catch {
+      throw .inconsistent(error.description)
+    }
+    for entry in entries {
+      put(ConfigEntry(entry))
+      bumpIndex(IndexName.configEntries, to: entry.common.modifyIndex)
     }
   }
 }

@@ -17,10 +17,12 @@ extension LogFeature {
   static let rateLimits = field("RateLimits", since: nil)
   static let gatewayTokens = field("a JWT requirement at an API gateway", since: nil)
   static let faultInjection = field("the extension \(FaultInjection.name)", since: nil)
+  /// Earlier releases of Consul cannot decode the entry, or any list that contains it.
+  static let nullInConfig = LogFeature(name: "a null in the Config of proxy-defaults", consul: ReleaseNumber(1, 16))
 
   static let entryFields = [
     requestHeaderLimit, failureCounts, gatewayLimits, gatewayTLS, checkInLimits, gatewayHTTP2, invertedHeader, curves,
-    localityPreference, rateLimits, gatewayTokens, faultInjection,
+    localityPreference, rateLimits, gatewayTokens, faultInjection, nullInConfig,
   ]
 
   private static func field(_ name: String, since consul: ReleaseNumber?) -> LogFeature {
@@ -80,6 +82,18 @@ extension LocalityPreference: NewerFields {
 extension ProxyDefaults: NewerFields {
   fileprivate var features: [LogFeature] {
     (prioritizeByLocality?.features ?? []) + envoyExtensions.flatMap(\.features)
+      + LogFeature.nullInConfig.when(Dynamic.object(config.members).containsNull)
+  }
+}
+
+extension Dynamic {
+  fileprivate var containsNull: Bool {
+    switch self {
+    case .null: true
+    case .array(let elements): elements.contains(where: \.containsNull)
+    case .object(let members): members.contains { $0.value.containsNull }
+    default: false
+    }
   }
 }
 

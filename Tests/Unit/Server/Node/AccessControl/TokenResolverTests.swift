@@ -266,6 +266,19 @@ import Testing
     #expect(ACLLeaderTasks.initialCommands(settings, store.current, now: clock.now).isEmpty)
   }
 
+  @Test func theManagementPolicyOfAnOlderReleaseKeepsItsTextAndGrantsEverything() throws {
+    var older = BuiltinPolicies.management
+    older.rules = "acl = \"write\""
+    apply(.setPolicies(ACLPolicyBatchSetRequest([older])))
+    var settings = AccessControlSettings(nodeName: "s1")
+    settings.initialManagement = Secret("root")
+    for command in ACLLeaderTasks.initialCommands(settings, store.current, now: clock.now) {
+      if let inner = command.as(AccessControlCommand.self) { apply(inner) }
+    }
+    #expect(store.current.aclPolicy(id: older.id).value?.value.rules == older.rules)
+    #expect(allows("root", .meshWrite) == true)
+  }
+
   @Test func secretsDoNotShow() {
     let secret = Secret("5c1f7c2e")
     #expect("\(secret)" == "<secret>")

@@ -4,6 +4,7 @@ import ProconsulSubjectTestSupport
 import Synchronization
 import Testing
 
+@testable import ProconsulACL
 @testable import ProconsulBaseSubjects
 @testable import ProconsulKernel
 @testable import ProconsulServer
@@ -83,9 +84,9 @@ import Testing
     let table = MemberTable(datacenter: "dc1")
     table.put(Self.server("s1", "1.21.4:abcdef01"))
     table.put(Self.server("s2", "\(before):abcdef01"))
-    #expect(table.outdatedPeers(for: command)?.servers.map(\.name) == ["s2"])
+    #expect(table.outdatedServers(for: command)?.servers.map(\.name) == ["s2"])
     table.put(Self.server("s2", "\(first):abcdef01"))
-    #expect(table.outdatedPeers(for: command) == nil)
+    #expect(table.outdatedServers(for: command) == nil)
   }
 
   @Test func whatAllServersKnowDoesNotWait() {
@@ -99,7 +100,7 @@ import Testing
       // Servers that do not know these skip them.
       .coordinates([]), .leafIndex(CALeafRequest()),
     ]
-    for command in commands { #expect(table.outdatedPeers(for: command) == nil) }
+    for command in commands { #expect(table.outdatedServers(for: command) == nil) }
   }
 
   @Test func aServerGetsWhatItsOwnReleaseLogs() throws {
@@ -134,7 +135,7 @@ import Testing
     var request = CARequest(.setRootsAndConfiguration)
     request.config = CAConfiguration()
     request.config?.provider = provider
-    #expect((table.outdatedPeers(for: Command(request)) != nil) == waits)
+    #expect((table.outdatedServers(for: Command(request)) != nil) == waits)
   }
 
   @Test func theReasonNamesTheReleaseAndTheServers() {
@@ -143,7 +144,7 @@ import Testing
       table.put(Self.server(name, build))
     }
     #expect(
-      table.outdatedPeers(for: Self.intention { _ in })?.description
+      table.outdatedServers(for: Self.intention { _ in })?.description
         == "an intention needs every server to run 1.9.0 or newer; server-2 runs 1.8.7, server-3 runs 1.7.3")
   }
 
@@ -171,17 +172,17 @@ import Testing
     }
     for (status, waits) in [(ClusterMember.Status.alive, true), (.failed, true), (.left, false), (.alive, true)] {
       put(status)
-      #expect((table.outdatedPeers(for: command) != nil) == waits, "\(status)")
+      #expect((table.outdatedServers(for: command) != nil) == waits, "\(status)")
     }
     table.setIncompatible(["id-s2"])
-    #expect(table.outdatedPeers(for: command) == nil)
+    #expect(table.outdatedServers(for: command) == nil)
     table.setIncompatible([])
-    #expect(table.outdatedPeers(for: command) != nil)
+    #expect(table.outdatedServers(for: command) != nil)
     table.forget(.server("s2"))
-    #expect(table.outdatedPeers(for: command) == nil)
+    #expect(table.outdatedServers(for: command) == nil)
     table.put(.server("far", tags: ["dc": "dc2", "build": "1.8.7:x"]))
     table.put(.client("web"))
-    #expect(table.outdatedPeers(for: command) == nil)
+    #expect(table.outdatedServers(for: command) == nil)
   }
 
   @Test func aServerThatCameBackUnderAnotherNameIsWhatItRunsNow() {
@@ -192,21 +193,78 @@ import Testing
     #expect(table.outdatedPeers.isEmpty)
   }
 
-  @Test func aServerThatWouldEndStaysOutUntilTheStateWasReplaced() throws {
+  @Test func aServerStaysOutWhileTheStateWouldCrashIt() throws {
     let old = try #require(ServerMember(Self.server("s4", "1.8.7:x")))
     var incompatible = IncompatibleServers()
-    #expect(incompatible.update([old], features: [.entry(.serviceDefaults)], restoredAt: 0) == [])
+    #expect(incompatible.update([old], features: [.entry(.serviceDefaults)]) == [])
     #expect(incompatible.ids == [])
-    let reasons = incompatible.update([old], features: [.entry(.serviceIntentions)], restoredAt: 0)
+    let reasons = incompatible.update([old], features: [.entry(.serviceIntentions)])
     #expect(
       reasons.map(\.description) == [
         "a config entry of kind service-intentions needs every server to run 1.9.0 or newer; s4 runs 1.8.7"
       ])
-    // Deleted, but the log has it still.
-    #expect(incompatible.update([old], features: [], restoredAt: 0) == [])
+    #expect(incompatible.update([old], features: [.entry(.serviceIntentions)]) == [])
     #expect(incompatible.ids == ["id-s4"])
-    #expect(incompatible.update([old], features: [], restoredAt: 7) == [])
+    #expect(incompatible.update([old], features: []) == [])
     #expect(incompatible.ids == [])
+  }
+
+  private static func primary(of build: String, replicates: Bool = true) -> MemberTable {
+    let table = MemberTable(datacenter: "dc1")
+    table.setSecondaries { _ in
+      replicates
+    } observer: {
+    }
+    table.put(.server("far.dc2", tags: ["dc": "dc2", "build": build]), in: .wan)
+    return table
+  }
+
+  private static func token(local: Bool) -> Command {
+    var request = ACLTokenBatchSetRequest()
+    request.tokens = [ACLToken()]
+    request.tokens[0].local = local
+    request.tokens[0].templatedPolicies = [ACLTemplatedPolicy()]
+    return Command(AccessControlCommand.setTokens(request))
+  }
+
+  @Test func thePrimaryLogsOnlyWhatItsSecondariesCanReplicate() {
+    let cases: [(command: Command, build: String, needs: String?)] = [
+      (Self.entry(.serviceDefaults), "1.8.7:x", nil),
+      (Self.entry(.mesh), "1.8.7:x", "a config entry of kind mesh"),
+      (Self.entry(.mesh), "1.10.0:x", nil),
+      (Self.entry(.mesh, .delete), "1.8.7:x", nil),
+      (Self.entry(.apiGateway, .upsertStatusIfUnchanged), "1.8.7:x", nil),
+      (Self.intention { $0.legacyID = "1" }, "1.8.7:x", nil),
+      (Self.intention { _ in }, "1.8.7:x", "an intention without an ID"),
+      (Self.intention { $0.auditsDenial = true }, "1.21.4:x", "a denial in audit mode"),
+      (Self.token(local: false), "1.16.0:x", "a templated policy"),
+      (Self.token(local: true), "1.16.0:x", nil),
+      // Consul replicates nothing from other namespaces.
+      (Self.entry(.mesh).in(Scope(namespace: "team", partition: "")), "1.8.7:x", nil),
+      (Self.transaction(.getOrEmpty), "1.8.7:x", nil),
+    ]
+    for (place, (command, build, needs)) in cases.enumerated() {
+      #expect(Self.primary(of: build).outdatedServers(for: command)?.feature.name == needs, "case \(place)")
+      #expect(Self.primary(of: build, replicates: false).outdatedServers(for: command) == nil, "case \(place)")
+    }
+  }
+
+  @Test func aFailedServerOfASecondaryCountsUntilItHasLeft() {
+    let table = Self.primary(of: "1.8.7:x")
+    let changes = Mutex(0)
+    table.setSecondaries { _ in
+      true
+    } observer: {
+      changes.withLock { $0 += 1 }
+    }
+    table.put(.server("far.dc2", status: .failed, tags: ["dc": "dc2", "build": "1.8.7:x"]), in: .wan)
+    #expect(
+      table.outdatedServers(for: Self.entry(.mesh))?.description
+        == "a config entry of kind mesh needs every server of the secondary datacenters to run 1.10.0 or newer; "
+        + "far.dc2 runs 1.8.7")
+    table.put(.server("far.dc2", status: .left, tags: ["dc": "dc2", "build": "1.8.7:x"]), in: .wan)
+    #expect(table.outdatedServers(for: Self.entry(.mesh)) == nil)
+    #expect(changes.withLock { $0 } == 2)
   }
 
   @Test func aDutyOfTheLeaderWaitsWithOneLineInTheLog() {
@@ -215,10 +273,10 @@ import Testing
     let lines = LogLines()
     let logged = Mutex<[Command]>([])
     let resumed = Mutex(0)
-    let proposals = LeaderProposals(logger: lines.logger) { members.outdatedPeers(for: $0)?.description }
+    let proposals = LeaderProposals(logger: lines.logger) { members.outdatedServers(for: $0)?.description }
     proposals.start(
       { command, completion in
-        if let awaited = members.outdatedPeers(for: command) {
+        if let awaited = members.outdatedServers(for: command) {
           return completion(.failure(.entryTooNew(awaited.description)))
         }
         logged.withLock { $0.append(command) }

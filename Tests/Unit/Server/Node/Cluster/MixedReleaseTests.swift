@@ -109,7 +109,7 @@ import Testing
     await cluster.stop()
   }
 
-  @Test func anOlderServerStaysOutWhereItCouldNotReadTheLog() async throws {
+  @Test func anOlderServerStaysOutWhereItCouldNotRestoreTheState() async throws {
     let log = LogLines()
     let server = try await TestServer(log: log)
     try await eventually { server.node.isLeader }
@@ -122,13 +122,11 @@ import Testing
     #expect(participants() == ["s1"])
     // Nothing waits for it.
     #expect(try await server.backend.write(ConfigEntryDelete(.serviceIntentions, "db"), on: server.loop))
-    newcomer.tags["build"] = Release.build
-    server.node.members.put(newcomer)
     try await eventually { participants() == ["s1", "s2"] }
     await server.stop()
   }
 
-  @Test func anOlderServerIsSparedWhatWasLoggedBeforeItCame() async throws {
+  @Test func anOlderServerReceivesASnapshotInsteadOfEntriesThatItCannotApply() async throws {
     let hosts = Loopback.addresses(2)
     let log = LogLines()
     let first = try await TestServer(1, of: [hosts[0]], log: log)
@@ -141,11 +139,11 @@ import Testing
     var newcomer = TestServer.member(2, hosts[1])
     newcomer.tags["build"] = "1.8.7:abcdef01"
     first.node.members.put(newcomer)
-    try await eventually { log.lines.contains { $0.contains("replication to an outdated server is paused") } }
-    #expect(second.stored("a") == nil)
-    newcomer.tags["build"] = Release.build
-    first.node.members.put(newcomer)
     try await eventually { second.stored("a") == "1" }
+    #expect(log.lines.contains { $0.contains("an outdated server receives a snapshot instead of log entries") })
+    var features: [LogFeature] = []
+    _ = try second.node.raft.visitEntries(after: 0) { features += $0.features }
+    #expect(!features.contains(.entry(.serviceIntentions)))
     await second.stop()
     await first.stop()
   }

@@ -57,6 +57,74 @@ import Testing
     #expect(Self.steps(local: [], primary: [ConfigEntry(BoundAPIGateway(name: "gw"))]) == [])
   }
 
+  /// - Parameter text: the ID, the source, the destination and the action.
+  private static func intention(_ text: String) -> Intention {
+    let words = text.split(separator: " ").map(String.init)
+    var intention = Intention()
+    intention.id = words[0]
+    intention.sourceName = words[1]
+    intention.destinationName = words[2]
+    intention.action = words[3]
+    intention.sourceType = "consul"
+    intention.createdAt = Timestamp(unixSeconds: 1)
+    intention.updatedAt = intention.createdAt
+    return intention
+  }
+
+  @Test(
+    arguments: [
+      ([], ["1 * db allow", "2 web db deny"], ["create 2", "create 1"]),
+      (["1 * db allow", "2 web db deny"], [], ["delete 1", "delete 2"]),
+      (["1 * db allow", "2 web db deny"], ["1 * db allow", "2 web db allow"], ["update 2"]),
+      (["1 web db deny"], ["1 web api deny"], ["update 1"]),
+      (["1 web db deny"], ["2 web db deny"], ["delete 1", "create 2"]),
+      (
+        ["1 web db deny", "2 api db allow"], ["1 api db deny", "2 web db allow"], ["delete 2", "update 1", "create 2"]
+      ),
+    ] as [([String], [String], [String])])
+  func serversBefore19GetOneIntentionAtATimeWithDenialsFirst(local: [String], primary: [String], steps: [String]) throws
+  {
+    let wanted = try PrimaryEntries.entries(of: primary.map(Self.intention))
+    var plan = ConfigEntryReplicationPlan(
+      local: try PrimaryEntries.entries(of: local.map(Self.intention)), primary: wanted + [Self.defaults("web")],
+      datacenter: "dc2")
+    let requests = plan.takeLegacyIntentions()
+    #expect(requests.map { "\($0.op) \($0.intention?.id ?? "")" } == steps)
+    #expect(requests.allSatisfy { $0.requiredFeatures.isEmpty })
+    #expect(plan.changes.map(\.entry.kind) == [.serviceDefaults])
+
+    let store = StateStore()
+    let before = LegacyIntentionPlan(from: [], to: local.map(Self.intention).map(Self.hashed), datacenter: "dc2")
+      .requests
+    for (place, request) in (before + requests).enumerated() {
+      #expect(store.apply(index: UInt64(place + 1), Command(request)) == .done)
+    }
+    let stored = store.current.intentions().value.map { "\($0.id) \($0.sourceName) \($0.destinationName) \($0.action)" }
+    #expect(stored.sorted() == primary)
+  }
+
+  private static func hashed(_ intention: Intention) -> Intention {
+    var intention = intention
+    intention.hash = Bytes([1])
+    return intention
+  }
+
+  @Test func intentionsWithoutIDsAreNeverRebuiltFromTheirList() {
+    var intention = Self.intention("1 web db deny")
+    intention.id = ""
+    #expect(throws: ServerError.self) { try PrimaryEntries.entries(of: [intention]) }
+  }
+
+  @Test func aRequestWithoutKindsGetsOnlyThoseOfConsul18() throws {
+    let store = StateStore()
+    let entries = try PrimaryEntries.entries(of: [Self.intention("1 web db deny")]) + [Self.defaults("web")]
+    for (place, entry) in entries.enumerated() {
+      store.apply(index: UInt64(place + 1), Command(ConfigEntryRequest(.upsert, entry)))
+    }
+    #expect(ConfigEntryListAll().evaluate(store.current).value.map(\.kind) == [.serviceDefaults])
+    #expect(ConfigEntryListAll(ConfigEntryKind.allCases).evaluate(store.current).value.count == 2)
+  }
+
   @Test func entriesFollowThePrimaryAndAreWrittenThere() async throws {
     let pair = try await Federation()
     try await pair.first.manage(ConfigEntryApply(Self.defaults("api", "http")))

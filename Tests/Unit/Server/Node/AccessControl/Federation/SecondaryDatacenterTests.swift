@@ -307,4 +307,25 @@ import Testing
     }
     await pair.stop()
   }
+
+  /// A release of Consul without templated policies has stored the token without them, but with the primary's hash.
+  @Test func aTokenThatLostFieldsIsFetchedAgainByANewLeader() async throws {
+    let pair = try await Federation()
+    var token = ACLToken()
+    token.templatedPolicies = [ACLTemplatedPolicy()]
+    token.templatedPolicies[0].templateName = "builtin/dns"
+    token = try await pair.first.manage(TokenSet(token, creates: true))
+    let accessor = token.accessorID
+    func stored() -> ACLToken? { pair.second.node.store.current.aclToken(accessor: accessor).value }
+    try await eventually { stored() != nil }
+    var request = ACLTokenBatchSetRequest()
+    request.tokens = [try #require(stored())]
+    request.tokens[0].templatedPolicies = []
+    let command = Command(AccessControlCommand.setTokens(request))
+    await withCheckedContinuation { done in pair.second.node.propose(command) { _ in done.resume() } }
+    #expect(stored()?.templatedPolicies.isEmpty == true)
+    pair.second.node.leaderTasks.stateReplaced()
+    try await eventually { stored()?.templatedPolicies.count == 1 }
+    await pair.stop()
+  }
 }
