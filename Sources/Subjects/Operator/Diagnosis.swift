@@ -107,6 +107,12 @@ package struct ServerStats: Record {
   /// What the agent's background work reports about itself, such as a failing backup.
   package var findings: [Diagnosis.Finding] = []
   package var callers = CallerObservations()
+  /// The primary datacenter, if this server is in a secondary one; otherwise "".
+  package var primaryDatacenter = ""
+  /// In the primary datacenter, the datacenters that replicate from it.
+  package var secondaries: [String] = []
+  /// On the leader of a secondary datacenter, why replication keeps failing.
+  package var replicationFailures: [String] = []
 
   package init() {}
 
@@ -146,6 +152,9 @@ package struct ServerStats: Record {
     $0.field("Throttles", \.throttles)
     $0.field("Findings", \.findings, [.omitEmpty, .omitEmptyOnWire])
     $0.field("Callers", \.callers)
+    $0.field("PrimaryDatacenter", \.primaryDatacenter, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("Secondaries", \.secondaries, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("ReplicationFailures", \.replicationFailures, [.omitEmpty, .omitEmptyOnWire])
   }
 }
 

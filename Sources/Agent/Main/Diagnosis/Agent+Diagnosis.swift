@@ -47,6 +47,9 @@ extension Agent {
       let label = members.member(named: nodeName)?.label ?? nodeName
       problems += await ofThisAgent.map { AgentProblem($0.cause, agent: label, server: $0.server, detail: $0.detail) }
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
+      let serverStats = reports.compactMap(\.vitals)
+      async let replicas = ReplicaReader(backend: cluster.backend, token: token, loop: loop)
+        .replicas(of: members.datacenter, serverStats)
       let peered = Set(reports.flatMap { $0.vitals?.tenancy?.partitionsWithPeerings ?? [] })
       let ofPartitions = await withTaskGroup { group in
         for name in peered { group.addTask { await self.peerings(in: Scope(partition: name), token: token, on: loop) } }
@@ -64,7 +67,7 @@ extension Agent {
           + (cluster.gateways?.discovery.reports ?? []), now: own.time, proxies: proxies,
         peerings: await peerings + ofPartitions,
         remoteServers: members.members(of: .wan).filter { $0.datacenter != members.datacenter },
-        gatewayProblems: cluster.gateways?.dialer.problems ?? [:], lastGood: lastGood?.status,
+        gatewayProblems: cluster.gateways?.dialer.problems ?? [:], replicas: await replicas, lastGood: lastGood?.status,
         dnsProblem: await dnsToken?.currentProblem, agentProblems: problems,
         isEnrolled: enrollment.current?.grant != nil
       ).diagnosis
@@ -163,6 +166,9 @@ extension ServerStats {
       blockedNodes = server.blockedRegistrations.nodes(in: server.store.current)
       busiest = server.callers.busiest(accessor: server.accessor)
       throttles = server.throttles.all
+      primaryDatacenter = server.settings.primary?.name ?? ""
+      secondaries = members.secondaries
+      replicationFailures = server.replicationFailures
       tenancy = TenancyStatus(server.store.current.tables, throttled: server.throttledTenants)
     }
     time = WallClock.now()

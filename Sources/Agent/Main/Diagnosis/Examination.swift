@@ -37,6 +37,8 @@ struct Examination {
   var remoteServers: [ClusterMember] = []
   /// By datacenter: why the last connection through mesh gateways failed.
   var gatewayProblems: [String: String] = [:]
+  /// In the primary datacenter, its secondaries; in a secondary, that datacenter alone.
+  var replicas: [Replica] = []
   /// The status of the last good answers; nil if the examining agent keeps none.
   var lastGood: AnswerKeeper.Status?
   /// The reason why the examining agent's DNS token finds nothing.
@@ -54,7 +56,7 @@ struct Examination {
       clusters, clusters.isEmpty ? consensus : consensus.map(deferringToClusters), agentFindings, lastGoodFindings,
       discovery, deadMembers,
       tenancyFindings, versions, disks, clocks, certificates, reported.filter { $0.check != "clusters" }, tokens,
-      descriptors, load, callers, throttles, proxyFindings, peeringFindings, federationFindings,
+      descriptors, load, callers, throttles, proxyFindings, peeringFindings, federationFindings, replicationFindings,
     ]
     return Diagnosis(groups.flatMap(\.self))
   }

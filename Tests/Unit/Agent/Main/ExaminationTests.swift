@@ -5,6 +5,7 @@ import ProconsulServer
 import Testing
 
 @testable import ProconsulAgent
+@testable import ProconsulFederation
 @testable import ProconsulOperator
 
 struct ExaminationTests {
@@ -123,6 +124,22 @@ struct ExaminationTests {
     "warning federation Failed in dc2: s9.dc2": {
       $0.remoteServers = ["s8.dc2", "s9.dc2"].map { ClusterMember(name: $0, address: "", port: 1, tags: ["dc": "dc2"]) }
       $0.remoteServers[1].status = .failed
+    },
+    "critical replication dc2 has stopped replicating from dc1. Out of date: config entry mesh/mesh, policy web.": {
+      $0.replicas = [
+        .init(
+          name: "dc2", primary: "dc1",
+          behind: [.init(kind: .policy, name: "web"), .init(kind: .configEntry, name: "mesh/mesh")])
+      ]
+    },
+    "critical replication dc2 has stopped replicating from dc1. Its leader reports: ACL not found.": {
+      $0.replicas = [.init(name: "dc2", primary: "dc1", failures: ["ACL not found"])]
+    },
+    "warning replication dc2 differs from dc1": {
+      $0.replicas = [.init(name: "dc2", primary: "dc1", behind: [.init(kind: .configEntry, name: "mesh/mesh")])]
+    },
+    "warning replication dc2 could not be compared with dc1: No cluster leader": {
+      $0.replicas = [.init(name: "dc2", primary: "dc1", readFailure: "No cluster leader")]
     },
     "warning load s1 refused 3": { $0.reports[0].vitals?.refusedRequests = 3 },
   ]

@@ -24,8 +24,9 @@ enum PreflightCommand {
     Command(
       usage: "Usage: consul operator preflight [options]",
       about: """
-        Examines a running Consul datacenter through one of its agents, and lists what would not work after a migration
-        to Proconsul, with a remedy for each finding. The command changes nothing, and sends one request at a time.
+        Examines a running Consul datacenter, and those that are federated with it, through one of its agents. Lists what
+        would not work after a migration to Proconsul, with a remedy for each finding. The command changes nothing, and
+        sends one request at a time.
 
             $ proconsul operator preflight -http-addr=https://consul-1:8501 -token-file=management.token
 

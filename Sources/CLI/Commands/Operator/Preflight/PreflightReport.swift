@@ -14,7 +14,7 @@ struct PreflightFinding: Equatable {
 
   /// The part of the datacenter.
   enum Area: String {
-    case members, agent, enterprise, peerings, ca, services, queries, kv, acl, state, log
+    case members, federation, agent, enterprise, peerings, ca, services, queries, kv, acl, state, log
     case snapshot, dns, chains, intentions
     case configEntries = "config-entries"
   }
@@ -137,7 +137,8 @@ struct PreflightReport {
     let validator = downgradeTarget.map { "the \"proconsul validate\" of \($0)" } ?? "\"proconsul validate\""
     lines.append("Configuration files are not visible through the API: run \(validator) on every machine.")
     if !otherDatacenters.isEmpty {
-      lines.append("Other datacenters need their own preflight: \(otherDatacenters.joined(separator: ", ")).")
+      lines.append(
+        "The client agents of other datacenters need their own preflight: \(otherDatacenters.joined(separator: ", ")).")
     }
     switch verdict {
     case .ready:

@@ -1,9 +1,10 @@
+import ConsulClient
 import Model
 import ProconsulServer
 
 import struct ProconsulKernel.ReleaseNumber
 
-/// Reads a datacenter part by part, and passes each to its rules. Whatever it cannot read in full becomes a finding, too.
+/// Reads a datacenter and those that are federated with it part by part, and passes each part to its rules. Whatever it cannot read in full becomes a finding, too.
 struct PreflightSurvey {
   private typealias Area = PreflightFinding.Area
 
@@ -14,6 +15,8 @@ struct PreflightSurvey {
 
   private var reader: PacedReader
   private let hasToken: Bool
+  /// Another datacenter that is being examined through the agent; "" for the agent's own.
+  private var datacenter = ""
   private var report = PreflightReport()
   /// Whether a list is known to be complete unless the agent says otherwise.
   private var trustsLists = false
@@ -28,16 +31,53 @@ struct PreflightSurvey {
     let peers = try await raftPeers()
     try await examineMembers(peers: peers)
     let agent = try await examineAgent()
-    try await examineFederation()
+    try await examineData(agent, includingReplicated: true)
+    try await examineFederation(agent)
+    return report
+  }
+
+  /// - Parameter includingReplicated: whether to read the config entries and policies, too.
+  private mutating func examineData(_ agent: Dynamic?, includingReplicated: Bool) async throws {
+    // This list is never filtered.
+    let peerings = try await read(.peerings, "cluster peerings", "/v1/peerings")?.array ?? []
+    report.add(peerings.flatMap(EditionRules.findings(peering:)))
     try await examineEnterprise(
       askingProconsul: agent?["Member"]?["Tags"]?["build"]?.string?.contains("proconsul") == true)
     try await examineAuthority()
-    try await examineConfigEntries()
+    if includingReplicated { try await examineConfigEntries() }
     try await examineServices()
     try await examineEach(.queries, "prepared queries", "/v1/query", CatalogRules.findings(query:))
-    try await examineAccessControl()
+    try await examineAccessControl(includingPolicies: includingReplicated)
     if agent?["DebugConfig"]?["DisableKVKeyValidation"]?.bool != true { try await examineKeys() }
-    return report
+  }
+
+  // MARK: Other datacenters
+
+  private mutating func examineFederation(_ agent: Dynamic?) async throws {
+    // The agent's own datacenter comes first.
+    let names = (try await read(.members, "datacenters", "/v1/catalog/datacenters")?.array ?? []).compactMap(\.string)
+    report.otherDatacenters = Array(names.dropFirst())
+    guard names.count > 1 else { return }
+    var federation = FederationSurvey(reader, names, primary: agent?["DebugConfig"]?["PrimaryDatacenter"]?.string ?? "")
+    report.add(try await federation.run())
+    // Only servers are in the WAN pool.
+    var pool = APIRequest("GET", "/v1/agent/members")
+    pool.add("wan", "1")
+    let servers = (try await reader.read(pool).outcome.value.array ?? []).map(ClusterMember.init(shown:))
+    for name in report.otherDatacenters where federation.isReachable(name) {
+      var other = self
+      other.datacenter = name
+      other.report = PreflightReport()
+      try await other.examineServers(servers.filter { $0.datacenter == name })
+      try await other.examineData(agent, includingReplicated: !federation.shareReplicatedData(name, names[0]))
+      report.add(other.report.findings.map { $0.in(datacenter: name) })
+    }
+  }
+
+  private mutating func examineServers(_ servers: [ClusterMember]) async throws {
+    let peers = try await read(.members, "Raft status", "/v1/status/peers")?.array
+    if let peers { report.add(MemberRules.findings(servers, raftPeers: peers.count)) }
+    if try await read(.members, "Raft status", "/v1/status/leader") == "" { report.add([MemberRules.noLeader]) }
   }
 
   // MARK: Parts
@@ -45,7 +85,7 @@ struct PreflightSurvey {
   /// The number of servers; needs no token.
   private mutating func raftPeers() async throws -> Int {
     let cause: String
-    switch try await reader.get("/v1/status/peers") {
+    switch try await get("/v1/status/peers") {
     case .value(.array(let peers), _): return peers.count
     case .value, .absent, .disabled: cause = "it does not answer like a Consul agent"
     case .denied: cause = "it blocks /v1/status/peers"
@@ -55,7 +95,7 @@ struct PreflightSurvey {
   }
 
   private mutating func examineMembers(peers: Int) async throws {
-    let outcome = try await reader.get("/v1/agent/members")
+    let outcome = try await get("/v1/agent/members")
     var members: [ClusterMember] = []
     if case .value(let list, _) = outcome { members = (list.array ?? []).map(ClusterMember.init(shown:)) }
     trustsLists = try await listsAreTrustworthy(members)
@@ -63,13 +103,13 @@ struct PreflightSurvey {
     _ = take(members.isEmpty && trustsLists ? .denied : outcome, .members, "gossip members", isList: true)
     report.examined[.members] = members.count
     report.add(MemberRules.findings(members, raftPeers: peers))
-    let leader = take(try await reader.get("/v1/status/leader"), .members, "Raft status")
+    let leader = take(try await get("/v1/status/leader"), .members, "Raft status")
     if leader == "" { report.add([MemberRules.noLeader]) }
   }
 
   /// Consul filters lists silently for anonymous requests, and before 1.11 for all.
   private mutating func listsAreTrustworthy(_ members: [ClusterMember]) async throws -> Bool {
-    switch try await reader.get("/v1/acl/token/self") {
+    switch try await get("/v1/acl/token/self") {
     // Servers enforce ACLs even if a client agent has them turned off.
     case .disabled: return members.allSatisfy { $0.isClient || ["0", nil].contains($0.tags["acls"]) }
     case .absent, .denied, .failed: return false
@@ -92,15 +132,6 @@ struct PreflightSurvey {
     report.examined[.agent] = 1
     report.add(AgentRules.findings(agent))
     return agent
-  }
-
-  private mutating func examineFederation() async throws {
-    // The agent's own datacenter comes first.
-    let datacenters = try await read(.members, "datacenters", "/v1/catalog/datacenters")?.array ?? []
-    report.otherDatacenters = datacenters.dropFirst().compactMap(\.string)
-    // This list is never filtered.
-    let peerings = try await read(.peerings, "cluster peerings", "/v1/peerings")?.array ?? []
-    report.add(peerings.flatMap(EditionRules.findings(peering:)))
   }
 
   private mutating func examineEnterprise(askingProconsul: Bool) async throws {
@@ -127,7 +158,7 @@ struct PreflightSurvey {
   }
 
   private mutating func examineServices() async throws {
-    let services = try await reader.get("/v1/catalog/services")
+    let services = try await get("/v1/catalog/services")
     let names = take(services, .services, "services", isList: true, isRequired: true)?.object ?? DynamicObject()
     for (name, _) in names {
       try await examineEach(
@@ -136,17 +167,17 @@ struct PreflightSurvey {
   }
 
   private mutating func examineKeys() async throws {
-    let keys = take(try await reader.get("/v1/kv/", "keys"), .kv, "keys", isList: true)?.array ?? []
+    let keys = take(try await get("/v1/kv/", "keys"), .kv, "keys", isList: true)?.array ?? []
     report.examined[.kv] = keys.count
     report.add(keys.compactMap(\.string).flatMap(CatalogRules.findings(key:)))
   }
 
-  private mutating func examineAccessControl() async throws {
+  private mutating func examineAccessControl(includingPolicies: Bool) async throws {
     let tokens = try await read(.acl, "tokens", "/v1/acl/tokens")?.array ?? []
     report.add(tokens.flatMap(ACLRules.findings(token:)))
     let policies = try await read(.acl, "policies", "/v1/acl/policies")?.array ?? []
     let builtIn = [ACLPolicy.managementID, ACLPolicy.readOnlyID]
-    for id in policies.compactMap({ $0["ID"]?.string }) where !builtIn.contains(id) {
+    for id in policies.compactMap({ $0["ID"]?.string }) where includingPolicies && !builtIn.contains(id) {
       guard let policy = try await read(.acl, "policies", "/v1/acl/policy/\(id)", item: id) else { continue }
       report.add(ACLRules.findings(policy: policy))
     }
@@ -163,11 +194,17 @@ struct PreflightSurvey {
 
   // MARK: Reading
 
+  private mutating func get(_ path: String, _ switches: String...) async throws -> PacedReader.Outcome {
+    var request = APIRequest(get: path, in: datacenter)
+    for name in switches { request.add(name) }
+    return try await reader.read(request).outcome
+  }
+
   /// Applies rules to each element of a list that ACLs may filter.
   private mutating func examineEach(
     _ area: Area, _ what: String, _ path: String, item: String? = nil, _ rules: (Dynamic) -> [PreflightFinding]
   ) async throws {
-    let elements = take(try await reader.get(path), area, what, item: item, isList: true)?.array ?? []
+    let elements = take(try await get(path), area, what, item: item, isList: true)?.array ?? []
     report.examined[area, default: 0] += elements.count
     report.add(elements.flatMap(rules))
   }
@@ -175,7 +212,7 @@ struct PreflightSurvey {
   private mutating func read(
     _ area: Area, _ what: String, _ path: String, item: String? = nil, isRequired: Bool = false
   ) async throws -> Dynamic? {
-    take(try await reader.get(path), area, what, item: item, isRequired: isRequired)
+    take(try await get(path), area, what, item: item, isRequired: isRequired)
   }
 
   /// What was read, after noting what was not.

@@ -31,7 +31,9 @@ enum CatalogRules {
 
   /// - Parameter query: an element of `GET /v1/query`.
   static func findings(query shown: Dynamic) -> [PreflightFinding] {
-    let item = ["Name", "ID"].compactMap { shown[$0]?.string }.first { !$0.isEmpty } ?? ""
+    // Whoever knows the whole ID may execute the query.
+    let name = shown["Name"]?.string ?? ""
+    let item = name.isEmpty ? String(shown["ID"]?.string?.prefix(8) ?? "") : name
     let known = KnownFields(shown, PreparedQuery.self)
     var findings = known.findings(.queries, item: item)
     do {

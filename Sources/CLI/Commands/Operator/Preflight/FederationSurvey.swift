@@ -1,0 +1,168 @@
+import ConsulClient
+import Model
+import ProconsulFederation
+import ProconsulMeshRules
+
+import struct ProconsulKernel.ReleaseNumber
+
+/// Finds out which datacenters replicate from which, and whether they still do. A migration would carry a stalled
+/// replication along, and seem to have caused it.
+struct FederationSurvey {
+  private typealias Differences = [ReplicatedObjects.Name: String]
+
+  private struct Datacenter {
+    /// The oldest release among its servers; nil if the token may not read them.
+    var release: ReleaseNumber?
+    /// The datacenter that it replicates from; nil if there is none.
+    var primary: String?
+    var replicatesTokens = false
+  }
+
+  private var reader: PacedReader
+  private let names: [String]
+  private let configuredPrimary: String
+  /// Those that have answered.
+  private var datacenters: [String: Datacenter] = [:]
+  private var findings: [PreflightFinding] = []
+
+  /// - Parameter primary: `primary_datacenter` of the agent that is asked.
+  init(_ reader: PacedReader, _ names: [String], primary: String) {
+    self.reader = reader
+    self.names = names
+    configuredPrimary = primary
+  }
+
+  func isReachable(_ name: String) -> Bool { datacenters[name] != nil }
+
+  /// Whether two datacenters have the same primary, and so the same policies and config entries.
+  func shareReplicatedData(_ one: String, _ other: String) -> Bool {
+    datacenters[one]?.primary ?? one == datacenters[other]?.primary ?? other
+  }
+
+  mutating func run() async throws -> [PreflightFinding] {
+    for name in names { try await describe(name) }
+    // Without ACLs, the only sign of a secondary is the state that it has published in its primary.
+    if isReachable(configuredPrimary) {
+      let primary = configuredPrimary
+      for state in try await list("/v1/internal/federation-states", in: primary) ?? [] {
+        guard let name = state["Datacenter"]?.string, name != primary, datacenters[name]?.primary == nil else {
+          continue
+        }
+        datacenters[name]?.primary = primary
+      }
+    }
+    for name in names {
+      if let primary = datacenters[name]?.primary, isReachable(primary) { try await compare(name, with: primary) }
+    }
+    return findings
+  }
+
+  private mutating func describe(_ name: String) async throws {
+    // A copy, so that unreachable datacenters do not count as failures of the agent.
+    var probe = reader
+    let servers = try await probe.read(APIRequest(get: "/v1/catalog/service/consul", in: name)).outcome
+    if case .failed(let reason) = servers {
+      return findings.append(
+        PreflightFinding(
+          .unchecked, .federation, "A datacenter does not answer: \(reason)",
+          remedy: "Restore the connection. If it is gone for good, run \"consul force-leave -wan\" for its servers.",
+          item: name))
+    }
+    var found = Datacenter()
+    found.release = servers.value.array?.compactMap {
+      $0["ServiceMeta"]?["version"]?.string.flatMap(ReleaseNumber.init)
+    }
+    .min()
+    // Only the leader replicates, and so knows the status.
+    let status = try await reader.read(APIRequest(get: "/v1/acl/replication", in: name), fromLeader: true).outcome.value
+    if let source = status["SourceDatacenter"]?.string, !source.isEmpty, source != name { found.primary = source }
+    found.replicatesTokens = status["ReplicationType"] == "tokens"
+    datacenters[name] = found
+  }
+
+  private mutating func compare(_ name: String, with primary: String) async throws {
+    if let own = datacenters[name]?.release, let newer = datacenters[primary]?.release, own < newer {
+      add(
+        .warning,
+        "A secondary datacenter runs an older release than \(primary). A migrated primary refuses the writes "
+          + "that such a datacenter could not replicate.", remedy: "Migrate the secondary datacenters first.", [name])
+    }
+    let first = try await differences(of: name, from: primary)
+    guard !first.isEmpty else { return }
+    try await Task.sleep(for: ReplicatedObjects.delay)
+    let behind = ReplicatedObjects.lasting(first, try await differences(of: name, from: primary))
+    // An older release may have dropped fields of a config entry that it did replicate.
+    add(
+      .blocker, "\(name) has stopped replicating from \(primary).",
+      remedy: "The log of its leader says why. Check the WAN and acl.tokens.replication.",
+      behind.filter { $0.kind != .configEntry }.map(\.description))
+    add(
+      .warning, "Some config entries in \(name) differ from those in \(primary).",
+      remedy: "Compare them. Once \(name) has migrated, it uses those of \(primary).",
+      behind.filter { $0.kind == .configEntry }.map(\.name))
+  }
+
+  private mutating func add(_ severity: PreflightFinding.Severity, _ text: String, remedy: String, _ items: [String]) {
+    findings += items.map { PreflightFinding(severity, .federation, text, remedy: remedy, item: $0) }
+  }
+
+  private mutating func differences(of name: String, from primary: String) async throws -> Differences {
+    let hasTokens = datacenters[name]?.replicatesTokens == true
+    let wanted = try await objects(in: primary, includingTokens: hasTokens)
+    let found = try await objects(in: name, includingTokens: hasTokens)
+    let missing = wanted.kinds.symmetricDifference(found.kinds).sorted { $0.rawValue < $1.rawValue }
+    for kind in missing where !findings.contains(where: { $0.items == ["\(name): \(kind.rawValue)"] }) {
+      add(
+        .unchecked, "Some replicated objects could be read in only one of two datacenters.",
+        remedy: "Run it again with a global token that has only the policy global-management.",
+        ["\(name): \(kind.rawValue)"])
+    }
+    return wanted.differences(in: found)
+  }
+
+  private mutating func objects(in name: String, includingTokens: Bool) async throws -> ReplicatedObjects {
+    var objects = ReplicatedObjects()
+    var lists = [(ReplicatedObjects.Kind.policy, "policies", "Name"), (.role, "roles", "Name")]
+    if includingTokens { lists.append((.token, "tokens", "AccessorID")) }
+    for (kind, route, key) in lists {
+      guard let shown = try await list("/v1/acl/\(route)", in: name) else { continue }
+      objects.set(kind, shown.filter { $0["Local"] != true }.map { ($0[key]?.string ?? "", $0["Hash"]?.string ?? "") })
+    }
+    if let shown = try await list("/v1/connect/intentions", in: name) {
+      objects.set(shown.compactMap { try? Intention(json: KnownFields($0, Intention.self).value.prettyText.utf8) })
+    }
+    var entries: [ConfigEntry] = []
+    for kind in ReplicatedObjects.entryKinds {
+      guard let shown = try await list("/v1/config/\(kind.rawValue)", in: name) else { return objects }
+      entries += shown.compactMap { try? ConfigEntry(body: KnownFields($0, kind.type).value) }
+    }
+    objects.set(entries)
+    return objects
+  }
+
+  /// Empty if the release lacks the route; nil if the list could not be read in full.
+  private mutating func list(_ path: String, in name: String) async throws -> [Dynamic]? {
+    switch try await reader.read(APIRequest(get: path, in: name)).outcome {
+    case .value(let list, isFiltered: false): list.array ?? []
+    case .absent: []
+    case .value, .disabled, .denied, .failed: nil
+    }
+  }
+}
+
+extension APIRequest {
+  /// - Parameter datacenter: "" for the agent's own.
+  init(get path: String, in datacenter: String) {
+    self.init("GET", path)
+    if !datacenter.isEmpty { add("dc", datacenter) }
+  }
+}
+
+extension PreflightFinding {
+  /// The finding, as the report about another datacenter shows it.
+  func `in`(datacenter: String) -> PreflightFinding {
+    var finding = PreflightFinding(severity, area, "In \(datacenter): \(text)", remedy: remedy)
+    finding.items = items
+    return finding
+  }
+}
