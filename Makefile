@@ -36,7 +36,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist deb glibc-source dist-programs \
   dist-test test-dist systems systems-tests older-debian-tests package-tests package-programs format kubernetes kubernetes-tests \
   manifests lint lint-swift lint-python lint-ui sources bundle lint-prose programs python system clean speed speed-tests rig rig-tests \
-  planted former former-tests twin limits
+  planted former former-tests twin limits federation
 
 # MARK: Building
 
@@ -166,10 +166,10 @@ integration: dynamic
 	$(MAKE) integration-tests
 
 integration-tests: programs
-	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig and not planted and not twin and not slow_limits and not former'
+	$(PYTEST) -m 'not library and not package and not kubernetes and not speed and not rig and not planted and not twin and not slow_limits and not former and not federation'
 
 $(SUITES): build programs
-	$(PYTEST) -m '$@ and not slow_limits and not former'
+	$(PYTEST) -m '$@ and not slow_limits and not former and not federation'
 
 # Some of their tests plant bugs, which only the unoptimised build has.
 cluster ui: quick
@@ -178,6 +178,10 @@ enrollment: dynamic
 # The limits of docs/reference/limits.md whose tests take long.
 limits: build programs
 	$(PYTEST) -m slow_limits
+
+# Three federated datacenters move from Consul to Proconsul and back, in both orders.
+federation: build programs
+	$(PYTEST) -m federation
 
 # Data directories and servers of the previous release.
 former-tests: build former programs
