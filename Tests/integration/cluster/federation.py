@@ -5,6 +5,7 @@ import itertools
 import shutil
 from collections.abc import Iterator, Mapping
 from pathlib import Path
+from types import TracebackType
 from typing import Any, Self
 
 from harness import Agent, wait_until, wait_until_passes
@@ -52,8 +53,8 @@ class Federation:
             self._stack = stack.pop_all()
         return self
 
-    def __exit__(self, *problem: Any) -> None:
-        self._stack.__exit__(*problem)
+    def __exit__(self, kind: type[BaseException] | None, problem: BaseException | None, trace: TracebackType | None) -> None:
+        self._stack.__exit__(kind, problem, trace)
 
     @property
     def servers(self) -> list[Agent]:
