@@ -114,13 +114,16 @@ def test_proconsul_is_ready_and_what_a_token_may_not_read_is_named(binary, tmp_p
     assert "-http-addr" in result.stderr
 
 
+EMPTY_DATACENTER = {"/v1/status/peers": ["d", "e", "f"], "/v1/status/leader": "d", "/v1/catalog/services": {}}
+
+
 @contextlib.contextmanager
-def serving(answers, requests):
+def serving(answers, requests, in_dc2=EMPTY_DATACENTER):
     """An agent that answers with the JSON for a path, or with a status that a function returns."""
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             requests.append((time.monotonic(), self.path))
-            answer = answers.get(self.path.partition("?")[0], lambda: (404, ""))
+            answer = (in_dc2 if "dc=dc2" in self.path else answers).get(self.path.partition("?")[0], lambda: (404, ""))
             status, body = answer() if callable(answer) else (200, answer)
             self.send_response(status)
             self.end_headers()
@@ -173,9 +176,23 @@ def test_of_the_recorded_datacenter_nothing_blocks(binary, recorded):
             len(body) for path, body in (recorded | {"/v1/config/mesh": entries}).items() if path.startswith("/v1/config/") and "bound-" not in path)
         requests.clear()
         preflight(binary, environment, "-rate=25")
-    assert all("stale" in path for _, path in requests)
+    # Only the leader knows the status of replication.
+    assert all("stale" in path or path.startswith("/v1/acl/replication") for _, path in requests)
     # A busy machine can only make it slower. The first request may have arrived late.
     assert requests[-1][0] - requests[2][0] > (len(requests) - 3) / 25 / 2
+
+
+@needs_recording
+@pytest.mark.parametrize(("answers", "status", "expected"), [
+    ({"/v1/status/peers": ["d", "e"]}, 2, ("blocker members", "In dc2: There are two servers")),
+    ({"/v1/config/rate-limit": [{"Kind": "rate-limit", "Name": "global"}]}, 2, ("blocker config-entries", "In dc2:", "rate-limit/global")),
+    ({"/v1/catalog/service/consul": lambda: (500, "No path to datacenter")}, 3, ("unchecked federation", "does not answer", "dc2")),
+])
+def test_the_other_datacenters_are_examined_too(binary, recorded, answers, status, expected):
+    with serving(recorded, [], EMPTY_DATACENTER | answers) as environment:
+        found, _, lines = examine(binary, environment)
+    assert_findings(blockers(lines), expected)
+    assert found == status
 
 
 @needs_recording
