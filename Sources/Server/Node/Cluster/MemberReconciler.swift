@@ -3,6 +3,7 @@ import Logging
 import Model
 import NIOCore
 import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulKernel
 import ProconsulOperator
 import ProconsulRaft
@@ -353,6 +354,9 @@ final class MemberReconciler: Sendable {
   private func updateHealth() {
     guard isLeading else { return }
     if state.withLock({ $0.isPending }) || members.ownCluster?.id == "" { adjustMembership() }
+    if members.hasConsulServers, let copy = store.current.keyCopy(for: members.outdatedPeers.map(\.software)) {
+      propose(copy)
+    }
     let health = observe()
     let round = state.withLock { state in
       state.healthRounds &+= 1

@@ -131,6 +131,11 @@ package struct ProviderOptions: Sendable, Equatable {
       SHA256.hash(data: Array("\(privateKey),\(rootCertificate),\(keyType),\(keyBits),true".utf8)))
   }
 
+  /// The same for releases of Consul that leave out the kind of key, such as 1.8.
+  var olderProviderID: String {
+    HexadecimalPairs.text(SHA256.hash(data: Array("\(privateKey),\(rootCertificate),true".utf8)))
+  }
+
   var keyKind: PrivateKey.Kind? {
     switch (keyType, keyBits) {
     case ("rsa", let bits): .rsa(bits: bits)

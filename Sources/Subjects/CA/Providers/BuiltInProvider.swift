@@ -112,7 +112,9 @@ final class BuiltInProvider: CAProvider {
     } else if context.isPrimary, log.state.activeCARoot?.id != root.id {
       let kept = try ProviderOptions(successor.config).providerID
       let own = [try log.state.storedAuthority(under: root)?.id, context.options.providerID]
-      for old in states where old.id != kept && own.contains(old.id) { try await delete(old.id) }
+      for old in states where old.id != kept && (own.contains(old.id) || old.rootCert == root.rootCert) {
+        try await delete(old.id)
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 import Model
 import ProconsulCertificates
-import ProconsulStore
+package import ProconsulKernel
+package import ProconsulStore
 
 /// The stored certificate and key with which the built-in provider signs leaf certificates: the root in the primary
 /// datacenter, an intermediate in the others.
@@ -32,5 +33,22 @@ extension StateSnapshot {
       }
     }
     return nil
+  }
+}
+
+extension StateSnapshot {
+  /// The command that also stores the root's key where older releases of Consul look for it; nil if none is needed.
+  /// Without it, such a server could not lead after a rotation. Later releases would take that copy for the key of any
+  /// new configuration, so it is made only for a server that needs it.
+  package func keyCopy(for servers: [ServerSoftware]) -> Command? {
+    guard servers.contains(where: { $0.own == nil && $0.consul < ReleaseNumber(1, 11) }),
+      let configuration = caConfiguration, !configuration.isExternal, let options = try? configuration.options,
+      let root = activeCARoot, var stored = caProviderState(options.providerID), stored.rootCert == root.rootCert,
+      stored.intermediateCert.isEmpty, caProviderState(options.olderProviderID)?.rootCert != root.rootCert
+    else { return nil }
+    stored.id = options.olderProviderID
+    var request = CARequest(.setProviderState)
+    request.providerState = stored
+    return Command(request)
   }
 }
