@@ -25,7 +25,7 @@ package protocol WriteRequest: Sendable {
   func prepare(_ context: WriteContext) throws(ServerError) -> PreparedWrite<Reply>
   /// In a secondary datacenter, whether the primary executes it.
   func isForwardedToPrimary(_ here: ForwardingContext) -> Bool
-  /// What the servers of the primary datacenter must support to execute it. Consul drops the fields of a forwarded
+  /// What a server that runs Consul, or one in the primary datacenter, must support to execute it. Consul drops the fields of a forwarded
   /// request that it does not know, and reports success.
   var forwardedFeatures: [LogFeature] { get }
   /// The write's fence, if any. If its epoch is stale, the command is not logged, and the result is a `StaleEpoch`.

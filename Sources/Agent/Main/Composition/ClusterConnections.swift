@@ -72,7 +72,7 @@ struct ClusterConnections: Sendable {
     guard let serverPort = loops.serverPort else {
       let servers = ServerList()
       backend = ClusterBackend(
-        datacenter: configuration.datacenter, servers: servers, client: client, holdTimeout: hold)
+        datacenter: configuration.datacenter, servers: servers, client: client, holdTimeout: hold, members: members)
       operators = OperatorService(backend, connections: backend.streams)
       listener = nil
       enrollmentHost = nil

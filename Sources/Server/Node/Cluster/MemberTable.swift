@@ -354,11 +354,20 @@ package final class MemberTable: Sendable {
   }
 
   /// Names the servers of the primary datacenter that lack one of the features; nil if there are none.
-  package func obstacle(to features: [LogFeature], inPrimary name: String) -> String? {
+  package func obstacle(to features: @autoclosure () -> [LogFeature], inPrimary name: String) -> String? {
     let servers = state.withLock { $0.outdatedRemoteServers }.filter { $0.datacenter == name }
-    var outdated = OutdatedServers(features, among: servers)
+    guard !servers.isEmpty else { return nil }
+    var outdated = OutdatedServers(features(), among: servers)
     outdated?.place = "the primary datacenter"
     return outdated?.description
+  }
+
+  /// Names the servers that run Consul and would execute a write without supporting it; nil if there are none.
+  ///
+  /// - Parameter leader: the ID of the leader; nil on a client agent, which does not know it.
+  package func obstacle(to features: @autoclosure () -> [LogFeature], ledBy leader: ServerID?) -> String? {
+    let candidates = outdatedServers.filter { $0.isActiveConsul && $0.status == .alive && $0.id == leader ?? $0.id }
+    return candidates.isEmpty ? nil : OutdatedServers(features(), among: candidates)?.description
   }
 
   /// The datacenters that replicate from this one, sorted by name.
@@ -392,7 +401,7 @@ package final class MemberTable: Sendable {
   }
 
   /// Whether a server of this datacenter runs Consul.
-  var hasConsulServers: Bool { includesConsul.load(ordering: .relaxed) }
+  package var hasConsulServers: Bool { includesConsul.load(ordering: .relaxed) }
 
   /// The origin that a leader gives its commands, so that all servers apply them alike.
   var commandOrigin: CommandOrigin { outdatedPeers(for: [.rulesOfConsul]) == nil ? .current : .firstRelease }

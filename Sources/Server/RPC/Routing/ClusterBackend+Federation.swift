@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import ProconsulACL
 import ProconsulKernel
+import ProconsulRaft
 import ProconsulServer
 import ProconsulStore
 
@@ -25,12 +26,21 @@ extension ClusterBackend {
   {
     guard let secondary = server?.secondary, isOwn(datacenter), request.isForwardedToPrimary(secondary.view(in: scope))
     else {
+      try requireSupport(for: request, in: datacenter)
       return datacenter
     }
     if let obstacle = server?.members.obstacle(to: request.forwardedFeatures, inPrimary: secondary.primary.name) {
       throw .invalid(obstacle)
     }
     return secondary.primary.name
+  }
+
+  /// Our own leader checks a write itself, but Consul's would drop what it does not know.
+  private func requireSupport(for request: some WriteRequest, in datacenter: String) throws(ServerError) {
+    guard let members, members.hasConsulServers, isOwn(datacenter) else { return }
+    if let obstacle = members.obstacle(to: request.forwardedFeatures, ledBy: server?.raft.leader?.id) {
+      throw .invalid(obstacle)
+    }
   }
 
   // MARK: requests that arrived as bytes

@@ -27,6 +27,8 @@ package final class ClusterBackend: Sendable {
   /// How long requests are held without a leader (`performance.rpc_hold_timeout`).
   let holdTimeout: TimeAmount
   let monitor: ServerMonitor
+  /// Nil for a client that has no gossip.
+  let members: MemberTable?
   let replies = ReplyDecoder()
   let clientView = Mutex(ClusterView())
   /// This agent's gossip, once it runs.
@@ -36,6 +38,7 @@ package final class ClusterBackend: Sendable {
   package init(_ server: ServerNode, client: RPCClient, holdTimeout: TimeAmount = .seconds(7)) {
     datacenter = server.datacenter
     self.server = server
+    members = server.members
     self.client = client
     streams = StreamConnections(group: client.group, settings: client.settings)
     let servers = ServerList()
@@ -66,8 +69,12 @@ package final class ClusterBackend: Sendable {
   }
 
   /// The backend of a client.
-  package init(datacenter: String, servers: ServerList, client: RPCClient, holdTimeout: TimeAmount = .seconds(7)) {
+  package init(
+    datacenter: String, servers: ServerList, client: RPCClient, holdTimeout: TimeAmount = .seconds(7),
+    members: MemberTable? = nil
+  ) {
     self.datacenter = datacenter
+    self.members = members
     server = nil
     self.client = client
     streams = StreamConnections(group: client.group, settings: client.settings)

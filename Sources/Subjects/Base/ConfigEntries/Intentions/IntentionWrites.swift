@@ -50,7 +50,7 @@ package struct IntentionApply: NamespacedWrite {
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
 
   package var forwardedFeatures: [LogFeature] {
-    let isByEnds = op == .upsert || (op == .delete && intention.id.isEmpty)
+    let isByEnds = op == .upsert || !intention.permissions.isEmpty || (op == .delete && intention.id.isEmpty)
     return (isByEnds ? [.intentionsWithoutID] : []) + SourceIntention(intention).features.compactMap { $0 }
   }
 

@@ -27,7 +27,7 @@ package struct ConfigEntryApply: NamespacedWrite {
 
   /// In a secondary datacenter, entries come from the primary.
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
-  package var forwardedFeatures: [LogFeature] { entry.features }
+  package var forwardedFeatures: [LogFeature] { entry.features + DroppedFields.features(of: entry) }
 
   package var request: ConfigEntryRequest {
     var entry = entry
@@ -115,6 +115,11 @@ package struct ConfigEntryDelete: NamespacedWrite {
   }
 
   package func isForwardedToPrimary(_ here: ForwardingContext) -> Bool { true }
+
+  /// A release without the condition would delete the entry in any case.
+  package var forwardedFeatures: [LogFeature] {
+    expectedIndex == nil ? [] : [LogFeature.operation(.deleteIfUnchanged)].compactMap { $0 }
+  }
 
   package var request: ConfigEntryRequest {
     var record = kind.type.init()

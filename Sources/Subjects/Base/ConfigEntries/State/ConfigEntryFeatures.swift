@@ -46,7 +46,7 @@ extension ConfigEntry {
   /// take the services that it names for those of the default namespace.
   var replicatedFeatures: [LogFeature] {
     if kind.traits.isServerManaged { return [] }
-    return restoredFeatures + (record.common.namesNamespaces ? [.namespaces] : [])
+    return restoredFeatures + DroppedFields.features(of: self) + (record.common.namesNamespaces ? [.namespaces] : [])
   }
 
   private var sharingFeatures: [LogFeature] {

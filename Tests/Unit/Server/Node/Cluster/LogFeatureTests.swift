@@ -1,4 +1,5 @@
 import Model
+import ProconsulMeshRules
 import ProconsulRaft
 import ProconsulSubjectTestSupport
 import Synchronization
@@ -247,6 +248,29 @@ import Testing
       #expect(Self.primary(of: build).outdatedServers(for: command)?.feature.name == needs, "case \(place)")
       #expect(Self.primary(of: build, replicates: false).outdatedServers(for: command) == nil, "case \(place)")
     }
+  }
+
+  @Test(
+    arguments: [
+      (#"{"Kind": "service-defaults", "Name": "a", "Protocol": "http", "Meta": {"Mode": "x"}}"#, []),
+      (#"{"Kind": "proxy-defaults", "Name": "global", "Config": {"Mode": "x"}}"#, []),
+      (#"{"Kind": "service-resolver", "Name": "a", "Failover": {"*": {"Datacenters": ["b"]}}}"#, []),
+      (#"{"Kind": "ingress-gateway", "Name": "a", "TLS": {"Enabled": true}, "Listeners": [{"Port": 1}]}"#, []),
+      (#"{"Kind": "service-defaults", "Name": "a", "MutualTLSMode": "strict"}"#, ["MutualTLSMode 1.16.0"]),
+      (
+        #"{"Kind": "service-resolver", "Name": "a", "Failover": {"v1": {"Targets": [{"Datacenter": "b"}]}}}"#,
+        ["Failover.*.Targets 1.14.0"]
+      ),
+      (
+        #"{"Kind": "ingress-gateway", "Name": "a", "Listeners": [{"Port": 1}, {"Port": 2, "TLS": {"Enabled": true}}]}"#,
+        ["Listeners.TLS 1.11.0"]
+      ),
+    ] as [(String, [String])])
+  func fieldsThatAnOlderConsulWouldDropAreFound(json: String, fields: [String]) throws {
+    let entry = try ConfigEntry(body: Dynamic(json: Array(json.utf8)))
+    #expect(
+      DroppedFields.features(of: entry).map { "\($0.name) \($0.consul?.description ?? "")" }
+        == fields.map { "a config entry with \($0)" })
   }
 
   @Test func aFailedServerOfASecondaryCountsUntilItHasLeft() {
