@@ -23,8 +23,8 @@ import Testing
       ("{'Subsets': {'v1': {'A': 1}}}", "{'Subsets': {'v1': {'A': 2}}}", ["Subsets.*.A"]),
       ("[{'Node': 'a'}, {'Node': 'b'}]", "[{'Node': 'b'}, {'Node': 'a'}]", []),
       ("{'Checks': [{'CheckID': 'a'}, {'CheckID': 'b'}]}", "{'Checks': [{'CheckID': 'b'}, {'CheckID': 'a'}]}", []),
-      ("{'LastContact': 7}", "{'LastContact': 0}", []), ("null", "{'A': 1}", ["(the result)"]),
-      ("[{'Node': 'a'}]", "null", ["(the result)"]),
+      ("{'LastContact': 7}", "{'LastContact': 0}", []), ("null", "{'A': 1}", ["the whole result"]),
+      ("[{'Node': 'a'}]", "null", ["the whole result"]),
     ] as [(String, String, Set<String>)])
   func fieldsThatDifferAreNamed(consul: String, ours: String, fields: Set<String>) throws {
     let expected = fields.isEmpty ? AnswerComparison.Result(equal: 1) : .init(differences: ["": fields])
@@ -42,7 +42,7 @@ import Testing
       """
     #expect(
       try compare(consul, ours, as: .records(identity: ["Key"], ignored: ["Hash"]))
-        == .init(equal: 1, changed: 3, differences: ["wrong": ["Value"], "lost": ["(the result)"]]))
+        == .init(equal: 1, changed: 3, differences: ["wrong": ["Value"], "lost": ["the whole result"]]))
   }
 
   @Test(arguments: [("web.default.default.dc1", 1), ("web.default.default.dc2", 0), ("web.shop.default.dc1", 0)])

@@ -7,7 +7,7 @@ import threading
 import uuid
 
 import pytest
-from harness import wait_until_passes
+from harness import Agent, wait_until, wait_until_passes
 
 from .federation import Federation, replication_findings
 
@@ -30,6 +30,14 @@ def preflight(agent):
     return result.returncode, [(it["Severity"], it["Finding"], it["Items"]) for it in findings if it["Area"] == "federation"]
 
 
+def assert_consul_is_spared(agent):
+    """Consul 1.8 would ignore the condition of the deletion, and store the listener without TLS."""
+    agent.put("/v1/config", {"Kind": "service-defaults", "Name": "kept"})
+    assert "1.11.0 or newer" in agent.request("DELETE", "/v1/config/service-defaults/kept?cas=1").text
+    gateway = {"Kind": "ingress-gateway", "Name": "edge", "Listeners": [{"Port": 9, "TLS": {"Enabled": True}, "Services": [{"Name": "a"}]}]}
+    assert "a config entry with Listeners.TLS needs" in agent.request("PUT", "/v1/config", gateway).text
+
+
 def assert_stop_is_reported(federation, observer):
     """The secondary loses its replication token, and so misses a new policy."""
     federation.sites[1].cluster.servers[0].put("/v1/agent/token/replication", {"Token": str(uuid.uuid4())})
@@ -47,9 +55,11 @@ def test_a_secondary_that_moves_first_keeps_replicating(binary, consul, tmp_path
     with Federation(binary, consul, tmp_path, datacenters=2, servers=1) as federation:
         federation.check_replication()
         assert preflight(federation.sites[1].agent) == (0, [])
+        assert_consul_is_spared(federation.primary)
         federation.move_by_snapshot(federation.sites[1])
         federation.check_replication()
         assert federation.refused == []
+        assert_consul_is_spared(federation.sites[1].agent)
         # The primary would drop the field, and the token would go on working.
         token = federation.write("/v1/acl/token", {})
         for agent in federation.sites[1].cluster.agents:
@@ -71,6 +81,21 @@ def test_a_primary_that_moves_first_accepts_only_what_its_secondary_can_replicat
         assert "a null in the Config of proxy-defaults needs every server of the secondary datacenters" in response.text
         assert_green(federation)
         assert_stop_is_reported(federation, federation.primary)
+
+
+@pytest.mark.duration(20)
+def test_consul_leads_again_after_proconsul_has_rotated_the_root(binary, consul):
+    config = {"connect": {"enabled": True}, "autopilot": {"server_stabilization_time": "1s"}}
+    with Agent(binary, "127.81.1.1", config, mode="server") as ours:
+        wait_until_passes("a rotation", lambda: ours.put("/v1/connect/ca/configuration", {
+            "Provider": "consul", "Config": {"PrivateKeyType": "ec", "PrivateKeyBits": 384, "LeafCertTTL": "72h", "IntermediateCertTTL": "8760h"}}))
+        root = ours.get("/v1/connect/ca/roots")["ActiveRootID"]
+        with Agent(consul, "127.81.2.1", config | {"bootstrap_expect": 0, "retry_join": [ours.ip]}, mode="server", join=[ours.ip] * 2) as theirs:
+            wait_until("Consul votes", lambda: [it["Voter"] for it in ours.get("/v1/operator/raft/configuration")["Servers"]] == [True] * 2)
+            ours.put("/v1/agent/leave")
+            ours.process.wait()
+            wait_until_passes("Consul signs a certificate", lambda: theirs.get("/v1/agent/connect/ca/leaf/web"))
+            assert theirs.get("/v1/connect/ca/roots")["ActiveRootID"] == root
 
 
 @pytest.mark.federation

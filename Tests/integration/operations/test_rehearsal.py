@@ -255,7 +255,7 @@ def test_planted_differences_are_named_without_their_values(binary, datacenter):
         "GET /v1/config/service-router in Later.": ["web"],
         "GET /v1/connect/intentions/check in Allowed.": ["web to db"],
         "SRV :service.service.corp. in TTL.": ["six"],
-        "GET /v1/health/service/:service with another token in (the result).": [f"billing with {accessor}"],
+        "GET /v1/health/service/:service with another token in the whole result.": [f"billing with {accessor}"],
     } | {finding: items for finding, items in found.items() if "field Later" in finding}
     assert (result.returncode, text.returncode) == (2, 2)
     assert "differently in Service.Port" in text.stdout
@@ -330,7 +330,8 @@ def test_a_secondary_datacenter_needs_no_replicated_tokens(binary, consul):
     config = {**ACCESS_CONTROL, "disable_update_check": True}
     secondary = config | {"datacenter": "dc2", "retry_join_wan": ["127.188.6.1"],
                           "acl": config["acl"] | {"tokens": {"agent": ROOT_TOKEN, "replication": ROOT_TOKEN}}}
-    with Agent(consul, "127.188.6.1", config, token=ROOT_TOKEN), Agent(consul, "127.188.7.1", secondary, token=ROOT_TOKEN) as agent:
+    with (Agent(consul, "127.188.6.1", config, token=ROOT_TOKEN) as primary,
+          Agent(consul, "127.188.7.1", secondary, token=ROOT_TOKEN) as agent):
         wait_until("the policies are replicated", lambda: agent.ask("/v1/acl/policies"))
         agent.put("/v1/kv/a", PRIVATE)
         report, found = problems(rehearse(binary, agent.cli_environment(), "-format=json"))

@@ -29,3 +29,4 @@ def test_a_client_of_consul_resolves_a_token_that_only_the_primary_has(binary, c
         token = create_token(primary, 'agent_prefix "" { policy = "read" }')
         with secondary:
             wait_until("the token works", lambda: client.request("GET", "/v1/agent/self", token=token).status == 200, seconds=20)
+            assert "do not know the agent token" not in secondary.servers[0].cli("operator", "diagnose", check=False).stdout

@@ -78,7 +78,9 @@ extension Agent {
   /// False if the servers do not say so within a second.
   private func isAgentTokenUnknown() async -> Bool {
     let token = credentials.agent
-    guard let access, !token.isEmpty, cluster.backend.probeFailures.isEmpty else { return false }
+    // The servers of a secondary datacenter may have to ask the primary.
+    let resolver: (any AuthorizerResolver)? = server?.secondary == nil ? access : server?.access
+    guard let access = resolver, !token.isEmpty, cluster.backend.probeFailures.isEmpty else { return false }
     let loop = group.next()
     let isCurrent = loop.makePromise(of: Bool.self)
     let deadline = loop.scheduleTask(in: .seconds(1)) { isCurrent.succeed(false) }

@@ -53,7 +53,8 @@ extension Examination {
     let limit = partial.isEmpty ? "" : " This token could compare only a part of \(list(partial))."
     return report(
       "replication", replicas.compactMap(problem(of:)),
-      otherwise: "The ACLs, intentions and config entries of \(primary) have reached \(list(replicas.map(\.name)))."
+      otherwise:
+        "The ACLs, intentions, config entries and mesh root of \(primary) have reached \(list(replicas.map(\.name)))."
         + limit)
   }
 

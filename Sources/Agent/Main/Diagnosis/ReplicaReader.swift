@@ -3,6 +3,7 @@ import Model
 import NIOCore
 import ProconsulACL
 import ProconsulBaseSubjects
+import ProconsulCA
 import ProconsulFederation
 import ProconsulKernel
 import ProconsulOperator
@@ -10,7 +11,7 @@ import ProconsulRPC
 
 /// Compares secondary datacenters with the primary, through queries with the token of the diagnosis.
 struct ReplicaReader: Sendable {
-  private typealias Differences = [ReplicatedObjects.Name: String]
+  private typealias Differences = ReplicatedObjects.Differences
 
   /// What one datacenter has returned.
   private struct Reading: Sendable {
@@ -99,17 +100,26 @@ struct ReplicaReader: Sendable {
     async let roles = query(RoleList(), in: datacenter)
     async let intentions = query(IntentionList(), in: datacenter)
     async let entries = query(ConfigEntryListAll(ReplicatedObjects.entryKinds), in: datacenter)
+    async let roots = query(ConnectCARoots(), in: datacenter)
     var reading = Reading()
     if let list = reading.take(await policies) {
-      reading.objects.set(.policy, list.map { ($0.name, Base64.encode($0.hash.bytes)) })
+      reading.objects.set(.policy, list.map { .init($0.name, Base64.encode($0.hash.bytes), index: $0.modifyIndex) })
     }
     if let list = reading.take(await roles) {
-      reading.objects.set(.role, list.map { ($0.name, Base64.encode($0.hash.bytes)) })
+      reading.objects.set(.role, list.map { .init($0.name, Base64.encode($0.hash.bytes), index: $0.modifyIndex) })
     }
     if let list = reading.take(await intentions) { reading.objects.set(list.intentions) }
-    if let list = reading.take(await entries) { reading.objects.set(list) }
+    if let list = reading.take(await entries) {
+      let compared = list.filter { ReplicatedObjects.entryKinds.contains($0.kind) }
+      reading.objects.set(.configEntry, compared.map { .init($0, index: $0.modifyIndex) })
+    }
+    if let root = reading.take(await roots)?.roots.first(where: \.value.active)?.value {
+      reading.objects.setActiveRoot(root.id, index: root.modifyIndex)
+    }
     if includingTokens, let list = reading.take(await query(TokenList(.all), in: datacenter)) {
-      reading.objects.set(.token, list.filter { !$0.local }.map { ($0.accessorID, Base64.encode($0.hash.bytes)) })
+      reading.objects.set(
+        .token,
+        list.filter { !$0.local }.map { .init($0.accessorID, Base64.encode($0.hash.bytes), index: $0.modifyIndex) })
     }
     return reading
   }

@@ -4,10 +4,14 @@ import Testing
 @testable import ProconsulFederation
 
 @Suite struct ReplicatedObjectsTests {
-  /// - Parameter text: names with their versions, such as `a1 b2`.
+  /// - Parameter text: names with their versions and optional indexes, such as `a1 b27`.
   private static func policies(_ text: String) -> ReplicatedObjects {
     var objects = ReplicatedObjects()
-    objects.set(.policy, text.split(separator: " ").map { (String($0.prefix(1)), String($0.dropFirst())) })
+    objects.set(
+      .policy,
+      text.split(separator: " ").map {
+        .init(String($0.prefix(1)), String($0.dropFirst().prefix(1)), index: UInt64($0.dropFirst(2)) ?? 0)
+      })
     return objects
   }
 
@@ -19,7 +23,9 @@ import Testing
       // A change that was on its way.
       (["a2", "a1", "a2", "a2"], []),
       // An object that changes all the time.
-      (["a2", "a1", "a3", "a2"], []),
+      (["a22", "a11", "a33", "a22"], []),
+      // An object that was deleted and created again.
+      (["a11", "", "a12", ""], []),
       // An object that was deleted before it arrived.
       (["a1", "", "", ""], []),
     ] as [([String], [String])])

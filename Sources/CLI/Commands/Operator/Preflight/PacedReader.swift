@@ -1,6 +1,7 @@
 import Basics
 import ConsulClient
 import Model
+import ProconsulKernel
 
 /// Reads from a datacenter in production without loading it: one GET at a time, at a limited rate, from any server.
 struct PacedReader {
@@ -99,6 +100,7 @@ struct PacedReader {
     if response.status == 404 { return isFiltered ? .denied : .absent }
     if FailureKind(body: text) == .unknownEntryKind { return .absent }
     if FailureKind(body: text) == .featureDisabled { return .disabled }
+    if text.contains(ForwardingContext.needsTokenReplication.description) { return .disabled }
     return [401, 403].contains(response.status) ? .denied : .failed("status \(response.status) \(text)")
   }
 

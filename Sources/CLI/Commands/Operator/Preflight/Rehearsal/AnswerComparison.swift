@@ -25,7 +25,7 @@ enum AnswerComparison {
   }
 
   /// Stands for the field in an answer or a record that is missing, or differs as a whole.
-  static let whole = "(the result)"
+  static let whole = "the whole result"
   /// Maps that users fill. Their keys may be confidential, and an additional one is a difference.
   private static let opaque: Set = ["Meta", "NodeMeta", "ServiceMeta", "Config", "Arguments"]
   /// The result of a prepared query also describes the server that answered.

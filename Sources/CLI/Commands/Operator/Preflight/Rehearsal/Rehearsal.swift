@@ -92,6 +92,14 @@ struct Rehearsal {
         "The token of this command has other policies or roles in the snapshot.",
         remedy: "Use a newer snapshot. In a secondary datacenter, check that ACL replication works.")
     }
+    let nodes = APIRequest.get("/v1/catalog/nodes")
+    let lists = [try await reader.read(nodes).outcome, PacedReader.outcome(of: try await copyClient.send(nodes))]
+    let known = lists.map {
+      Set($0.value.elements.map { node in ["Datacenter", "Node", "ID"].map { node[$0]?.string } })
+    }
+    if !known.contains([]), known[0].isDisjoint(with: known[1]) {
+      throw Obstacle("The snapshot has no node in common with this datacenter.", remedy: "Use one of its own.")
+    }
     let nameServer = nameServer(dnsAddress)
     if nameServer == nil {
       let text = "The agent has no DNS port, so DNS was not compared."
