@@ -335,8 +335,11 @@ def test_a_secondary_datacenter_needs_no_replicated_tokens(binary, consul):
         wait_until("the policies are replicated", lambda: agent.ask("/v1/acl/policies"))
         agent.put("/v1/kv/a", PRIVATE)
         report, found = problems(rehearse(binary, agent.cli_environment(), "-format=json"))
-    assert not [finding for finding in found if "differently" in finding or "snapshot" in finding], found
+        primary.cli("snapshot", "save", "dc1.snap")
+        _, mistaken = problems(rehearse(binary, agent.cli_environment(), "-format=json", f"-snapshot={primary.folder}/dc1.snap"))
+    assert not [finding for finding in found if "differently" in finding or "snapshot" in finding or "auth methods" in finding], found
     assert report["Compared"]["kv"] == 1
+    assert "The snapshot has no node in common with this datacenter." in mistaken
 
 
 @pytest.mark.shared("the snapshots of Consul 1.21 and its answers")
