@@ -96,8 +96,8 @@ enum PreflightCommand {
       let reader = PacedReader(rate: invocation[rate]) { try await client.send($0) }
       rehearsal = try await Rehearsal(client, reader, file: file, progress)
       try await rehearsal?.compare(dnsAddress: invocation[dnsAddress], into: &report)
-    } catch let obstacle as Rehearsal.Obstacle {
-      report.add([obstacle.finding])
+    } catch let error as Rehearsal.SetupError {
+      report.add([error.finding])
     }
     let exitCode = show(report)
     if invocation[serve] { try await rehearsal?.serve(invocation.console) }

@@ -3,7 +3,7 @@ import Model
 import ProconsulDNS
 
 /// Derives the questions of a rehearsal from what the copy contains.
-struct Questionnaire {
+struct RehearsalQuestions {
   /// Reads from the copy; null if it has no answer.
   typealias Read = (APIRequest) async throws -> Dynamic
   /// How many services, nodes and intentions get the questions that not all of them get.

@@ -11,7 +11,7 @@ import ProconsulTelemetry
 ///
 /// Any server answers at first. If the answers differ, the indexes must prove that Consul's data is still that of the
 /// snapshot, both before and after the question is repeated to the leader.
-struct Examiner {
+struct AnswerComparer {
   /// Where Consul answers DNS queries, and with which permissions.
   struct NameServer {
     let address: String
