@@ -113,9 +113,9 @@ package protocol ReadQuery: Sendable {
   static func setMeta(_ meta: RPCQueryMeta, of response: inout Response)
   /// Whether secondary datacenters store the result, so that none of its fields may be lost.
   static var isReplicated: Bool { get }
-  /// Whether the leader answers another agent even if it allows a stale result. A secondary datacenter of Consul before
+  /// Whether a known leader answers another agent even if it allows a stale result. A secondary datacenter of Consul before
   /// 1.22 learns of a change from one server, fetches the object from any other, and keeps an old version for good.
-  static var isNeverStale: Bool { get }
+  static var prefersLeader: Bool { get }
   /// Applies a filter expression, if the response is a collection.
   static func filter(_ response: inout Response, by expression: String) throws(FilterError)
 }
@@ -141,7 +141,7 @@ extension ReadQuery {
   package var withoutNodes: Self { self }
   package static var needsLocalTokens: Bool { false }
   package static var isReplicated: Bool { false }
-  package static var isNeverStale: Bool { false }
+  package static var prefersLeader: Bool { false }
   package func forPrimary(_ here: ForwardingContext) -> Self? { nil }
   package func count(_ answer: Reply) {}
   package static var replyIfNotFound: Reply? { nil }

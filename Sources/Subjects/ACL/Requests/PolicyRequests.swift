@@ -51,7 +51,7 @@ package enum PolicyStubsContent: IndexedContent {
 /// Policies with their rules, by their ids.
 package struct PolicyBatchRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.PolicyBatchRead"
-  package static var isNeverStale: Bool { true }
+  package static var prefersLeader: Bool { true }
   package static var isReplicated: Bool { true }
   package var ids: [String] = []
   /// See `ServerError.outdatedReader`.

@@ -54,7 +54,7 @@ package enum RoleListContent: IndexedContent {
 /// Roles, by their ids.
 package struct RoleBatchRead: DescribedQuery, ACLQuery {
   package static let method = "ACL.RoleBatchRead"
-  package static var isNeverStale: Bool { true }
+  package static var prefersLeader: Bool { true }
   package static var isReplicated: Bool { true }
   package var ids: [String] = []
 

@@ -291,7 +291,7 @@ package enum TokensContent: IndexedContent {
 /// Tokens with their secrets, by accessor. Used by token replication.
 package struct TokenBatchRead: DescribedQuery, NamespacedQuery {
   package static let method = "ACL.TokenBatchRead"
-  package static var isNeverStale: Bool { true }
+  package static var prefersLeader: Bool { true }
   package static var isReplicated: Bool { true }
   package var accessors: [String] = []
   /// See `ServerError.outdatedReader`.

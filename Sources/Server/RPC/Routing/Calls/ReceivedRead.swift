@@ -20,7 +20,8 @@ final class ReceivedRead<Query: ReadQuery>: ReceivedCall, @unchecked Sendable {
   ) throws(MessagePackError) {
     var request = try Query.Request(decoding: body)
     var isChanged = backend.redirect(Query.self, &request, in: scope ?? .default)
-    if Query.isNeverStale, request.options.allowStale {
+    // Without a leader, a stale list of policy templates must still work.
+    if Query.prefersLeader, request.options.allowStale, backend.server?.leaderAddress.isEmpty == false {
       request.options.allowStale = false
       request.options.requireConsistent = true
       isChanged = true
