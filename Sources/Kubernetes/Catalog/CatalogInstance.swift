@@ -29,15 +29,6 @@ struct CatalogInstance: Sendable, Equatable {
     ServiceName(isProxy ? service.proxy.value.destinationServiceName : service.service, in: service.scope)
   }
 
-  /// A copy of the instance without the tagged addresses that have one of these cluster IPs.
-  func without(clusterIPs: Set<String>) -> CatalogInstance {
-    var instance = self
-    instance.service.taggedAddresses = service.taggedAddresses.filter {
-      !$0.key.hasPrefix("virtual") || !clusterIPs.contains($0.value.address)
-    }
-    return instance
-  }
-
   /// The body of `/v1/catalog/register`.
   func registration(nodeAddress: String, cluster: String) -> RegisterRequest {
     var request = RegisterRequest()

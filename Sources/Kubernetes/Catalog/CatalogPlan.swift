@@ -6,12 +6,12 @@ import ProconsulMeshRules
 struct CatalogPlan {
   typealias Instances = [CatalogInstance.Key: CatalogInstance]
 
-  /// The maximum number of cluster IPs per service. The servers reject more.
+  /// The maximum number of manual virtual IPs per service. The servers reject more.
   private static let virtualIPMax = 8
 
   private(set) var instances: Instances = [:]
   private(set) var nodeAddresses: [String: String] = [:]
-  /// The cluster IPs that lead to each service of the mesh, sorted.
+  /// The cluster IPs that lead to all pods of each service of the mesh, sorted.
   private(set) var virtualIPs: [ServiceName: [String]] = [:]
   /// The reasons why objects are omitted or left unchanged, by object name.
   private(set) var problems: [String: String] = [:]
@@ -21,14 +21,14 @@ struct CatalogPlan {
   /// An object with a wrong annotation keeps what it has registered, so that a typing error takes down nothing that runs.
   init(
     pods: [MeshPod], services: [KubernetesService], gateways: [GatewayDefinition] = [], sync: ServiceSync?,
-    present: Instances, cluster: String
+    present: Instances, cluster: String, allowsNamedPorts: Bool = true
   ) {
     self.present = present
     let presentByPod = Dictionary(grouping: present.values) { $0.service.meta[.podUID] }
     // Where two pods would have the same id, the older one keeps it.
     let oldestFirst = pods.filter { !$0.address.isEmpty }.sorted { ($0.createdAt, $0.uid) < ($1.createdAt, $1.uid) }
     for pod in oldestFirst { nodeAddresses[pod.node] = pod.hostAddress.isEmpty ? pod.address : pod.hostAddress }
-    addSidecars(oldestFirst.filter { $0.gatewayAccount == nil }, ServiceIndex(services), presentByPod, cluster: cluster)
+    addSidecars(oldestFirst.filter { $0.gatewayAccount == nil }, ServiceIndex(services), presentByPod, cluster: cluster, allowsNamedPorts: allowsNamedPorts)
     for pod in oldestFirst where pod.gatewayAccount != nil {
       // The Gateways may not be listed yet.
       let gateway = gateways.first { $0.namespace == pod.namespace && $0.account == pod.gatewayAccount }
@@ -60,46 +60,42 @@ struct CatalogPlan {
   }
 
   private mutating func addSidecars(
-    _ pods: [MeshPod], _ index: ServiceIndex, _ presentByPod: [String?: [CatalogInstance]], cluster: String
+    _ pods: [MeshPod], _ index: ServiceIndex, _ presentByPod: [String?: [CatalogInstance]], cluster: String,
+    allowsNamedPorts: Bool
   ) {
-    var namesByClusterIP: [String: Set<ServiceName>] = [:]
+    var members: [String: ServiceRouting.Member] = [:]
+    var routed: [String: Set<String>] = [:]
     for pod in pods {
-      let owner = "Pod \(pod.namespace)/\(pod.name)"
-      var instances: [CatalogInstance]
-      var services = index.selecting(pod)
+      routed[pod.uid] = Set((presentByPod[pod.uid] ?? []).flatMap(\.service.taggedAddresses.values).map(\.address))
       switch pod.options {
       case .success(let options):
-        let selectedBy = SelectingServices.value(services.map(\.name))
-        if let chosen = options.kubernetesService { services = services.filter { $0.name == chosen } }
-        instances = pod.instances(options, behind: services, cluster: cluster)
-        for place in instances.indices where instances[place].isProxy {
-          instances[place].service.meta[SelectingServices.key] = selectedBy
-        }
-      case .failure(let problem):
-        problems[owner] = problem.description
-        instances = pod.keeping(presentByPod[pod.uid])
+        members[pod.uid] = ServiceRouting.Member(pod: pod, options: options, selecting: index.selecting(pod))
+      case .failure(let problem): problems["Pod \(pod.namespace)/\(pod.name)"] = problem.description
       }
-      add(instances, of: owner)
-      guard let name = instances.first?.meshName else { continue }
-      for address in services.compactMap(\.clusterIPv4) { namesByClusterIP[address, default: []].insert(name) }
     }
-    for (address, names) in namesByClusterIP.sorted(by: { $0.key < $1.key }) { addVirtualIP(address, for: names) }
-    let ambiguous = Set(namesByClusterIP.filter { $0.value.count > 1 }.keys)
-    if !ambiguous.isEmpty { instances = instances.mapValues { $0.without(clusterIPs: ambiguous) } }
+    let routing = ServiceRouting(Array(members.values), routed: routed, allowsNamedPorts: allowsNamedPorts)
+    problems.merge(routing.problems) { first, _ in first }
+    for pod in pods {
+      var instances = pod.keeping(presentByPod[pod.uid])
+      if let member = members[pod.uid], let routes = routing.routes[pod.uid] {
+        instances = pod.instances(member, routes, cluster: cluster)
+      }
+      add(instances, of: "Pod \(pod.namespace)/\(pod.name)")
+    }
+    addVirtualIPs()
   }
 
-  /// - Parameter names: the services of the pods that the cluster IP leads to.
-  private mutating func addVirtualIP(_ address: String, for names: Set<ServiceName>) {
-    let owner = "cluster IP \(address)"
-    guard names.count == 1, let name = names.first else {
-      problems[owner] = "its Service selects pods of several services: \(names.map(\.label).sorted())"
-      return
+  /// A virtual IP leads to all instances of a service. Earlier releases route no other cluster IP than these and the
+  /// tagged address `virtual`.
+  private mutating func addVirtualIPs() {
+    let serving = instances.values.filter { $0.isProxy && !$0.service.isCallerOnly }
+    for (name, sidecars) in Dictionary(grouping: serving, by: \.meshName) {
+      let first = sidecars[0].service.taggedAddresses.compactMap { PodAddress(tag: $0.key, $0.value) }
+      let shared = first.filter { pod in
+        !pod.service.isEmpty && sidecars.allSatisfy { PodAddress.service(pod.service, leadsTo: $0.service) }
+      }
+      if !shared.isEmpty { virtualIPs[name] = Array(Set(shared.map(\.address)).sorted().prefix(Self.virtualIPMax)) }
     }
-    guard virtualIPs[name, default: []].count < Self.virtualIPMax else {
-      problems[owner] = "service \(name.label) already has \(Self.virtualIPMax) other cluster IPs"
-      return
-    }
-    virtualIPs[name, default: []].append(address)
   }
 
   private mutating func add(_ new: [CatalogInstance], of owner: String) {

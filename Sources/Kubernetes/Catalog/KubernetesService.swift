@@ -20,6 +20,7 @@ struct KubernetesService: Sendable, Equatable {
   let clusterIP: String?
   /// The cluster IPs, one for each IP family.
   let clusterIPs: [String]
+  let isHeadless: Bool
   let ports: [Port]
   let externalIPs: [String]
   /// The addresses and names of its load balancers.
@@ -37,6 +38,7 @@ struct KubernetesService: Sendable, Equatable {
     namespace = service.namespace
     type = spec.text("type")
     clusterIP = IPAddress(spec.text("clusterIP"))?.description
+    isHeadless = spec.text("clusterIP") == "None"
     clusterIPs = ([spec.member("clusterIP")] + spec.items("clusterIPs").dropFirst()).compactMap(\.string)
     let ports = spec.items("ports").map {
       Port(

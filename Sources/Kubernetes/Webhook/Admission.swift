@@ -22,7 +22,7 @@ struct Admission: Sendable {
         propose(try GatewayInjection.patch(object, settings.current()))
       } else if case let pod = settings.addingDefaults(to: object), try SidecarInjection.isWanted(by: pod) {
         let name = try await fallbackName(of: pod)
-        let injection = try SidecarInjection(pod, fallbackName: name, settings.current())
+        let injection = try SidecarInjection(pod, fallbackName: name, isSelected: await isSelected(pod), settings.current())
         propose(injection.patch)
         response.set("warnings", Dynamic(texts: injection.warnings))
       }
@@ -33,6 +33,17 @@ struct Admission: Sendable {
     return ["apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response]
   }
 
+  private func services(selecting pod: KubernetesObject) async throws -> [KubernetesService] {
+    try await services(pod.namespace).map(KubernetesService.init).filter { $0.selects(pod.labels) }
+  }
+
+  /// Asks the API server only about a pod without a port.
+  private func isSelected(_ pod: KubernetesObject) async -> Bool {
+    let options = try? PodOptions(pod, hasNamespaces: settings.placement.hasTenancy)
+    guard options?.port == 0, pod.namespace.isPlainName else { return false }
+    return (try? await services(selecting: pod))?.isEmpty == false
+  }
+
   /// The service account's name; without ACLs, that of the Service in front of the pod if there is one.
   private func fallbackName(of pod: KubernetesObject) async throws -> String {
     let options = try PodOptions(pod, hasNamespaces: settings.placement.hasTenancy)
@@ -40,8 +51,7 @@ struct Admission: Sendable {
       return pod.serviceAccount
     }
     if let name = options.kubernetesService { return name }
-    let names = try await services(pod.namespace).map(KubernetesService.init).filter { $0.selects(pod.labels) }.map(
-      \.name)
+    let names = try await services(selecting: pod).map(\.name)
     if names.count == 1 { return names[0] }
     if names.isEmpty, pod.serviceAccount != "default" { return pod.serviceAccount }
     throw Annotations.problem("connect-service", "it is needed, because \(names.count) Services select the pod")

@@ -74,7 +74,7 @@ package final class MeshProxy: Sendable {
   /// ports that were taken. What cannot be enforced is closed and listed in `report`. Calls must not overlap.
   ///
   /// - Throws: if the snapshot is unusable, in which case the previous one stays in effect. The first call also throws if
-  ///   a port cannot be bound.
+  ///   a port other than those of `AuxiliaryListeners` cannot be bound.
   package func apply(_ snapshot: ProxySnapshot) async throws {
     let previous = state.withLock { $0.configuration }
     let configuration = try Configuration(
@@ -187,6 +187,10 @@ package final class MeshProxy: Sendable {
         try await listen(on: socket, at: address)
       } catch {
         let failure = "cannot listen on \(error)"
+        if configuration.auxiliaryAddresses.contains(address) {
+          problems.insert(failure)
+          continue
+        }
         // The proxy of a dual-stack agent may run in a container without IPv6.
         if case .tcp("::1", let port) = address, wanted.contains(where: { $0.address == .tcp("127.0.0.1", port) }) {
           problems.insert(failure)

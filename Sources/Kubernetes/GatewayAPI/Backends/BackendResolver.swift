@@ -27,6 +27,7 @@ struct BackendResolver {
   private let inputs: GatewayInputs
   private let placement: Placement
   private let services: [String: KubernetesService]
+  private let index: ServiceIndex
   /// The EndpointSlices, by the key of their Service.
   private let slices: [String: [ServiceEndpoints]]
   /// The pods, by namespace.
@@ -40,6 +41,7 @@ struct BackendResolver {
     self.inputs = inputs
     self.placement = placement
     services = Dictionary(inputs.services.map { ($0.key, $0) }) { first, _ in first }
+    index = ServiceIndex(inputs.services)
     slices = Dictionary(grouping: inputs.slices, by: \.service)
     let valid = inputs.meshPods.compactMap { pod in (try? pod.options.get()).map { (pod: pod, options: $0) } }
     pods = Dictionary(grouping: valid, by: \.pod.namespace)
@@ -100,7 +102,10 @@ struct BackendResolver {
     guard names.count == 1, let name = names.first else {
       throw .unresolved("BackendNotFound", "the Service \(service.key) selects the pods of several services")
     }
-    guard selected.contains(where: { $0.pod.number(of: port) == $0.options.port }) else {
+    let isDefaultPort = selected.contains { pod, options in
+      pod.number(of: port) == PodPorts(of: pod, options, behind: index.selecting(pod)).defaultNumber
+    }
+    guard isDefaultPort else {
       throw .unresolved(
         "BackendNotFound",
         "a gateway reaches only the first port of a pod's service, and port \(port.port) of \(service.key) leads to another"

@@ -15,6 +15,8 @@ struct Configuration: Sendable {
   private(set) var clusters: [ProxyCluster] = []
   private(set) var routeTables: [String: RouteTable] = [:]
   private(set) var adminAddresses: Set<ListenAddress> = []
+  /// The addresses without which the proxy still does its work.
+  private(set) var auxiliaryAddresses: Set<ListenAddress> = []
   private(set) var clusterTLS: [String: TLSContext] = [:]
   /// The TLS contexts that also offer a `PersistentConnection`, for the clusters that can use one.
   private(set) var persistentTLS: [String: TLSContext] = [:]
@@ -48,10 +50,10 @@ struct Configuration: Sendable {
       throw ProxyError("the agent has no certificate for \(received.service)")
     }
     adopt(received, after: previous.snapshot)
-    self.adminAddresses = adminAddresses
-    if let address = WebAddress("http://" + snapshot.metricsAddress) {
-      self.adminAddresses.insert(.tcp(address.host, address.port))
-    }
+    let auxiliary = AuxiliaryListeners(of: &snapshot, beside: adminAddresses)
+    self.adminAddresses = adminAddresses.union(auxiliary.metrics)
+    auxiliaryAddresses = auxiliary.addresses
+    problems += auxiliary.problems
     shareResources(with: previous, logger: logger)
     makeTLSContexts(reusing: previous.tlsContexts)
     isUnchanged =

@@ -56,7 +56,7 @@ extension ChainParts {
     if backend.podNamespace.isEmpty, backend.selectedBy.isEmpty { return }
     prefix = "\(backend.podNamespace)/\(backend.selectedBy)~"
     for (id, target) in chain.targets {
-      var conditions = [target.subset.filter]
+      var conditions: [String] = []
       if !backend.podNamespace.isEmpty {
         conditions.append("Service.Meta[\"k8s-namespace\"] == \(backend.podNamespace.goQuoted)")
       }
@@ -65,7 +65,7 @@ extension ChainParts {
       let isUsual =
         target.serviceName == chain.service && target.serviceSubset.isEmpty && target.datacenter == scope.datacenter
       if isUsual, !backend.selectedBy.isEmpty { conditions.append(SelectingServices.filter(backend.selectedBy)) }
-      chain.targets[id]?.subset.filter = conditions.filter { !$0.isEmpty }.map { "(\($0))" }.joined(separator: " and ")
+      narrow(id, by: conditions)
     }
   }
 }

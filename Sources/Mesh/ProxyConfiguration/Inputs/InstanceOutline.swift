@@ -1,5 +1,6 @@
 import Model
 package import ProconsulBaseSubjects
+import ProconsulMeshRules
 
 /// What the clusters of a proxy depend on, of the instances of a service. It rarely changes when an instance does.
 package struct InstanceOutline: Sendable, Equatable {
@@ -13,6 +14,10 @@ package struct InstanceOutline: Sendable, Equatable {
 
   /// Where callers outside of the mesh would reach the instances, such as the cluster IP of a Kubernetes Service.
   let clusterAddresses: Set<ClusterAddress>
+  /// Sorted.
+  let podAddresses: [PodAddress]
+  /// The Kubernetes Services among `podAddresses` that lead to only some of the instances.
+  let partialServices: Set<String>
 
   /// A tagged address: either `virtual`, for which every port leads to the default port, or `virtual-port-NAME`.
   struct ClusterAddress: Sendable, Hashable {
@@ -35,6 +40,12 @@ package struct InstanceOutline: Sendable, Equatable {
   package init(_ instances: [ServiceInstance]) {
     clusterAddresses = Set(
       instances.lazy.flatMap(\.service.value.taggedAddresses).compactMap { ClusterAddress(tag: $0.key, $0.value) })
+    let serving = instances.map(\.service.value).filter { $0.isPodSidecar && !$0.isCallerOnly }
+    let pods = Set(serving.lazy.flatMap(\.taggedAddresses).compactMap { PodAddress(tag: $0.key, $0.value) })
+    podAddresses = pods.sorted { ($0.address, $0.tag) < ($1.address, $1.tag) }
+    partialServices = Set(pods.map(\.service)).filter { service in
+      !service.isEmpty && !serving.allSatisfy { PodAddress.service(service, leadsTo: $0) }
+    }
     isEmpty = instances.isEmpty
     hasHostNames = instances.contains { IPAddress($0.address.address) == nil }
     portNames = Set(instances.flatMap(\.service.value.meshPorts).map(\.name.folded)).sorted()

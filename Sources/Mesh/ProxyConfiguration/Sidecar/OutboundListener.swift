@@ -29,10 +29,14 @@ struct OutboundListener {
 
   /// The listener to which connections are redirected; nil if it would have no chains.
   ///
-  /// - Parameter rest: handles connections to other destinations; nil closes them.
-  func listener(port: Int, rest: ListenerChain?) -> ProxyListener? {
-    // Once a port matches, Envoy ignores the chains without a port, so those are repeated for each port.
-    let ports = Set(chains.lazy.map { $0.filterChain.match.destinationPort }.filter { $0 != 0 }).sorted()
+  /// - Parameters:
+  ///   - rest: handles connections to other destinations; nil closes them.
+  ///   - mayBeEnvoy: false if the proxy is known to be the built-in one.
+  func listener(port: Int, rest: ListenerChain?, mayBeEnvoy: Bool) -> ProxyListener? {
+    // Once a port matches, Envoy ignores the chains without a port, so those are repeated for each port. The built-in
+    // proxy ignores them only if the address matches too.
+    let hiding = chains.lazy.map { $0.filterChain.match }.filter { mayBeEnvoy || $0.destinations.isEmpty }
+    let ports = Set(hiding.map(\.destinationPort).filter { $0 != 0 }).sorted()
     var all = chains
     for chain in chains where !ports.isEmpty && chain.filterChain.match.destinationPort == 0 {
       for port in ports {

@@ -36,7 +36,8 @@ extension Sidecar {
 
     let whole = places.map { proxy.upstreams[$0] }.filter { isInLocalDatacenter($0) && $0.destinationPort.isEmpty }
     var known = Set(whole.map { destination(of: $0).folded })
-    known.insert(registration.identity.folded)
+    // Pods that share a service account call each other.
+    if !registration.service.isPodSidecar { known.insert(registration.identity.folded) }
     let services = inputs.answer(IntentionUpstreams(service: proxy.destinationServiceName), of: scope.namespace) ?? []
     known.reserveCapacity(known.count + services.count)
     let allowed = services.filter { known.insert($0.folded).inserted }.map(SidecarUpstream.allowed)
@@ -100,7 +101,8 @@ extension ProxySnapshot {
     let port = sidecar.proxy.transparentProxy.outboundListenerPort
     let rest = sidecar.scope.settings.transparentProxy.meshDestinationsOnly ? nil : originalDestination()
     addDestinations(of: sidecar, &outbound, rest: rest?.cluster, from: &inputs)
-    if let listener = outbound.listener(port: port > 0 ? port : 15001, rest: rest) {
+    let mayBeEnvoy = !sidecar.registration.service.isPodSidecar
+    if let listener = outbound.listener(port: port > 0 ? port : 15001, rest: rest, mayBeEnvoy: mayBeEnvoy) {
       listeners += sidecar.onEachLoopback(listener)
     }
   }
@@ -140,13 +142,13 @@ extension ProxySnapshot {
     from inputs: inout some ProxyInputs
   ) {
     let isRedirected = sidecar.isTransparent && sidecar.isInLocalDatacenter(plan.upstream)
-    let tagged = isRedirected ? clusterAddresses(of: parts, from: &inputs) : []
+    let outline = isRedirected ? outline(of: parts.chain.service, from: &inputs) : nil
+    let tagged = parts.leadsToOwnInstances ? outline?.clusterAddresses ?? [] : []
     let addresses =
       isRedirected ? sidecar.virtualAddresses(of: parts.chain) + tagged.filter(\.portName.isEmpty).map(\.address) : []
     // Without a listener or a virtual IP, it is unreachable.
     guard plan.hasOwnListener || !addresses.isEmpty else { return }
-    var filterChain = add(parts, id: plan.id, tracing: sidecar.options.envoyListenerTracingJSON)
-    filterChain.http?.builtIn = BuiltInRequestOptions(opaque: plan.upstream.config)
+    let filterChain = add(parts, id: plan.id, plan, of: sidecar)
     if plan.hasOwnListener {
       listeners += sidecar.listeners(
         of: plan, filterChain, envoyJSON: parts.chain.isDefault ? plan.config.envoyListenerJSON : "")
@@ -155,22 +157,21 @@ extension ProxySnapshot {
       problems.append(
         "upstream \(plan.id): the envoy_…_json options are ignored because it has a router, splitter or resolver")
     }
+    // First, because `addresses` may contain the same cluster IPs.
+    if let outline, !outline.podAddresses.isEmpty {
+      outbound += addClusterIPs(in: outline, parts, plan, whole: filterChain, of: sidecar)
+      outbound += addPodIPs(in: outline, parts, label: filterChain.label, of: sidecar)
+    }
     outbound.append(OutboundChain(filterChain, to: addresses))
-    if sidecar.isTransparent { addInstances(parts, label: filterChain.label, &outbound, from: &inputs) }
+    let isOwnPod = sidecar.registration.service.isPodSidecar && plan.service.folded == sidecar.registration.identity.folded
+    if sidecar.isTransparent, !isOwnPod { addInstances(parts, label: filterChain.label, &outbound, from: &inputs) }
     if !addresses.isEmpty { addVirtualPorts(parts, plan, tagged: tagged, of: sidecar, &outbound) }
   }
 
-  /// The cluster addresses of the upstream's own instances in this partition. Other instances are in other networks.
-  private func clusterAddresses(of parts: ChainParts, from inputs: inout some ProxyInputs) -> Set<
-    InstanceOutline.ClusterAddress
-  > {
-    let service = parts.chain.service
-    let isTarget = parts.chain.targets.values.contains {
-      $0.serviceName == service && $0.peer.isEmpty && $0.datacenter == datacenter
-    }
-    guard isTarget, service.partition == scope.partition else { return [] }
-    return inputs.outline(of: HealthServiceNodes(service: service.name, connect: true), in: service.scope)?
-      .clusterAddresses ?? []
+  /// Nil for a service in another partition, whose addresses belong to another network.
+  private func outline(of service: ServiceName, from inputs: inout some ProxyInputs) -> InstanceOutline? {
+    guard service.partition == scope.partition else { return nil }
+    return inputs.outline(of: HealthServiceNodes(service: service.name, connect: true), in: service.scope)
   }
 
   /// Routes the virtual IP and the cluster addresses of each named port of an upstream to that port.
@@ -193,10 +194,12 @@ extension ProxySnapshot {
   /// Adds the cluster of a named port.
   ///
   /// - Returns: the filter chain for connections to it.
-  private mutating func add(port: String, _ parts: ChainParts, _ plan: UpstreamPlan, of sidecar: Sidecar)
+  mutating func add(port: String, _ parts: ChainParts, _ plan: UpstreamPlan, filter: String = "", of sidecar: Sidecar)
     -> ListenerChain
   {
-    let cluster = plan.cluster(ofPort: port, parts)
+    var cluster = plan.cluster(ofPort: port, parts)
+    cluster.name = parts.prefix + cluster.name
+    cluster.source?.filter = filter
     clusters.append(cluster)
     extensions += parts.chain.envoyExtensions.map { ProxyExtension($0, upstream: parts.chain.service.label) }
     var filterChain = plan.filterChain(to: cluster, tracing: sidecar.options.envoyListenerTracingJSON)
@@ -213,7 +216,7 @@ extension ProxySnapshot {
   /// Adds the clusters and routes of a chain.
   ///
   /// - Returns: the filter chain for connections to it.
-  private mutating func add(_ parts: ChainParts, id: String, tracing: String) -> ListenerChain {
+  mutating func add(_ parts: ChainParts, id: String, _ plan: UpstreamPlan, of sidecar: Sidecar) -> ListenerChain {
     let chain = parts.chain
     add(parts)
     var filterChain = ListenerChain()
@@ -223,7 +226,8 @@ extension ProxySnapshot {
       return filterChain
     }
     var http = HTTPHandling(chain.protocol)
-    http.envoyTracingJSON = tracing
+    http.envoyTracingJSON = sidecar.options.envoyListenerTracingJSON
+    http.builtIn = BuiltInRequestOptions(opaque: plan.upstream.config)
     if chain.isDefault {
       http.routes = RouteTable(id, host: parts.id, parts.routes)
     } else {
@@ -253,18 +257,24 @@ extension ProxySnapshot {
       let instances = (EndpointSource(target, from: parts.scope).instances(from: &inputs) ?? [])
         .filter { allowsAll || $0.isDialedDirectly }
       if instances.isEmpty { continue }
-      var cluster = ProxyCluster()
-      cluster.name = "passthrough~\(target.name)"
-      cluster.discovery = .original
-      cluster.service = target.serviceName.label
-      cluster.connectTimeout = target.connectTimeout
-      cluster.tls = parts.scope.tls(to: target)
-      clusters.append(cluster)
-      var filterChain = ListenerChain()
-      filterChain.label = label
-      filterChain.cluster = cluster.name
+      let filterChain = addPassthrough(to: target, parts.scope, label: label)
       outbound.append(OutboundChain(filterChain, to: instances.map(\.address.address)))
     }
+  }
+
+  /// - Returns: a filter chain that connects to the dialed address, with mutual TLS.
+  mutating func addPassthrough(to target: DiscoveryTarget, _ mesh: MeshScope, label: String) -> ListenerChain {
+    var cluster = ProxyCluster()
+    cluster.name = "passthrough~\(target.name)"
+    cluster.discovery = .original
+    cluster.service = target.serviceName.label
+    cluster.connectTimeout = target.connectTimeout
+    cluster.tls = mesh.tls(to: target)
+    clusters.append(cluster)
+    var filterChain = ListenerChain()
+    filterChain.label = label
+    filterChain.cluster = cluster.name
+    return filterChain
   }
 
   /// Passes connections to unknown destinations through.

@@ -72,6 +72,7 @@ extension ProxySnapshot {
     snapshot.clusters = [sidecar.localCluster] + sidecar.portClusters + sidecar.exposedClusters
     let peers = inputs.trustBundles(of: registration.identity)
     snapshot.listeners = [sidecar.publicListener(callers, peers: peers)] + sidecar.exposedListeners
+    snapshot.spare(containerPortsOf: proxy)
     if proxy.knownMutualTLSMode == .permissive, !sidecar.isTransparent {
       snapshot.problems.append("permissive mutual TLS has no effect, because the proxy is not transparent")
     }

@@ -23,6 +23,11 @@ struct ChainParts {
   /// Whether routes apply to requests, or only connections are forwarded.
   var hasRequests: Bool { ServiceProtocol.hasRequests(chain.protocol) }
 
+  /// Whether the service's own instances in the caller's datacenter are among the targets.
+  var leadsToOwnInstances: Bool {
+    chain.targets.values.contains { $0.serviceName == chain.service && $0.peer.isEmpty && $0.datacenter == scope.datacenter }
+  }
+
   private var start: DiscoveryGraphNode? { chain.nodes[chain.startNode] }
 
   /// The cluster for TCP connections; nil if the chain needs HTTP.

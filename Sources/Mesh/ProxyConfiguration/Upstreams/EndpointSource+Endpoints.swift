@@ -2,6 +2,7 @@ import Model
 import ProconsulBaseSubjects
 import ProconsulFederation
 import ProconsulKernel
+import ProconsulMeshRules
 package import ProconsulProxySpec
 
 extension EndpointSource {
@@ -63,6 +64,7 @@ extension EndpointSource {
     health.peer = peer
     if !importer.isEmpty { health.importer = importer }
     var found = inputs.answer(health, of: scope, in: datacenter, isRequired: datacenter.isEmpty)
+    found?.removeAll(where: \.service.value.isCallerOnly)
     // The sidecar of any other instance would pass the connection to the default port.
     if !portName.isEmpty { found?.removeAll { $0.service.value.meshPorts.named(portName) == nil } }
     if filter.isEmpty { return found }
@@ -83,7 +85,8 @@ extension EndpointSource {
     guard case .success(let found) = answer else { return [] }
     // The query may have failed over to another datacenter.
     let isInLocalDatacenter = datacenter.isEmpty && found.failovers == 0
-    return found.instances.map { ProxyEndpoint($0, onlyPassing: false, isInLocalDatacenter: isInLocalDatacenter) }
+    return found.instances.filter { !$0.service.value.isCallerOnly }
+      .map { ProxyEndpoint($0, onlyPassing: false, isInLocalDatacenter: isInLocalDatacenter) }
       .sorted { ($0.address, $0.port) < ($1.address, $1.port) }
   }
 }

@@ -68,6 +68,8 @@ extension ProxyListener {
   /// The listeners of an API gateway have no direction. Extensions do not apply to exposed paths.
   fileprivate func isOn(_ side: String, of proxyKind: String) -> Bool {
     if proxyKind == ServiceKind.apiGateway { return true }
-    return (direction == .outbound) == (side == "outbound") && !name.hasPrefix("exposed_path_")
+    return (direction == .outbound) == (side == "outbound") && !isExposedPath
   }
+
+  package var isExposedPath: Bool { direction == .inbound && name.hasPrefix("exposed_path_") }
 }
