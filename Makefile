@@ -36,7 +36,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist deb glibc-source dist-programs \
   dist-test test-dist systems systems-tests older-debian-tests package-tests package-programs format kubernetes kubernetes-tests \
   manifests lint lint-swift lint-python lint-ui sources bundle lint-prose programs python system clean speed speed-tests rig rig-tests \
-  planted former former-tests twin limits federation
+  planted former former-tests twin limits federation kubernetes-outages
 
 # MARK: Building
 
@@ -275,7 +275,12 @@ kubernetes: build
 	$(MAKE) test-dist kubernetes-tests
 
 kubernetes-tests: package-programs
-	$(PACKAGE_PYTEST) -m kubernetes
+	$(PACKAGE_PYTEST) -m 'kubernetes and not kubernetes_outages'
+
+# Ordinary actions on such a cluster, under load.
+kubernetes-outages: build
+	$(MAKE) test-dist package-programs
+	$(PACKAGE_PYTEST) -m kubernetes_outages
 
 package-programs: programs
 	@.ci/install-system-packages package
