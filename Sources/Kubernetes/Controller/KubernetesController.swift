@@ -57,11 +57,7 @@ package struct KubernetesController: Sendable {
     let certificate = WebhookCertificate(
       name: settings.name, configuration: settings.webhookConfiguration, lifetime: settings.certificateLifetime,
       api: api, logger: logger)
-    let admission = Admission(settings: settings.injection) { [api] namespace in
-      var services: [KubernetesObject] = []
-      try await api.list("/api/v1/namespaces/\(namespace)/services") { services.append($0) }
-      return services
-    }
+    let admission = Admission(settings: settings.injection, api: api)
     let server = HTTPServer(group: MultiThreadedEventLoopGroup.singleton) { _ in WebhookHandler(admission: admission) }
     let listening = try await server.startOnAllAddresses(port: settings.port) { certificate.context }
     await withTaskGroup(of: Void.self) { tasks in

@@ -3,8 +3,7 @@ import Model
 /// Answers the API server's `AdmissionReview`s. It needs neither the lease nor the servers.
 struct Admission: Sendable {
   let settings: InjectionSettings
-  /// The Services of a namespace.
-  let services: @Sendable (String) async throws -> [KubernetesObject]
+  let api: KubernetesAPI
 
   /// - Parameter isGateway: whether the request came through the webhook for gateway pods.
   func answer(_ review: Dynamic, isGateway: Bool) async -> Dynamic {
@@ -17,7 +16,7 @@ struct Admission: Sendable {
     do {
       let object = KubernetesObject(request.member("object"))
       if let kind = CustomResourceKind(rawValue: request.member("kind").text("kind")) {
-        _ = try kind.entry(of: object, settings.placement)
+        response.set("warnings", Dynamic(texts: try await warnings(about: object, of: kind)))
       } else if isGateway {
         propose(try GatewayInjection.patch(object, settings.current()))
       } else if case let pod = settings.addingDefaults(to: object), try SidecarInjection.isWanted(by: pod) {
@@ -33,8 +32,22 @@ struct Admission: Sendable {
     return ["apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response]
   }
 
+  /// - Throws: if the resource is invalid, or would take pods out of service.
+  private func warnings(about resource: KubernetesObject, of kind: CustomResourceKind) async throws -> [String] {
+    let placement = settings.placement
+    let review = EntryReview(try kind.entry(of: resource, placement))
+    if review.closingSetting != nil {
+      var pods: [KubernetesObject] = []
+      try await api.list("/api/v1/pods", labels: "\(placement.podLabel.key)=\(placement.podLabel.value)") { pods.append($0) }
+      try review.check(service: kind == .proxyDefaults ? nil : kind.entryName(of: resource, placement), pods, placement)
+    }
+    return review.warnings
+  }
+
   private func services(selecting pod: KubernetesObject) async throws -> [KubernetesService] {
-    try await services(pod.namespace).map(KubernetesService.init).filter { $0.selects(pod.labels) }
+    var services: [KubernetesService] = []
+    try await api.list("/api/v1/namespaces/\(pod.namespace)/services") { services.append(KubernetesService($0)) }
+    return services.filter { $0.selects(pod.labels) }
   }
 
   /// Asks the API server only about a pod without a port.

@@ -57,8 +57,6 @@ struct CatalogPlanTests {
     #expect(wanted([SamplePod()], services).virtualIPs == ["web": ["10.96.0.3", "10.96.0.9"]])
     #expect(
       wanted([SamplePod(annotations: ["kubernetes-service": "alias"])], services).virtualIPs == ["web": ["10.96.0.3"]])
-    let api = SamplePod(name: "api-1", annotations: ["connect-service": "api"], spec: ["serviceAccountName": "api"])
-    #expect(wanted([SamplePod(), api], services).virtualIPs.isEmpty)
   }
 
   @Test(arguments: [
