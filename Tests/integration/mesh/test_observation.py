@@ -3,6 +3,7 @@ import concurrent.futures
 import http.server
 import json
 import re
+import socket
 
 import grpc
 import pytest
@@ -101,6 +102,12 @@ def test_metrics_count_requests_by_source_and_destination(mesh):
     counted = [line for line in lines if line.startswith("envoy_cluster_upstream_rq_total")
                and 'consul_source_service="web"' in line and 'consul_destination_service="api"' in line]
     assert sum(int(line.split()[-1]) for line in counted) >= 2, counted
+
+
+@builtin_only
+def test_a_proxy_starts_although_its_port_for_metrics_is_taken(mesh):
+    with socket.create_server((mesh.ip, 9102)):
+        assert call(mesh, proxy={"Config": {"envoy_prometheus_bind_addr": mesh.at(9102)}})
 
 
 @pytest.mark.parametrize("ratio", [0, 1])
