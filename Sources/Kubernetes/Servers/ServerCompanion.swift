@@ -7,7 +7,7 @@ import ProconsulHTTPServer
 import Synchronization
 
 /// Runs alongside each server. It starts `ServerSecrets`, `ServerCertificate`, `VoterCheck` and the leader-only tasks
-/// in order, and reports their progress to the kubelet.
+/// in order, and reports their progress to the kubelet. `ServerShutdown` runs before the server stops.
 ///
 /// The server itself has no access to Kubernetes, nor to the key of the CA.
 package final class ServerCompanion: Sendable {
@@ -38,6 +38,8 @@ package final class ServerCompanion: Sendable {
     package var folder = ""
     /// The server's data directory; "" if it is not mounted.
     package var dataFolder = ""
+    /// The configuration that all servers share, as JSON; it need not exist.
+    package var sharedConfigurationFile = ""
     /// Those whose pods may join the mesh; empty for all.
     package var namespaces: [String] = []
 
@@ -48,6 +50,8 @@ package final class ServerCompanion: Sendable {
     package var probePort = 8080
 
     package init() {}
+
+    var isOfServer: Bool { !isOfClient && !isOfNode }
   }
 
   /// Replaces a file atomically.
@@ -84,12 +88,25 @@ package final class ServerCompanion: Sendable {
       writer: AccessWriter(placement: settings.placement, client: client, logger: logger), chartPrefix: settings.prefix,
       namespaces: settings.namespaces, host: api.url, api: api)
     let setup = AccessControlSetup(method: method, tokens: tokens, nodePrefix: nodePrefix)
+    let set = ServerSet(name: "\(settings.prefix)-server", api: api)
+    if settings.isOfServer {
+      probes.shutdown.withLock {
+        $0 = ServerShutdown(node: settings.nodeName, set: set, client: client, logger: logger)
+      }
+    }
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { [self] in
         _ = await RetryLoop("see this server among the voters", logger).untilSuccess {
-          if !settings.isOfClient, !settings.isOfNode { try await VoterCheck.require(node: settings.nodeName, client) }
+          if settings.isOfServer { try await VoterCheck.require(node: settings.nodeName, client) }
         }
         probes.hasJoined.store(true, ordering: .relaxed)
+      }
+      // The first pod exists at every size.
+      if settings.isOfServer, NumberedName(settings.nodeName).ordinal == 0, !settings.dataFolder.isEmpty {
+        let quorum = MinimumQuorum(set: set, secrets: secrets, client: client)
+        tasks.addTask { [self] in
+          await RetryLoop("follow the number of servers", logger).run(pause: .seconds(5)) { try await quorum.follow() }
+        }
       }
       if settings.usesTLS {
         tasks.addTask { [self] in
@@ -141,8 +158,7 @@ package final class ServerCompanion: Sendable {
     return leader?.text("Node").hasPrefix(nodePrefix) == false
   }
 
-  /// The node name without the pod's ordinal, which ends each server's name.
-  private var nodePrefix: String { String(settings.nodeName.reversed().drop(while: \.isNumber).reversed()) }
+  private var nodePrefix: String { NumberedName(settings.nodeName).prefix }
 
   private func localClient(token: String) throws -> ConsulClient {
     let address = AgentAddress(

@@ -75,9 +75,19 @@ struct ServerSecrets: Sendable {
         "tls",
         .object(DynamicObject([(settings.isOfClient ? "https" : "defaults", Dynamic(texts: files.mapValues(path)))])))
     }
+    if settings.isOfServer, let shared = try? FileReader.readTrimmed(settings.sharedConfigurationFile),
+      Self.mustNotBootstrap(settings.nodeName, given: try Dynamic(json: Array(shared.utf8)))
+    {
+      configuration.set("bootstrap_expect", Dynamic(integer: 0))
+    }
     try inUse.record(settings.lastingSecrets.map { secret($0).name }, with: write)
     try write(Secret(configuration.json), path("secrets.json"))
     return tokens
+  }
+
+  /// `kubectl scale` adds pods without raising `bootstrap_expect`, so they could form a second cluster.
+  static func mustNotBootstrap(_ node: String, given shared: Dynamic) -> Bool {
+    shared.integer("bootstrap_expect").map(NumberedName(node).isBeyond) ?? false
   }
 }
 

@@ -14,6 +14,10 @@ enum ServerCompanionCommand {
     "data-dir",
     "Data directory of the server. If its data depends on a Secret that is missing, the companion does not "
       + "generate a replacement.")
+  private static let shared = Flag.string(
+    "server-config", default: "/consul/config/server.json",
+    "Configuration that all servers share. A server whose ordinal is not below its bootstrap_expect never "
+      + "bootstraps a cluster.")
   private static let tls = Flag.bool("tls", default: true, "Create a CA, and issue the server's certificate.")
   private static let acls = Flag.bool("acls", default: true, "Create tokens, policies and the auth method.")
   private static let gossip = Flag.bool("gossip-encryption", default: true, "Create the gossip key.")
@@ -59,11 +63,12 @@ enum ServerCompanionCommand {
         the gossip key, and sets up access control.
 
         The companion serves two probes on port 8080. /started succeeds once the server is allowed to start, and /ready
-        succeeds once the server is a healthy voter.
+        succeeds once the server is a healthy voter. /stopping is for the server's preStop hook. If the StatefulSet was
+        scaled down, it answers once the surplus servers have left the datacenter.
         """,
       flags: [
-        prefix.any, datacenter.any, domain.any, node.any, folder.any, data.any, tls.any, acls.any, gossip.any,
-        lifetime.any,
+        prefix.any, datacenter.any, domain.any, node.any, folder.any, data.any, shared.any, tls.any, acls.any,
+        gossip.any, lifetime.any,
         authorityLifetime.any, secrets.any, client.any, nodeAgent.any, dnsNames.any, addresses.any, clientToken.any,
         replicationToken.any, federation.any, secondary.any,
       ] + KubernetesCommands.common
@@ -76,6 +81,7 @@ enum ServerCompanionCommand {
       settings.nodeName = try KubernetesCommands.required(node, invocation)
       settings.folder = try KubernetesCommands.required(folder, invocation)
       settings.dataFolder = invocation[data]
+      settings.sharedConfigurationFile = invocation[shared]
       settings.namespaces = invocation[KubernetesCommands.namespaces]
       let api = try KubernetesAPI(environment: invocation.environment.all)
       settings.placement = try KubernetesCommands.placement(
