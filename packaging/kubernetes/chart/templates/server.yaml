@@ -1,6 +1,8 @@
 {{- $v := include "proconsul.values" . | fromJson }}
+{{- $installed := lookup "apps/v1" "StatefulSet" $v.namespace "consul-server" }}
+{{- include "proconsul.checkScaling" (list $v $installed) }}
 {{- if not $v.externalServers.enabled }}
-{{- $config := mergeOverwrite (include "proconsul.serverConfig" $v | fromYaml) $v.server.config | toPrettyJson }}
+{{- $config := mergeOverwrite (include "proconsul.serverConfig" $v | fromYaml) $v.server.config }}
 {{- $container := dict "image" ($v.server.image | default $v.image) "imagePullPolicy" $v.imagePullPolicy "securityContext" $v.server.containerSecurityContext.server }}
 {{- $publishes := and $v.global.federation.enabled $v.global.federation.createFederationSecret }}
 {{- $replicates := and $v.acls (or $publishes $v.global.acls.createReplicationToken) }}
@@ -10,7 +12,7 @@ metadata:
   {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
 data:
   server.json: |
-    {{- $config | nindent 4 }}
+    {{- toPrettyJson $config | nindent 4 }}
 ---
 {{ include "proconsul.account" (list $v "server" $v.server) }}
 ---
@@ -33,6 +35,7 @@ rules:
       {{- end }}
     verbs: [get, patch{{ if $v.createSecrets }}, create{{ end }}]
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-auth-method], verbs: [get]}
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [consul-server], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -51,6 +54,7 @@ metadata:
   {{- include "proconsul.metadata" (list $v "server") | nindent 2 }}
   annotations:
     {{- include "proconsul.lasting" (list $v "StatefulSet" "consul-server" $storage $class $datacenter) | trim | nindent 4 }}
+    consul.hashicorp.com/server.replicas: {{ quote $v.server.replicas }}
 spec:
   serviceName: consul-server
   replicas: {{ $v.server.replicas }}
@@ -65,11 +69,13 @@ spec:
   selector: {matchLabels: {app: consul, component: server}}
   template:
     metadata:
-      {{- include "proconsul.podMetadata" (list $v $v.server (dict "component" "server") (include "proconsul.agentAnnotations" (list $v $config) | fromYaml)) | nindent 6 }}
+      {{- include "proconsul.podMetadata" (list $v $v.server (dict "component" "server") (include "proconsul.serverAnnotations" (list $v $config $installed) | fromYaml)) | nindent 6 }}
     spec:
       {{- include "proconsul.pod" (list $v $v.server) | nindent 6 }}
       serviceAccountName: consul-server
       automountServiceAccountToken: false
+      # A surplus server waits this long for the others to become healthy. A restart takes seconds.
+      terminationGracePeriodSeconds: 120
       {{- if not $v.server.topologySpreadConstraints }}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -130,6 +136,7 @@ spec:
           readinessProbe: {httpGet: {path: /ready, port: 8080}, periodSeconds: 2, timeoutSeconds: 5}
           volumeMounts:
             - {name: data, mountPath: /consul/data}
+            - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: secrets, mountPath: /consul/secrets}
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:
@@ -167,8 +174,8 @@ spec:
             {{- include "proconsul.extraVariables" $v.server | indent 12 }}
           resources: {{ toJson $v.server.resources }}
           readinessProbe: {httpGet: {path: /v1/status/leader, port: {{ $v.port }}, scheme: {{ $v.scheme | upper }}}, periodSeconds: 2, timeoutSeconds: 5}
-          # Until the Services no longer lead here.
-          lifecycle: {preStop: {sleep: {seconds: 2}}}
+          # The companion answers once the Services no longer lead here, and any surplus servers have left the datacenter.
+          lifecycle: {preStop: {httpGet: {path: /stopping, port: 8080}}}
           volumeMounts:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
