@@ -36,7 +36,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist deb glibc-source dist-programs \
   dist-test test-dist systems systems-tests older-debian-tests package-tests package-programs format kubernetes kubernetes-tests \
   manifests lint lint-swift lint-python lint-ui sources bundle lint-prose programs python system clean speed speed-tests rig rig-tests \
-  planted former former-tests twin limits federation kubernetes-outages
+  planted former former-tests twin limits federation kubernetes-chart kubernetes-outages
 
 # MARK: Building
 
@@ -275,7 +275,19 @@ kubernetes: build
 	$(MAKE) test-dist kubernetes-tests
 
 kubernetes-tests: package-programs
-	$(PACKAGE_PYTEST) -m 'kubernetes and not kubernetes_outages'
+	$(PACKAGE_PYTEST) -m 'kubernetes and not kubernetes_chart and not kubernetes_outages'
+
+# Unusual values, and then those and the guides with Helm 3. All other tests use Helm 4.
+HELM_3 = $(CURDIR)/.build/helm-3/bin/helm
+KUBERNETES_GUIDES = test_the_guide_installs or test_the_guide_joins or test_an_outside_client_reaches or test_takeover
+kubernetes-chart: build $(HELM_3)
+	$(MAKE) test-dist package-programs
+	$(PACKAGE_PYTEST) -m kubernetes_chart
+	$(PACKAGE_PYTEST) --helm=$(HELM_3) -m kubernetes -k 'kubernetes_chart or $(KUBERNETES_GUIDES)'
+
+$(HELM_3):
+	@command -v micromamba > /dev/null || { echo 'The tests take Helm 3 from conda-forge. Install micromamba.' >&2; exit 1; }
+	micromamba create --yes --quiet --prefix $(CURDIR)/.build/helm-3 --override-channels --channel conda-forge kubernetes-helm=3
 
 # Ordinary actions on such a cluster, under load.
 kubernetes-outages: build

@@ -37,6 +37,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--twins", type=int, default=3, help="how many pairs of datacenters the twin runs at a time")
     group.addoption("--debian", help="a folder that debootstrap has filled, from `make package-programs`")
     group.addoption("--packages", default=PROJECT / ".build/test-dist", help="the files of a release, from `make test-dist`")
+    group.addoption("--helm", help="the Helm of the tests of Kubernetes (default: that of Tests/integration/download.sh)")
     group.addoption("--costs", type=int, default=0, help="lists so many tests that take the most processor time")
     group.addoption("--record-instructions", action="store_true", help="renews the figures of speed/instructions.json")
     group.addoption("--screenshots", action="store_true", help="renews the pictures of docs/guides/ui.md")

@@ -24,7 +24,7 @@ Object = dict[str, Any]
 class Kubernetes:
     """Its scripts find the packaged chart at $CHART."""
 
-    def __init__(self, sandbox: Sandbox, folder: Path, chart: Path) -> None:
+    def __init__(self, sandbox: Sandbox, folder: Path, chart: Path, helm: str) -> None:
         self.image: str = read_member(chart, "proconsul/values.yaml")["image"]
         self.sandbox = sandbox
         self.folder = folder
@@ -33,8 +33,9 @@ class Kubernetes:
                             "CHART": str(chart)}
         # Only these: the folder has other versions of programs that the system has, too.
         (folder / "bin").mkdir()
-        for name in [path.name for path in programs.glob("kube*")] + ["coredns", "etcd", "helm"]:
+        for name in [path.name for path in programs.glob("kube*")] + ["coredns", "etcd"]:
             (folder / "bin" / name).symlink_to(conda_program(name))
+        (folder / "bin/helm").symlink_to(helm)
 
     def attempt(self, script: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
         return subprocess.run(["bash", "-ec", script], input=stdin, env=self.environment, cwd=self.folder, capture_output=True, text=True,
@@ -121,11 +122,11 @@ class Servers:
 
 
 @contextlib.contextmanager
-def running_kubernetes(release: Release, folder: Path) -> Iterator[Kubernetes]:
+def running_kubernetes(release: Release, folder: Path, helm: str) -> Iterator[Kubernetes]:
     for name, source in [("buildah", "buildah"), ("containerd", "containerd"), ("busybox", "busybox-static"), ("nft", "nftables")]:
         program(name, source)
     with namespaces.own_network(), Sandbox(folder) as sandbox:
-        kubernetes = Kubernetes(sandbox, folder, release.chart)
+        kubernetes = Kubernetes(sandbox, folder, release.chart, helm)
         script = f"PATH={folder}/bin:$PATH exec {Path(__file__).with_name('node.sh')} {folder} {release.image}"
         node = Process(sandbox.command(script), folder / "node.log")
         try:
