@@ -8,6 +8,7 @@ import yaml
 from harness import PROJECT, conda_program
 
 CHART = PROJECT / "packaging/kubernetes/chart"
+NGINX = "nginx.ingress.kubernetes.io/"
 EXTERNAL = {"enabled": True, "hosts": ["10.0.0.1"], "k8sAuthMethodHost": "https://10.0.0.2"}
 
 
@@ -80,6 +81,14 @@ def test_values_of_hashicorps_chart_do_what_ours_do(theirs, ours, usual):
       "server": {"annotations": "a: {{ .Values.ui.service.type }}", "extraLabels": 'a: {{ template "consul.chart" . }}'}},
      {"meshGateway.enabled": "true", "meshGateway.log_level": "logLevel", "server.annotations": ".Values.ui.service.type",
       "server.extraLabels": "consul.chart"}),
+    ({"global": {"datacenter": "eu.west", "tls": {"caCert": {"secretName": "ca"}}, "acls": {"manageSystemACLs": False}},
+      "server": {"storage": "10GB", "bootstrapExpect": 5, "extraConfig": '{"acl": {"enabled": true, "default_policy": "deny"}}'},
+      "connectInject": {"logLevel": "warning"}, "ingressGateways": {"enabled": True, "gateways": [{"name": "api"}]}},
+     {"global.datacenter": "letters", "global.tls.caKey": "create secret generic", "global.acls.manageSystemACLs": "Set this to true",
+      "server.storage": "10Gi", "server.bootstrapExpect": "never elect", "connectInject.logLevel": "warn and error",
+      "ingressGateways.gateways[api].name": "consul-api"}),
+    ({"ui": {"ingress": {"enabled": True, "hosts": "UI.test", "annotations": {NGINX + "backend-protocol": "HTTP"}}}},
+     {"ui.ingress.enabled": "httpsOnly", "ui.ingress.hosts[0].host": "lower case"}),
     ({"externalServers": {"enabled": True}, "client": {"enabled": True}},
      {"clusterName": "Choose", "externalServers.hosts": "List", "externalServers.k8sAuthMethodHost": "URL", "client.enabled": "agents"}),
 ])
@@ -140,12 +149,16 @@ def test_a_block_without_keys_leaves_no_flag_empty(usual):
 def test_defaults_of_hashicorps_chart_and_settings_of_disabled_features_ask_for_nothing(usual):
     nothing = {"secretName": None, "secretKey": None}
     assert usual == objects({
-        "global": {"name": None, "imagePullPolicy": "", "trustedCAs": [], "acls": {"partitionToken": nothing, "replicationToken": nothing},
+        "global": {"name": None, "imagePullPolicy": "", "trustedCAs": [], "acls": {"partitionToken": nothing, "replicationToken": nothing,
+                                                                                 "authMethod": {"name": "", "create": True}},
                    "secretsBackend": {"vault": {"enabled": False, "connectCA": {"authMethodPath": "kubernetes"}}},
                    "federation": {"enabled": False, "createFederationSecret": True}, "metrics": {"datadog": {"enabled": True}}},
         "server": {"enabled": "-", "extraConfig": "{}\n", "tolerations": "", "serverCert": {"secretName": None}, "updatePartition": 0,
                    "exposeService": {"enabled": "-"}, "limits": {"requestLimits": {"mode": "disabled", "readRate": -1}}},
-        "connectInject": {"aclBindingRuleSelector": "serviceaccount.name!=default", "cni": {"enabled": False, "cniBinDir": "/opt/cni/bin"}},
+        "connectInject": {"aclBindingRuleSelector": "serviceaccount.name!=default", "cni": {"enabled": False, "cniBinDir": "/opt/cni/bin"},
+                          "dataplaneAsSidecarInitContainer": {"defaultEnabled": False, "probeCheckPeriodSeconds": 1},
+                          "multiportServiceRegistration": {"enabled": False, "conversionStrategy": "NONE"}, "globalConfigACLToken": nothing},
+        "ai": {"enabled": False, "agent": {"image": "agent"}},
         "client": {"hostNetwork": True}, "meshGateway": {"wanAddress": {"source": "NodeName"}}, "controller": {"enabled": True}})
 
 
@@ -182,6 +195,40 @@ def test_an_ingress_leads_to_the_port_of_the_uis_service():
     [rule] = found["Ingress/consul-ui"]["spec"]["rules"]
     assert (rule["host"], rule["http"]["paths"][0]["backend"]["service"]["port"]) == ("ui.test", {"number": 81})
     assert found["Service/consul-ui"]["spec"]["ports"] == [{"name": "http", "port": 81, "targetPort": 8500}]
+
+
+def test_an_ingress_uses_https_only_where_it_has_to_and_then_tells_its_controller():
+    def ingress(https_only, annotations):
+        found = objects({"global": {"tls": {"httpsOnly": https_only}},
+                         "ui": {"ingress": {"enabled": True, "hosts": "ui.test", "annotations": annotations}}})["Ingress/consul-ui"]
+        return found["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]["port"]["number"], found["metadata"]["annotations"]
+
+    port, annotations = ingress(True, {})
+    assert (port, annotations[NGINX + "backend-protocol"], annotations["haproxy.org/server-ssl"]) == (443, "HTTPS", "true")
+    assert ingress(False, {}) == (80, {})
+    port, annotations = ingress(False, {"haproxy.org/ssl-passthrough": "true"})
+    assert port == 443 and "haproxy.org/server-ssl" not in annotations
+
+
+def test_the_ui_dns_and_a_dash_follow_the_global_switch():
+    values = {"global": {"enabled": False}, "server": {"enabled": True}, "connectInject": {"enabled": "-"},
+              "ui": {"service": {"type": "LoadBalancer"}}, "dns": {"enabled": "-", "type": "LoadBalancer"}}
+    found = objects(values)
+    assert {name for name in found if name.startswith("Service/")} == {"Service/consul-server", "Service/consul-api"}
+    assert server_config(found)["ui_config"] == {"enabled": False}
+    assert {"Service/consul-ui", "Service/consul-dns"} <= objects(values, "--set=ui.enabled=true,dns.enabled=true").keys()
+
+
+def test_the_file_with_hashicorps_defaults_yields_to_later_values():
+    def summary(values):
+        done = subprocess.run([conda_program("helm"), "template", "consul", CHART, f"--values={CHART}/hashicorp-defaults.yaml", "--values=-"],
+                              input=json.dumps(values), capture_output=True, text=True, check=True)
+        return re.findall(r"- -(?:acls|tls|gossip-encryption)=(\w+)", done.stdout), "name: consul-ui" in done.stdout
+
+    assert summary({}) == (["false"] * 3, True)
+    theirs = {"tls": {"enabled": True}, "bootstrapACLs": True, "gossipEncryption": {"autoGenerate": True}}
+    assert summary({"global": theirs, "ui": {"enabled": False}}) == (["true"] * 3, False)
+    assert summary({"acls": True}) == (["true", "false", "false"], True)
 
 
 def test_the_api_gateway_runs_only_where_its_definitions_are():

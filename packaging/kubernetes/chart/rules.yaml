@@ -26,8 +26,50 @@ types:
   labels: a map of strings, or a string with one in YAML
   resources: a map with requests and limits
 
+# What Kubernetes or the pods require of a value that is in use. templates/_starting.tpl applies these.
+forms:
+  address: {pattern: '[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.]*', name: an IP address}
+  clusterIP: {pattern: 'None|[\d.]+|[\da-fA-F:.]*:[\da-fA-F:.]*', name: an IP address or None}
+  datacenter: {pattern: '[\w-]+', name: 'a name of letters, digits, dashes and underscores'}
+  dnsPolicy: {pattern: 'ClusterFirst(WithHostNet)?|Default', name: 'one of ClusterFirst, ClusterFirstWithHostNet and Default'}
+  duration: {pattern: '0|(\d*\.?\d+(ns|us|µs|ms|s|m|h))+', name: 'a duration such as 90s, 15m or 48h'}
+  gateway: {pattern: '.{0,54}[^-]', name: a name of at most 55 characters that ends with a letter or digit}
+  host: {pattern: '(\*\.)?([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)*([a-z0-9][a-z0-9-]*)?[a-z]([a-z0-9-]*[a-z0-9])?', name: a DNS name in lower case}
+  image: {pattern: '[\w.:/@\[\]-]+', name: the name of an image}
+  key: {pattern: '[\w.-]+', name: 'a key of letters, digits, dashes, underscores and dots'}
+  labels:
+    pattern: '([a-z0-9.-]+/)?[^\W_]([\w.-]{0,61}[^\W_])?: ([^\W_]([\w.-]{0,61}[^\W_])?)?'
+    name: a label, whose name and value have at most 63 letters, digits, dashes, underscores and dots
+  logLevel: {pattern: '(?i)trace|debug|info|warn|err|error', name: 'one of trace, debug, info, warn and error'}
+  metaKey: {pattern: '[\w-]+', name: 'a key of letters, digits, dashes and underscores'}
+  mode: {pattern: '[0-7]+', name: 'an octal mode. Put it in quotes, as in "0600"'}
+  object: {pattern: '[a-z0-9]([a-z0-9.-]*[a-z0-9])?', name: 'a name of lower-case letters, digits, dashes and dots'}
+  path: {pattern: '/.*', name: a path that begins with a slash}
+  prefix: {pattern: '.{0,52}[^-]', name: a name of at most 53 characters that ends with a letter or digit}
+  quantity: {pattern: '\s*\+?(\d+\.?\d*|\.\d+)([numkMGTPE]|[KMGTPE]i|[eE][+-]?\d+)?\s*', name: 'a quantity of Kubernetes, such as 100m, 256Mi or 10Gi'}
+  recursor: {pattern: '[\w.:/%\[\]-]+|.*\{\{.*', name: the address of one DNS server}
+  schedule: {pattern: '@\w+|@every \S+|\s*\S+(\s+\S+){4}\s*', name: 'a schedule of cron with five fields, such as "0 * * * *"'}
+  share: {pattern: '[^%]+|(100|\d?\d)%', name: a number of pods or a percentage of at most 100}
+  url: {pattern: '(?is)https?://.+', name: 'a URL that begins with http:// or https://'}
+  whole: {pattern: '\d+', name: a whole number of at least 0}
+  writable: {pattern: '/(consul/data|tmp|dev|proc)/.+', name: 'a file that the servers can write. Choose one in /consul/data or /tmp, or /dev/stdout'}
+
+# The forms of values that several components have.
+podForms:
+  className: object
+  dnsPolicy: dnsPolicy
+  image: image
+  priorityClassName: object
+  storageClass: object
+  terminationGracePeriodSeconds: whole
+  updatePartition: whole
+  volumeClaim: object
+
 reasons:
-  aclSwitch: ACLs are on unless global.acls.manageSystemACLs is false.
+  aclSwitch: The switch for ACLs is global.acls.manageSystemACLs.
+  ai: Proconsul has no gateways or sidecars for AI. Remove this value.
+  authMethod: The chart creates its auth method, and names it after the value prefix. Remove this value.
+  backupExtras: Backups run in pods of their own. Put variables into backups.env, and files into the Secret of server.snapshotAgent.configSecret.
   bindingRule: The binding rule for pods is fixed. Limit the mesh with connectInject.k8sAllowNamespaces or .k8sDenyNamespaces.
   clientBackups: Backups are made of the servers. Move these settings to server.snapshotAgent.
   cloud: Proconsul cannot be linked to HashiCorp's cloud. Remove this value.
@@ -35,6 +77,7 @@ reasons:
   collector: There is no telemetry collector. Set global.metrics.enabled, and have your own collector scrape the pods.
   condition: It has an effect only as the condition of a dependency in a parent chart. Remove this value, or add that condition.
   controller: The controller does this work, and connectInject has the settings of its pods.
+  credentials: Terminating gateways do not add credentials to requests. Remove this value.
   datadog: The chart does not set up Datadog. Set telemetry.dogstatsd_addr in server.extraConfig, and its checks in server.annotations.
   definitions: The chart never installs the definitions of the Gateway API. Apply them yourself if you use Gateways.
   dnsProxy: There is no DNS proxy. Have CoreDNS forward to the Service consul-dns instead.
@@ -52,19 +95,23 @@ reasons:
   hostData: Client agents keep their data in their pods. Remove this value if your services register again after an agent's restart.
   hostNetwork: The chart's pods do not use the network of their node. Remove this value, and reach them through their Service or host ports.
   image: The controller, sidecars and gateways all run Proconsul's one image, which global.image names.
+  initContainers: The chart's pods take no further init containers. Remove this value, or use extraContainers.
   license: Proconsul needs no license.
   lifecycle: A native sidecar starts before the pod's containers and ends after them, so it needs no such setting.
   logLevel: This component has no log level of its own.
   merging: The sidecar serves only its own metrics. Have Prometheus scrape your application separately, at a port that is excluded from redirection.
   missingPart: It configures a job, container or step of HashiCorp's chart that this chart does not need.
+  multiport: A pod can always register several named ports, and the chart changes no workloads.
   name: The names of the chart's objects always begin with consul-, as in consul-server and consul-ui. Update whatever refers to them.
   namespace: Services go into the namespace default, or into mirrored ones. Remove this value, or set connectInject.consulNamespaces.mirroringK8S.
   nodeMeta: The nodes of pods get no further metadata. Use the annotation service-meta-KEY on the pods.
   openshift: The chart sets fixed user IDs and has no SecurityContextConstraints. Grant its pods a constraint that allows that, and remove this value.
   ownToken: The chart creates the tokens and the auth method itself. Remove this value, and give it a management token in global.acls.bootstrapToken.
   podSecurity: Kubernetes no longer has PodSecurityPolicies. Label the namespace for Pod Security Admission instead.
+  probes: The chart's pods have fixed probes.
   profiling: Proconsul does not have the profiling endpoints of Go.
   prometheus: The chart installs no Prometheus for demonstrations. Install one yourself, and point ui.metrics.baseURL to it.
+  registry: Proconsul cannot be linked to a global registry.
   scrapePath: Sidecars serve their metrics at /metrics, and their pods' annotations say so.
   serverCert: Each server gets a certificate that renews itself. Remove this value, and name your CA in global.tls.caCert and .caKey.
   serverLink: Pods use only the HTTP API at externalServers.hosts.
@@ -104,6 +151,7 @@ shared:
     extraConfig: map
     extraVolumes: *volumes
     extraContainers: list
+    extraInitContainers: refused initContainers
     extraEnvironmentVars: labels
     securityContext: map
   - &gateway
@@ -115,6 +163,7 @@ shared:
   - &terminatingGateway
     <<: *gateway
     extraVolumes: *volumes
+    credentialInjection: {enabled: refused credentials, "*": unused}
     consulNamespace: refused namespace unless default
   - &ingressGateway
     <<: *gateway
@@ -129,6 +178,8 @@ shared:
       defaultInstances: count as gatewayAPI.replicas
       minInstances: ignored gatewayScale unless 1
       maxInstances: ignored gatewayScale unless 1
+    scaling: ignored gatewayScale
+    probes: ignored probes
     nodeSelector: refused gatewayPlacement
     tolerations: refused gatewayPlacement
     copyAnnotations: refused gatewayAnnotations
@@ -227,7 +278,7 @@ values:
       caKey: {secretName: text as secrets.caKey.secretName, secretKey: text as secrets.caKey.secretKey}
       logLevel: ignored missingPart
       annotations: ignored missingPart
-    bootstrapACLs: ignored aclSwitch unless true
+    bootstrapACLs: bool
     acls:
       enabled: ignored aclSwitch
       manageSystemACLs: bool as acls
@@ -235,6 +286,7 @@ values:
       createReplicationToken: bool
       replicationToken: *secret
       partitionToken: refused ownToken
+      authMethod: {name: refused authMethod, create: refused authMethod unless true}
       logLevel: ignored missingPart
       resources: ignored missingPart
       tolerations: ignored missingPart
@@ -261,12 +313,20 @@ values:
     secretsBackend: {vault: {enabled: refused vault, "*": unused}}
     cloud: {enabled: refused cloud, "*": unused}
     openshift: {enabled: refused openshift, "*": unused}
+    globalRegistry: {enabled: ignored registry, "*": unused}
     dualStack: refused dualStack
     trustedCAs: refused trustedCAs
     experiments: refused experiments
     enterpriseLicense: &license {secretName: ignored license, "*": unused}
     enablePodSecurityPolicies: ignored podSecurity
     argocd: ignored missingPart
+    installK8sNetworkingCRDs: ignored definitions
+    crds: ignored definitions
+    generateManifests: ignored missingPart
+    generateManifestsStorage: unused
+    generateManifestsStorageClassName: unused
+    imageApplyManifests: unused
+    podSecurityContext: ignored missingPart
     consulAPITimeout: ignored missingPart unless 5s
     consulSidecarContainer: ignored missingPart
     lifecycleSidecarContainer: ignored missingPart
@@ -304,6 +364,8 @@ values:
       configSecret: {secretName: text as backups.configSecret.secretName, secretKey: text as backups.configSecret.secretKey}
       resources: resources as backups.resources
       caCert: refused trustedCAs
+      extraEnvironmentVars: refused backupExtras
+      extraVolumes: refused backupExtras
     serverCert: refused serverCert
     enterpriseLicense: *license
 
@@ -327,19 +389,22 @@ values:
     dnsPolicy: text
     updateStrategy: map
     containerSecurityContext: {client: map, aclInit: ignored missingPart, tlsInit: ignored missingPart}
+    aclInit: ignored missingPart
+    livenessProbe: ignored probes
+    readinessProbe: ignored probes
     hostNetwork: refused hostNetwork
     dataDirectoryHostPath: refused hostData
     snapshotAgent: {enabled: refused clientBackups, "*": unused}
 
   dns:
     <<: *service
-    enabled: bool default true
+    enabled: switch default -
     clusterIP: text
     enableRedirection: ignored dnsRedirection unless false
     proxy: {enabled: refused dnsProxy, "*": unused}
 
   ui:
-    enabled: bool default true
+    enabled: switch default -
     service:
       <<: *service
       enabled: bool default true
@@ -389,7 +454,7 @@ values:
     serviceAccount: ignored controller
 
   connectInject:
-    enabled: bool default true
+    enabled: switch default true
     default: bool
     failurePolicy: Fail|Ignore default Fail
     namespaceSelector: map as sidecar.namespaceSelector
@@ -427,6 +492,8 @@ values:
       lifecycle: ignored lifecycle
       defaultStartupFailureSeconds: ignored lifecycle
       defaultLivenessFailureSeconds: ignored envoy
+    dataplaneAsSidecarInitContainer: {defaultEnabled: ignored lifecycle unless false, "*": unused}
+    multiportServiceRegistration: {enabled: ignored multiport unless false, conversionStrategy: ignored multiport unless NONE}
     centralConfig: {enabled: bool default true, defaultProtocol: tcp|http|http2|grpc, proxyDefaults: map}
     apiGateway:
       managedGatewayClass: *gatewayClass
@@ -438,6 +505,7 @@ values:
     aclBindingRuleSelector: refused bindingRule unless serviceaccount.name!=default
     overrideAuthMethodName: refused ownToken
     aclInjectToken: refused ownToken
+    globalConfigACLToken: refused ownToken
     certs: {secretName: ignored webhookCert, "*": unused}
     consulNode: ignored nodeMeta
     envoyExtraArgs: ignored envoy
@@ -493,5 +561,6 @@ values:
 
   prometheus: {enabled: ignored prometheus}
   telemetryCollector: {enabled: refused collector, "*": unused}
+  ai: {enabled: refused ai, "*": unused}
   webhookCertManager: ignored webhookCert
   tests: ignored missingPart

@@ -37,7 +37,7 @@ prometheus.io/param_format: prometheus
 
 {{/* This and the following templates print further elements of a list. They take the values of a component. */}}
 {{- define "proconsul.extraVariables" -}}
-{{- if or .securityContext .containerSecurityContext.server .containerSecurityContext.client }}
+{{- if and (or .securityContext .containerSecurityContext.server .containerSecurityContext.client) (not (hasKey (.extraEnvironmentVars | default dict) "CONSUL_DISABLE_PERM_MGMT")) }}
 {{- /* As root, the image's entry point would change the user, for which the container lacks the capabilities. */}}
 - {name: CONSUL_DISABLE_PERM_MGMT, value: "true"}
 {{- end }}

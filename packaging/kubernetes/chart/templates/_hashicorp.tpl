@@ -16,6 +16,10 @@
     {{- $_ := set $review.notes "global.gossipEncryption" "Gossip is not encrypted, because neither autoGenerate nor secretName is set. Set one before the first installation." }}
   {{- end }}
 {{- end }}
+{{- if and $global.bootstrapACLs (not (hasKey $global.acls "manageSystemACLs")) }}{{ $_ := set $v "acls" true }}{{ end }}
+{{- $secrets := list }}
+{{- range $v.imagePullSecrets }}{{ $secrets = append $secrets (kindIs "string" . | ternary (dict "name" .) .) }}{{ end }}
+{{- $_ := set $v "imagePullSecrets" $secrets }}
 {{- if $global.adminPartitions.enabled }}{{ $_ := set $v "partition" $global.adminPartitions.name }}{{ end }}
 {{- if $global.enableConsulNamespaces }}{{ $_ := set $v.mirrorNamespaces "enabled" $inject.consulNamespaces.mirroringK8S }}{{ end }}
 {{- with $v.server.snapshotAgent.interval }}{{ $_ := set $v.backups "schedule" (printf "@every %s" .) }}{{ end }}

@@ -50,6 +50,7 @@ annotations: {{ toJson . }}
 enableServiceLinks: false
 {{- $own := last . }}
 {{- $security := dict "runAsUser" 100 "runAsGroup" 1000 "fsGroup" 1000 "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if eq (dig "runAsUser" "" ($own.securityContext | default dict) | toString) "0" }}{{ $_ := set $security "runAsNonRoot" false }}{{ end }}
 securityContext: {{ mergeOverwrite $security ($own.securityContext | default dict) | toJson }}
 imagePullSecrets: {{ toJson (first .).imagePullSecrets }}
 nodeSelector: {{ $own.nodeSelector | default dict | toJson }}
@@ -70,6 +71,11 @@ image: {{ quote .image }}
 imagePullPolicy: {{ .imagePullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- /* Kubernetes refuses the chart's restrictions together with these privileges. */}}
+{{- with .securityContext }}
+{{- if or .privileged (contains `"CAP_SYS_ADMIN"` (toJson .capabilities)) }}{{ $_ := unset $security "allowPrivilegeEscalation" }}{{ end }}
+{{- if eq (toString .runAsUser) "0" }}{{ $_ := set $security "runAsNonRoot" false }}{{ end }}
+{{- end }}
 securityContext: {{ mergeOverwrite $security (.securityContext | default dict) | toJson }}
 {{- end }}
 

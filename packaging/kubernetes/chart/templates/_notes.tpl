@@ -3,16 +3,21 @@
 {{- $review := first . }}{{ $notes := $review.notes }}{{ $v := last . }}{{ $global := $v.global }}{{ $given := $review.root.Values }}
 {{- if or $given.global $given.connectInject $given.ui $given.client }}
   {{- if and $v.tls (not $global.tls.enabled) }}
-    {{- $_ := set $notes "global.tls.enabled" "TLS is on, unlike in HashiCorp's chart, so the API and the UI use HTTPS. For programs that expect HTTP on port 8500, set global.tls.httpsOnly to false." }}
+    {{- $_ := set $notes "global.tls.enabled" "TLS is on, unlike in HashiCorp's chart, so the API and the UI use HTTPS. For programs that expect HTTP on port 8500, set global.tls.httpsOnly to false, or pass the chart's hashicorp-defaults.yaml before your values." }}
   {{- end }}
-  {{- if and $v.acls (not $global.acls.manageSystemACLs) }}
-    {{- $_ := set $notes "global.acls.manageSystemACLs" "ACLs are on, unlike in HashiCorp's chart, so requests need a token and each service its own service account. To do without, set this to false before you add pods to the mesh." }}
+  {{- if and $v.acls (not (or $global.acls.manageSystemACLs $global.bootstrapACLs)) }}
+    {{- $_ := set $notes "global.acls.manageSystemACLs" "ACLs are on, unlike in HashiCorp's chart, so requests need a token and each service its own service account. To do without, set this to false before you add pods to the mesh, or pass the chart's hashicorp-defaults.yaml before your values." }}
   {{- end }}
   {{- if and $v.externalServers.enabled (not $v.hasAgents) }}
     {{- $_ := set $notes "externalServers.enabled" "If these servers run Consul, sidecars and gateways start only with externalServers.agents.enabled." }}
   {{- end }}
   {{- if and $v.syncCatalog.enabled (not $v.syncCatalog.toK8S) }}
     {{- $_ := set $notes "syncCatalog.toK8S" "It is off, while HashiCorp's chart has it on by default. Set it to get Services for the services of the catalog." }}
+  {{- end }}
+{{- end }}
+{{- range $name, $block := pick $given "ui" "dns" }}
+  {{- if and $block (not $v.externalServers.enabled) (not (get $v $name).enabled) (not (has (toString $block.enabled) (list "false" "-"))) }}
+    {{- $_ := set $notes (print $name ".enabled") "It is off, because it follows global.enabled. Set it to true if you need it." }}
   {{- end }}
 {{- end }}
 {{- if and $given.client (not (hasKey $v.client "enabled")) }}

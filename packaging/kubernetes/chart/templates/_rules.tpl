@@ -3,7 +3,7 @@ Applies a block of rules.yaml to a block of values, which it changes in place. A
 every value has its type or is absent. Takes the review, the rules, the values, and their path with a final dot.
 
 The review has the chart's context as `root` and rules.yaml as `table`. It collects messages by path in `refusals`,
-`unknown` and `notes`, and the values that have another name in `renamed`.
+`unknown` and `notes`, the values that have another name in `renamed`, and their paths as given in `origins`.
 */}}
 {{- define "proconsul.reviewBlock" -}}
 {{- $review := index . 0 }}{{ $rules := index . 1 }}{{ $values := index . 2 }}{{ $prefix := index . 3 }}
@@ -67,6 +67,7 @@ The review has the chart's context as `root` and rules.yaml as `table`. It colle
 {{- else if ne $type "unused" }}
   {{- $options := dict }}
   {{- range rest $words | chunk 2 }}{{ $_ := set $options (first .) (last .) }}{{ end }}
+  {{- if and (not $isGiven) (eq (toString $options.default) "-") }}{{ $value = "-" }}{{ $isGiven = true }}{{ end }}
   {{- $result := dict }}
   {{- if and $isGiven (not (and (eq $type "bool") (eq (toString $value) "-"))) }}
     {{- include "proconsul.convert" (list $review.root $type $value $result) }}
@@ -77,10 +78,11 @@ The review has the chart's context as `root` and rules.yaml as `table`. It colle
       {{- $_ := set $review.refusals $path (printf "It has to be %s.%s" $expected ($result.error | default "")) }}
     {{- else if and $options.as (not (has (toJson $result.value) (list "[]" "{}"))) }}
       {{- $_ := set $review.renamed $options.as $result.value }}
+      {{- $_ := set $review.origins $options.as $path }}
     {{- end }}
   {{- end }}
   {{- if hasKey $result "value" }}{{ $_ := set $values $key $result.value }}
-  {{- else if $options.default }}{{ $_ := set $values $key (print "value: " $options.default | fromYaml).value }}
+  {{- else if and $options.default (ne $options.default "-") }}{{ $_ := set $values $key (print "value: " $options.default | fromYaml).value }}
   {{- else if has $type (list "text" "name") }}{{ $_ := set $values $key "" }}
   {{- else }}{{ $_ := unset $values $key }}
   {{- end }}
@@ -140,7 +142,7 @@ The review has the chart's context as `root` and rules.yaml as `table`. It colle
   {{- if $missing }}{{ $_ := set $result "missing" $missing }}{{ else }}{{ $text = tpl $text (set (omit $root "Values") "Values" $known) }}{{ end }}
 {{- end }}
 {{- if has $type (list "bool" "switch") }}
-  {{- if eq $text "-" }}{{ $text = dig "enabled" true ($root.Values.global | default dict) | toString }}{{ end }}
+  {{- if eq $text "-" }}{{ $text = dig "enabled" true ($root.Values.global | default dict) | toString | ne "false" | toString }}{{ end }}
   {{- $fits = has $text (list "true" "false") }}
   {{- $value = eq $text "true" }}
 {{- else if has $type (list "number" "count" "port" "share") }}

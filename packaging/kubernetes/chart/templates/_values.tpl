@@ -2,7 +2,7 @@
 {{- define "proconsul.values" -}}
 {{- $v := .Values | toJson | fromJson }}
 {{- $table := .Files.Get "rules.yaml" | fromYaml }}
-{{- $review := dict "root" . "table" $table "refusals" dict "unknown" dict "notes" dict "renamed" dict }}
+{{- $review := dict "root" . "table" $table "refusals" dict "unknown" dict "notes" dict "renamed" dict "origins" dict }}
 {{- $_ := include "proconsul.reviewBlock" (list $review $table.values $v "") }}
 {{- $_ := include "proconsul.translate" (list $review $v) }}
 {{- $_ := include "proconsul.listGateways" $v }}
@@ -21,7 +21,7 @@
 {{- $_ := set $v "clientsAutoEncrypt" (and $v.client.enabled $v.tls $v.global.tls.enableAutoEncrypt) }}
 {{- $_ := set $v "hasController" (or $v.connectInject.enabled $v.controller.enabled $v.syncCatalog.enabled $v.gateways $v.gatewayAPI.enabled $v.peering.enabled | empty | not) }}
 
-{{- $_ := include "proconsul.check" (list $review $v) }}
+{{- range list "checkStarting" "checkAuthority" "planIngress" "check" }}{{ $_ := include (print "proconsul." .) (list $review $v) }}{{ end }}
 {{- with merge $review.refusals $review.unknown }}
   {{- fail (printf "These values cannot be installed:%s" (include "proconsul.messages" .)) }}
 {{- end }}

@@ -42,7 +42,7 @@ spec:
           {{- include "proconsul.container" $v | nindent 10 }}
           resources: {{ toJson .resources }}
           # Until its callers have learned that it goes.
-          lifecycle: {preStop: {sleep: {seconds: 5}}}
+          lifecycle: {preStop: {sleep: {seconds: {{ .terminationGracePeriodSeconds | default 5 | min 5 }}}}}
           {{- with .hostPort }}
           ports: [{containerPort: 8443, hostPort: {{ . }}}]
           {{- end }}

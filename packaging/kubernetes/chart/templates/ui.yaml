@@ -27,9 +27,19 @@ spec:
           {{- range .paths | default (list "/") }}
           - path: {{ quote . }}
             pathType: {{ $ingress.pathType }}
-            backend: {service: {name: consul-ui, port: {number: {{ get $service.port $v.scheme }}}}}
+            backend: {service: {name: consul-ui, port: {number: {{ get $service.port $v.uiScheme }}}}}
           {{- end }}
     {{- end }}
 {{- end }}
+{{- end }}
+{{- if $v.hasTraefikTransport }}
+---
+apiVersion: traefik.io/v1alpha1
+kind: ServersTransport
+metadata:
+  {{- include "proconsul.metadata" (list $v "ui") | nindent 2 }}
+spec:
+  serverName: {{ quote $v.api.serverName }}
+  rootCAsSecrets: [{{ $v.secrets.caCert.name }}]
 {{- end }}
 {{- end }}
