@@ -279,7 +279,7 @@ kubernetes-tests: package-programs
 
 # Unusual values, and then those and the guides with Helm 3. All other tests use Helm 4.
 HELM_3 = $(CURDIR)/.build/helm-3/bin/helm
-KUBERNETES_GUIDES = test_the_guide_installs or test_the_guide_joins or test_an_outside_client_reaches or test_takeover
+KUBERNETES_GUIDES = test_the_guide_installs or test_the_guide_joins or test_pods_and_the_machine or test_an_outside_client_reaches or test_takeover
 kubernetes-chart: build $(HELM_3)
 	$(MAKE) test-dist package-programs
 	$(PACKAGE_PYTEST) -m kubernetes_chart
