@@ -6,9 +6,7 @@ the halves belong together.
 */}}
 {{- define "proconsul.checkAuthority" -}}
 {{- $review := first . }}{{ $v := last . }}{{ $cert := $v.secrets.caCert }}{{ $key := $v.secrets.caKey }}
-{{- /* Every template computes the values, and one of them is enough to look for Secrets that no value names. */}}
-{{- $looks := or $cert.secretName $key.secretName (hasSuffix "/notes.yaml" $review.root.Template.Name) }}
-{{- if and $looks $v.tls (not (or $v.externalServers.enabled (and $cert.secretName $key.secretName))) }}
+{{- if and $v.tls (not (or $v.externalServers.enabled (and $cert.secretName $key.secretName))) }}
   {{- $certName := $cert.secretName | default "consul-ca-cert" }}
   {{- $keyName := $key.secretName | default "consul-ca-key" }}
   {{- $published := lookup "v1" "Secret" $v.namespace $certName | dig "data" ($cert.secretKey | default "tls.crt") "" | b64dec }}

@@ -1,5 +1,11 @@
 {{/* The values with everything that follows from them, as JSON. Every template begins with these. */}}
 {{- define "proconsul.values" -}}
+{{- /* The templates of a chart share their context, so only the first has to do the work. */}}
+{{- if not (hasKey . "proconsulValues") }}{{ $_ := set . "proconsulValues" (include "proconsul.computeValues" .) }}{{ end }}
+{{- .proconsulValues }}
+{{- end }}
+
+{{- define "proconsul.computeValues" -}}
 {{- $v := .Values | toJson | fromJson }}
 {{- $table := .Files.Get "rules.yaml" | fromYaml }}
 {{- $review := dict "root" . "table" $table "refusals" dict "unknown" dict "notes" dict "renamed" dict "origins" dict }}
