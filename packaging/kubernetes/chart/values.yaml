@@ -1,5 +1,5 @@
 # The values of HashiCorp's chart work too, such as server.affinity and ui.service. rules.yaml lists every value, and
-# docs/reference/kubernetes-values.md explains them.
+# docs/reference/kubernetes-values.md explains them. hashicorp-defaults.yaml has the defaults of that chart.
 
 # The image for the servers, the controller and the sidecars. It is built from packaging/docker/Dockerfile.
 image: proconsul:0.5.0
