@@ -31,7 +31,8 @@ looks only at values that are in use. Takes the review and the values.
 {{- range $name, $isOn := dict "backups" $v.backups.enabled "gatewayAPI" $v.gatewayAPI.enabled "sidecar" $v.connectInject.enabled }}
   {{- if $isOn }}{{ $_ := set $pods $name (get $v $name) }}{{ end }}
 {{- end }}
-{{- if $v.hasAgents }}{{ $_ := set $pods "externalServers.agents" $v.externalServers.agents }}{{ end }}
+{{- /* The agents of nodes have these resources too, unless they have their own. */}}
+{{- if or $v.hasAgents (and $v.client.enabled (not (pick ($v.client.resources | default dict) "requests" "limits" "claims"))) }}{{ $_ := set $pods "externalServers.agents" $v.externalServers.agents }}{{ end }}
 {{- range $v.gateways }}
   {{- $path := eq .kind "mesh" | ternary "meshGateway" (printf "%sGateways.gateways[%v]" .kind .name) }}
   {{- $_ := set $pods $path . }}
