@@ -48,6 +48,7 @@ struct AccessControlSetup: Sendable {
     mesh = "write"
     peering = "write"
     key_prefix "\(ClusterClaim.folder)" { policy = "write" }
+    session_prefix "" { policy = "write" }
     node_prefix "" { policy = "write" }
     service_prefix "" {
       policy     = "write"
