@@ -4,6 +4,7 @@ import Model
 package import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
+import ProconsulBaseSubjects
 import ProconsulCA
 import ProconsulEnrollment
 import ProconsulKernel
@@ -170,6 +171,10 @@ extension ServerStats {
       secondaries = members.secondaries
       replicationFailures = server.replicationFailures
       tenancy = TenancyStatus(server.store.current.tables, throttled: server.throttledTenants)
+    }
+    if let server, server.isLeader {
+      let keys = server.store.current.kvEntries(prefix: KubernetesControllers.folder).value
+      findings += KubernetesControllers.findings(keys.map(\.value))
     }
     time = WallClock.now()
   }
