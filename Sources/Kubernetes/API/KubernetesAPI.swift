@@ -80,13 +80,10 @@ package struct KubernetesAPI: Sendable {
     return try await perform(request)
   }
 
-  /// Does nothing if the pod is gone.
-  func annotate(_ pod: MeshPod, _ annotations: [String: String]) async throws {
-    do {
-      try await patch(
-        "/api/v1/namespaces/\(pod.namespace)/pods/\(pod.name)",
-        ["metadata": ["annotations": Dynamic(texts: annotations)]])
-    } catch let error as ClientError where error.isNotFound {}
+  func create(_ object: Dynamic, in collection: String) async throws {
+    var request = APIRequest("POST", collection, body: Array(object.json.utf8))
+    request.headers.append(("Content-Type", "application/json"))
+    _ = try await perform(request)
   }
 
   /// Creates an object by server-side apply. Unlike a POST, the request names the object, so a role can allow it for
@@ -101,14 +98,6 @@ package struct KubernetesAPI: Sendable {
 
   func delete(_ path: String) async throws {
     do { _ = try await perform(APIRequest("DELETE", path)) } catch let error as ClientError where error.isNotFound {}
-  }
-
-  /// Replaces fields of the status. A changed or deleted object needs no retry here, because its watch event triggers
-  /// another round.
-  func publish(_ status: Dynamic, of object: KubernetesObject, at path: String) async throws {
-    do {
-      try await patch(path + "/status", ["status": status], ifVersion: object.version)
-    } catch let error as ClientError where error.isNotFound || error.isConflict {}
   }
 
   /// Passes on all objects of a collection as of one moment, a page at a time.

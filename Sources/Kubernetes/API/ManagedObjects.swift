@@ -1,45 +1,25 @@
 import Basics
-import ConsulClient
 import Model
 
 /// The objects of one kind that the controller creates. They carry its label, and it never modifies objects without
 /// that label.
 struct ManagedObjects: Sendable {
-  struct Kind: Sendable {
-    static let service = Kind(version: "v1", name: "Service")
-    static let serviceAccount = Kind(version: "v1", name: "ServiceAccount")
-    static let secret = Kind(version: "v1", name: "Secret")
-    static let endpointSlice = Kind(version: "discovery.k8s.io/v1", name: "EndpointSlice")
-    static let deployment = Kind(version: "apps/v1", name: "Deployment")
-
-    let version: String
-    let name: String
-
-    /// - Parameter namespace: nil selects all namespaces.
-    func path(in namespace: String?) -> String {
-      (version == "v1" ? "/api/" : "/apis/") + version + (namespace.map { "/namespaces/\($0)" } ?? "")
-        + "/\(name.lowercased())s"
-    }
-  }
-
   private static let label = Annotations.prefix + "made-for"
   /// The annotation with a digest of the wanted object. It reveals fields that are no longer wanted, which a comparison
   /// of the wanted fields would miss.
   private static let digest = Annotations.prefix + "digest"
 
   let cache: ResourceCache<KubernetesObject>
-  private let kind: Kind
+  private let kind: ObjectKind
   private let purpose: String
-  private let api: KubernetesAPI
 
   /// - Parameter purpose: the value of the label.
   init(
-    _ kind: Kind, for purpose: String, in namespace: String?, _ api: KubernetesAPI,
+    _ kind: ObjectKind, for purpose: String, in namespace: String?, _ api: KubernetesAPI,
     changed: @escaping @Sendable () -> Void
   ) {
     self.kind = kind
     self.purpose = purpose
-    self.api = api
     cache = ResourceCache(kind.path(in: namespace), labels: "\(Self.label)=\(purpose)", api, changed: changed) { $0 }
   }
 
@@ -47,37 +27,55 @@ struct ManagedObjects: Sendable {
   /// list is complete.
   ///
   /// - Parameter kept: selects the objects to leave unchanged.
-  /// - Returns: the reasons why objects were not written, by object key.
-  func reconcile(_ wanted: [KubernetesObject], keeping kept: (KubernetesObject) -> Bool = { _ in false }) async throws
-    -> [String: String]
+  /// - Returns: why objects were not written, by the key of their owner.
+  @discardableResult
+  func reconcile(
+    _ wanted: [KubernetesObject], _ round: Round, keeping kept: (KubernetesObject) -> Bool = { _ in false }
+  )
+    async throws -> [String: StepFailure]
   {
     guard let all = cache.values else { return [:] }
     var unwanted = Dictionary(all.map { ($0.key, $0) }) { first, _ in first }
-    var problems: [String: String] = [:]
+    var failures: [String: StepFailure] = [:]
     for object in wanted {
       let whole = marked(object)
       let present = unwanted.removeValue(forKey: object.key)
       if present?.json.includes(whole) == true { continue }
-      if present == nil, let other = try await api.get(path(of: object)), other.labels[Self.label] != purpose {
-        problems[object.key] = "the \(kind.name) \(object.key) is not managed by this controller"
-        continue
+      let target = ObjectReference(kind, object)
+      let failure = try await round.write("write the \(target)", for: owner(of: object)) {
+        try await apply(whole, to: target, isNew: present == nil, round.api)
       }
-      var typed = whole
-      typed.set("apiVersion", .string(kind.version))
-      typed.set("kind", .string(kind.name))
-      do {
-        try await api.apply(path(of: object), typed)
-      } catch ClientError.unexpectedStatus(let code, let reason) where code < 500 {
-        problems[object.key] = reason
-      }
+      if let failure { failures[owner(of: object).key] = failure }
     }
-    for object in unwanted.values where !kept(object) && !object.isTerminating {
-      try await api.delete(path(of: object))
+    // An object stays if the one that replaces it could not be written.
+    for object in unwanted.values where !kept(object) && !object.isTerminating && failures[owner(of: object).key] == nil
+    {
+      let target = ObjectReference(kind, object)
+      try await round.write("delete the \(target)", for: owner(of: object)) { try await round.api.delete(target.path) }
     }
-    return problems
+    return failures
   }
 
-  private func path(of object: KubernetesObject) -> String { "\(kind.path(in: object.namespace))/\(object.name)" }
+  private func apply(_ object: Dynamic, to target: ObjectReference, isNew: Bool, _ api: KubernetesAPI) async throws {
+    if isNew, let other = try await api.get(target.path), other.labels[Self.label] != purpose {
+      throw ObjectProblem("the \(target) is not managed by this controller")
+    }
+    var typed = object
+    typed.set("apiVersion", .string(kind.version))
+    typed.set("kind", .string(kind.name))
+    try await api.apply(target.path, typed)
+  }
+
+  /// The object that this one was made for, or else the object itself.
+  private func owner(of object: KubernetesObject) -> ObjectReference {
+    if let owner = object.json.member("metadata").items("ownerReferences").first {
+      return ObjectReference(
+        ObjectKind(owner.text("apiVersion"), owner.text("kind")), owner.text("name"), in: object.namespace,
+        uid: owner.text("uid"))
+    }
+    let service = kind == .endpointSlice ? object.labels["kubernetes.io/service-name"] : nil
+    return service.map { ObjectReference(.service, $0, in: object.namespace) } ?? ObjectReference(kind, object)
+  }
 
   private func marked(_ object: KubernetesObject) -> Dynamic {
     var metadata = object.json.member("metadata")

@@ -18,7 +18,6 @@ struct CatalogWriter {
   private var present: CatalogPlan.Instances = [:]
   private var readAt: ContinuousClock.Instant?
   private var virtualIPs = VirtualIPLedger()
-  private var problems: ProblemLog
 
   init(client: ConsulClient, cluster: String, placement: Placement, assignsVirtualIPs: Bool, logger: Logger) {
     self.assignsVirtualIPs = assignsVirtualIPs
@@ -26,27 +25,31 @@ struct CatalogWriter {
     self.client = client
     self.cluster = cluster
     self.logger = logger
-    problems = ProblemLog("update the catalog for an object", logger)
   }
 
   /// - Parameter backends: nil while the routes of Gateways are not known.
   mutating func reconcile(
     pods: [MeshPod], services: [KubernetesService], gateways: [GatewayDefinition], backends: [String: PlainBackend]?,
-    sync: ServiceSync?
+    sync: ServiceSync?, _ round: Round
   ) async throws {
     let isFresh = readAt.map { $0.duration(to: .now) < Self.rereadInterval } ?? false
     let emptyNodes = isFresh ? [] : try await read()
     var wanted = CatalogPlan(
       pods: pods, services: services, gateways: gateways, sync: sync, present: present, cluster: cluster)
     wanted.add(backends, placement, cluster: cluster)
-    problems.report(wanted.problems)
-    // One instance that the servers refuse holds up no other.
-    var failures: [any Error] = []
-    let rounds = wanted.registrations
-    let added = rounds.joined().filter { present[$0.key] == nil }
-    do { try await placement.create(added.map(\.service.scope), client) } catch { failures.append(error) }
-    for round in rounds {
-      failures += await apply(round) { [client, placement, cluster, addresses = wanted.nodeAddresses] instance in
+    for (owner, problem) in wanted.problems {
+      let object = ObjectReference(description: owner)
+      round.report("update the catalog" + (object == nil ? " for \(owner)" : ""), for: object, problem)
+    }
+    let batches = wanted.registrations
+    for scope in Set(batches.joined().filter { present[$0.key] == nil }.map(\.service.scope)) {
+      try await round.attempt("create the namespace \(scope.namespace)", for: nil) {
+        try await placement.create(scope, client)
+      }
+    }
+    for batch in batches {
+      try await apply("register", batch, round) {
+        [client, placement, cluster, addresses = wanted.nodeAddresses] instance in
         let body = instance.registration(nodeAddress: addresses[instance.node] ?? "", cluster: cluster).json
         let request = APIRequest("PUT", "/v1/catalog/register", body: Array(body.utf8))
         try await placement.client(client, in: instance.service.scope).perform(request)
@@ -54,15 +57,22 @@ struct CatalogWriter {
       }
     }
     // Before the removals: a service's instances are the only record that it may have virtual IPs.
-    do { if assignsVirtualIPs { try await assign(wanted.virtualIPs) } } catch { failures.append(error) }
-    failures += await apply(wanted.removals) { [client, placement] instance in
+    if assignsVirtualIPs { try await assign(wanted.virtualIPs, round) }
+    // A ready pod keeps its old instances until their replacements are registered.
+    let waiting = Set(
+      batches.joined().filter { $0.isReady && present[$0.key] == nil }.compactMap { $0.service.meta[.podUID] })
+    let removals = wanted.removals.filter { !waiting.contains($0.service.meta[.podUID] ?? "") }
+    try await apply("deregister", removals, round) { [client, placement] instance in
       let client = placement.client(client, in: instance.service.scope)
       try await client.catalog.deregister(service: instance.service.id, onNode: instance.node)
       return nil
     }
-    if let first = failures.first { throw first }
     let used = Set(present.values.map(\.node))
-    for node in emptyNodes where !used.contains(node) { try await client.catalog.deregister(node: node) }
+    for node in emptyNodes where !used.contains(node) {
+      try await round.attempt("deregister the node \(node)", for: nil) {
+        try await client.catalog.deregister(node: node)
+      }
+    }
   }
 
   /// - Returns: the nodes of this cluster that have no instances.
@@ -89,27 +99,25 @@ struct CatalogWriter {
 
   /// - Parameter change: returns what the catalog has afterwards.
   private mutating func apply(
-    _ instances: [CatalogInstance], _ change: @escaping @Sendable (CatalogInstance) async throws -> CatalogInstance?
-  ) async -> [any Error] {
-    var failures: [any Error] = []
+    _ verb: String, _ instances: [CatalogInstance], _ round: Round,
+    _ change: @escaping @Sendable (CatalogInstance) async throws -> CatalogInstance?
+  ) async throws {
     for start in stride(from: 0, to: instances.count, by: Self.concurrency) {
+      var outcomes: [(CatalogInstance, Result<CatalogInstance?, any Error>)] = []
       await withTaskGroup(of: (CatalogInstance, Result<CatalogInstance?, any Error>).self) { tasks in
         for instance in instances[start...].prefix(Self.concurrency) {
-          tasks.addTask {
-            do { return (instance, .success(try await change(instance))) } catch { return (instance, .failure(error)) }
-          }
+          tasks.addTask { (instance, await Result(awaiting: { try await change(instance) })) }
         }
-        for await (instance, result) in tasks {
-          switch result {
-          case .success(let stored): record(stored, for: instance)
-          case .failure(let error): failures.append(error)
-          }
+        for await outcome in tasks { outcomes.append(outcome) }
+      }
+      // Record all successes before an outage can end the round.
+      for case (let instance, .success(let stored)) in outcomes { record(stored, for: instance) }
+      for (instance, outcome) in outcomes {
+        try await round.attempt("\(verb) the instance \(instance.service.id)", for: instance.origin) {
+          try outcome.get()
         }
       }
-      let isUnreachable = failures.contains { if case ClientError.noResponse = $0 { true } else { false } }
-      if isUnreachable || Task.isCancelled { break }
     }
-    return failures
   }
 
   private mutating func record(_ stored: CatalogInstance?, for instance: CatalogInstance) {
@@ -120,15 +128,26 @@ struct CatalogWriter {
     logger.info(stored == nil ? "deregistered an instance" : "registered an instance", metadata: metadata)
   }
 
-  private mutating func assign(_ wanted: [ServiceName: [String]]) async throws {
+  private mutating func assign(_ wanted: [ServiceName: [String]], _ round: Round) async throws {
     for (name, addresses) in virtualIPs.changes(toReach: wanted) {
       let body: Dynamic = ["Service": .string(name.name), "ManualVIPs": Dynamic(texts: addresses)]
       let request = APIRequest("PUT", "/v1/internal/service-virtual-ip", body: Array(body.json.utf8))
       // The response may be lost, so the addresses are in doubt until it arrives.
       virtualIPs.doubt(name)
-      let isInMesh = try await placement.client(client, in: name.scope).perform(request).json()["Found"] == true
-      if isInMesh || addresses.isEmpty { virtualIPs.confirm(addresses, of: name) }
+      try await round.attempt("assign the cluster IPs of \(name.label)", for: nil) {
+        let isInMesh = try await placement.client(client, in: name.scope).perform(request).json()["Found"] == true
+        if isInMesh || addresses.isEmpty { virtualIPs.confirm(addresses, of: name) }
+      }
     }
   }
+}
 
+extension CatalogInstance {
+  /// The pod or Service that the instance stands for.
+  fileprivate var origin: ObjectReference? {
+    let meta = service.meta
+    guard let namespace = meta[.namespace] else { return nil }
+    if let pod = meta[.podName] { return ObjectReference(.pod, pod, in: namespace, uid: meta[.podUID] ?? "") }
+    return meta[.serviceName].map { ObjectReference(.service, $0, in: namespace) }
+  }
 }

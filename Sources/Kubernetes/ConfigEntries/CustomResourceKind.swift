@@ -16,7 +16,7 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
   case terminatingGateway = "TerminatingGateway"
   case exportedServices = "ExportedServices"
 
-  static let groupPath = "/apis/consul.hashicorp.com/v1alpha1"
+  static let apiVersion = "consul.hashicorp.com/v1alpha1"
 
   /// The cases are in an order in which entries can be written: each may depend on those before it.
   var entryKind: ConfigEntryKind {
@@ -40,6 +40,8 @@ enum CustomResourceKind: String, CaseIterable, Sendable {
     let name = rawValue.lowercased()
     return self == .mesh ? "meshes" : name.hasSuffix("s") ? name : name + "s"
   }
+
+  var objectKind: ObjectKind { ObjectKind(Self.apiVersion, rawValue, plural: plural) }
 
   func entryName(of resource: KubernetesObject, _ placement: Placement) -> ServiceName {
     let own = entryKind.traits.isNamespaced ? placement.scope(of: resource.namespace) : placement.home

@@ -14,7 +14,6 @@ struct EntryWriter {
   let cluster: String
   let placement: Placement
   let client: ConsulClient
-  let api: KubernetesAPI
   let logger: Logger
   /// By the uid of the resource. Servers normalise entries, so their indexes tell of changes better than their contents.
   private var written: [String: Written] = [:]
@@ -23,21 +22,18 @@ struct EntryWriter {
   private var source = QueryOptions()
 
   init(
-    _ kind: CustomResourceKind, cluster: String, placement: Placement, client: ConsulClient, api: KubernetesAPI,
-    logger: Logger
+    _ kind: CustomResourceKind, cluster: String, placement: Placement, client: ConsulClient, logger: Logger
   ) {
     self.kind = kind
     self.cluster = cluster
     self.placement = placement
     self.client = client
-    self.api = api
     self.logger = logger
   }
 
-  /// - Throws: also if the servers have refused something, which a change of another entry may fix.
-  mutating func reconcile(_ all: [CustomResource]) async throws {
+  mutating func reconcile(_ all: [CustomResource], _ round: Round) async throws {
     // The resource needs no finalizer, because an entry without a resource is deleted anyway.
-    for resource in all { try await resource.release?.carryOut(at: path(of: resource), api) }
+    for resource in all { try await resource.release?.carryOut(for: reference(to: resource), round) }
     let resources = all.filter { $0.release == nil }
     if placement.hasEntriesInPrimary, source.datacenter == nil {
       source.datacenter = try await client.agent.describe().member("Config").text("PrimaryDatacenter")
@@ -47,52 +43,47 @@ struct EntryWriter {
     let plan = EntryPlan(resources: resources, stored: stored, cluster: cluster)
     let uids = Set(resources.map(\.uid))
     written = written.filter { uids.contains($0.key) }
-    var refusal: ObjectProblem?
     for (resource, entry, index) in plan.writes {
-      var status = SyncStatus(generation: resource.generation)
-      do {
+      let failure = try await round.attempt("write the config entry", for: reference(to: resource)) {
         try await write(entry, of: resource, over: index)
-      } catch ClientError.unexpectedStatus(_, let reason) {
-        status.reason = "ConsulAgentError"
-        status.message = reason
-        refusal = ObjectProblem("\(resource.key): \(reason)")
-      }
-      try await publish(status, of: resource)
+      }.failure
+      var status = SyncStatus(generation: resource.generation)
+      // A new leader writes every entry again. The stored one stays in effect while it has to wait.
+      if failure?.cause == .temporary, index != 0, resource.status == status { continue }
+      status.reason = failure?.reason ?? ""
+      status.message = failure?.message ?? ""
+      try await publish(status, of: resource, round)
     }
-    for (resource, status) in plan.refusals { try await publish(status, of: resource) }
+    for (resource, status) in plan.refusals { try await publish(status, of: resource, round) }
     for entry in plan.orphans {
-      do {
+      let name = "\(entry.kind.rawValue)/\(entry.name)"
+      try await round.attempt("delete the config entry \(name) in the namespace \(entry.scope.namespace)", for: nil) {
         let client = placement.client(client, in: entry.scope)
         _ = try await client.configEntries.delete(entry.kind.rawValue, entry.name, ifIndex: entry.modifyIndex)
-        logger.info("deleted a config entry", metadata: ["entry": "\(entry.kind.rawValue)/\(entry.name)"])
-      } catch ClientError.unexpectedStatus(_, let reason) {
-        refusal = ObjectProblem("deleting \(entry.name): \(reason)")
+        logger.info("deleted a config entry", metadata: ["entry": "\(name)"])
       }
     }
-    if let refusal { throw refusal }
   }
 
   private mutating func write(_ entry: ConfigEntry, of resource: CustomResource, over index: UInt64) async throws {
     if written[resource.uid] == Written(generation: resource.generation, index: index) { return }
     let scope = resource.entryName.scope
-    if index == 0 { try await placement.create([scope], client) }
+    if index == 0 { try await placement.create(scope, client) }
     let client = placement.client(client, in: scope)
     guard try await client.configEntries.write(entry, ifIndex: index) else {
-      throw ObjectProblem("the entry of \(resource.key) was changed meanwhile")
+      throw ClientError.unexpectedStatus(code: 409, body: "the entry was changed meanwhile")
     }
     let stored = try await client.configEntries.read(entry.kind.rawValue, entry.name, source)
     written[resource.uid] = Written(generation: resource.generation, index: stored.modifyIndex)
     logger.info("wrote a config entry", metadata: ["entry": "\(entry.kind.rawValue)/\(entry.name)"])
   }
 
-  private func path(of resource: CustomResource) -> String {
-    "\(CustomResourceKind.groupPath)/namespaces/\(resource.namespace)/\(kind.plural)/\(resource.name)"
+  private func reference(to resource: CustomResource) -> ObjectReference {
+    ObjectReference(kind.objectKind, resource.name, in: resource.namespace, uid: resource.uid)
   }
 
-  private func publish(_ status: SyncStatus, of resource: CustomResource) async throws {
+  private func publish(_ status: SyncStatus, of resource: CustomResource, _ round: Round) async throws {
     if status == resource.status { return }
-    do {
-      try await api.patch(path(of: resource) + "/status", ["status": status.json(at: WallClock.now())])
-    } catch let error as ClientError where error.isNotFound {}
+    try await round.publish(status.json(at: WallClock.now()), of: reference(to: resource))
   }
 }

@@ -1,4 +1,3 @@
-import ConsulClient
 import Model
 
 /// Removes the consul-k8s finalizer from a resource that is being deleted.
@@ -16,9 +15,8 @@ struct FinalizerRelease: Sendable, Equatable {
     others = finalizers.filter { $0 != Self.finalizer }
   }
 
-  func carryOut(at path: String, _ api: KubernetesAPI) async throws {
-    do {
-      try await api.patch(path, ["metadata": ["finalizers": .array(others)]], ifVersion: version)
-    } catch let error as ClientError where error.isNotFound || error.isConflict {}
+  func carryOut(for resource: ObjectReference, _ round: Round) async throws {
+    try await round.patch(
+      "remove the finalizer", resource, ["metadata": ["finalizers": .array(others)]], ifVersion: version)
   }
 }

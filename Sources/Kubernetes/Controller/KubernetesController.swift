@@ -39,6 +39,7 @@ package struct KubernetesController: Sendable {
   private static let resyncInterval = Duration.seconds(30)
 
   private var placement: Placement { settings.injection.placement }
+  private var reconciler: Reconciler { Reconciler(api: api, podName: settings.podName, logger: logger) }
 
   private let settings: Settings
   private let api: KubernetesAPI
@@ -82,6 +83,9 @@ package struct KubernetesController: Sendable {
     let gateways = LatestValue<GatewayCatalog>(changed: catalog.raise)
     if settings.gatewayAPI == nil { gateways.value = GatewayCatalog() }
     await withTaskGroup(of: Void.self) { tasks in
+      tasks.addTask {
+        await ControllerPresence(cluster: settings.cluster, placement, client: client).maintain(logger: logger)
+      }
       tasks.addTask { await pods.follow(logger: logger) }
       tasks.addTask { await services.follow(logger: logger) }
       tasks.addTask { await maintainCatalog(pods, services, gateways, catalog) }
@@ -93,14 +97,13 @@ package struct KubernetesController: Sendable {
       if settings.makesPeerings { tasks.addTask { await maintainPeerings() } }
       if let prefix = settings.exportPrefix {
         tasks.addTask {
-          await CatalogExporter(prefix: prefix, cluster: settings.cluster, client: client, api: api, logger: logger)
-            .run()
+          await CatalogExporter(prefix: prefix, cluster: settings.cluster, client: client, reconciler: reconciler).run()
         }
       }
       if let workload = settings.gatewayAPI {
         let controller = GatewayController(
           workload: workload, settings: settings, pods: pods, services: services, changes: routes,
-          catalog: gateways, client: client, api: api, logger: logger)
+          catalog: gateways, client: client, reconciler: reconciler)
         tasks.addTask { await controller.run() }
       }
       // The default name needs no claim, because a cluster with external servers cannot use it.
@@ -137,12 +140,14 @@ package struct KubernetesController: Sendable {
     // A terminating gateway's config entry determines its policy, so check more often if there is such a gateway.
     let pause = placement.terminatingGateways.isEmpty ? Self.resyncInterval : .seconds(3)
     var setUpAt: ContinuousClock.Instant?
-    await RetryLoop("set up access control", logger).run(pause: pause) {
+    await reconciler.run("set up access control", pause: pause, wake: WakeSignal()) { round in
       if settings.hasExternalServers, setUpAt.map({ $0.duration(to: .now) >= Self.resyncInterval }) ?? true {
-        try await method.apply(controllerPolicy: nil)
-        setUpAt = .now
+        try await round.attempt("write the auth method", for: nil) {
+          try await method.apply(controllerPolicy: nil)
+          setUpAt = .now
+        }
       }
-      try await gateways.reconcile(settings.gateways)
+      try await gateways.reconcile(settings.gateways.map { ($0, nil) }, round)
     }
   }
 
@@ -165,7 +170,7 @@ package struct KubernetesController: Sendable {
         client: client, cluster: settings.cluster, placement: placement,
         assignsVirtualIPs: !settings.hasExternalServers, logger: logger)
       var known: Set<String>?
-      await RetryLoop("update the catalog", logger).run(pause: Self.resyncInterval, wake: changes) {
+      await reconciler.run("update the catalog", pause: Self.resyncInterval, wake: changes) { round in
         // Nothing is written, and above all nothing deleted, before every list is complete.
         guard let pods = pods.values, let services = services.values else { return }
         var sync: ServiceSync?
@@ -180,17 +185,17 @@ package struct KubernetesController: Sendable {
         known = running
         try await writer.reconcile(
           pods: pods, services: services, gateways: settings.gateways + (gateways.value?.gateways ?? []),
-          backends: gateways.value?.backends, sync: sync)
+          backends: gateways.value?.backends, sync: sync, round)
       }
     }
   }
 
   /// Pods read the servers' CAs from an annotation, so that they pick up a renewed CA without a restart.
   private func publishAuthorities(to pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
-    await RetryLoop("publish the servers' CA to pods", logger).run(pause: Self.resyncInterval, wake: wake) {
+    await reconciler.run("publish the servers' CA to pods", pause: Self.resyncInterval, wake: wake) { round in
       let authorities = try settings.injection.current().authorities
       for pod in pods.values ?? [] where !authorities.isEmpty && !["", authorities].contains(pod.authorities) {
-        try await api.annotate(pod, [ProxyContainer.authorityAnnotation: authorities])
+        try await round.annotate("publish the servers' CA", pod, [ProxyContainer.authorityAnnotation: authorities])
       }
     }
   }
@@ -200,26 +205,26 @@ package struct KubernetesController: Sendable {
     let caches = PeeringWriter.Role.allCases.map { role in
       (
         role: role,
-        cache: ResourceCache("\(CustomResourceKind.groupPath)/\(role.plural)", api, changed: changes.raise) { $0 }
+        cache: ResourceCache(role.kind.path(in: nil), api, changed: changes.raise) { $0 }
       )
     }
     let writer = PeeringWriter(cluster: settings.cluster, client: client, api: api, logger: logger)
     await withTaskGroup(of: Void.self) { tasks in
       for (_, cache) in caches { tasks.addTask { await cache.follow(logger: logger) } }
       // Poll, because neither Secrets nor the states of peerings are watched.
-      await RetryLoop("make peerings", logger).run(pause: .seconds(5), wake: changes) {
+      await reconciler.run("make peerings", pause: .seconds(5), wake: changes) { round in
         guard caches.allSatisfy({ $0.cache.values != nil }) else { return }
-        try await writer.reconcile(caches.flatMap { role, cache in (cache.values ?? []).map { (role, $0) } })
+        try await writer.reconcile(caches.flatMap { role, cache in (cache.values ?? []).map { (role, $0) } }, round)
       }
     }
   }
 
   private func collectTokens(_ pods: ResourceCache<MeshPod>, wake: WakeSignal) async {
     let collector = TokenCollector(
-      authMethod: settings.injection.authMethod, placement: placement, client: client, api: api, logger: logger)
-    await RetryLoop("delete the tokens of pods", logger).run(pause: Self.resyncInterval, wake: wake) {
+      authMethod: settings.injection.authMethod, placement: placement, client: client, logger: logger)
+    await reconciler.run("delete the tokens of pods", pause: Self.resyncInterval, wake: wake) { round in
       guard let running = pods.values else { return }
-      try await collector.collect(running: Set(running.map(\.uid)))
+      try await collector.collect(running: Set(running.map(\.uid)), round)
       // Each round lists all tokens, so many departures share one.
       try await Task.sleep(for: .seconds(2))
     }
@@ -227,16 +232,16 @@ package struct KubernetesController: Sendable {
 
   private func maintainEntries(_ kind: CustomResourceKind) async {
     let changes = WakeSignal()
-    let resources = ResourceCache("\(CustomResourceKind.groupPath)/\(kind.plural)", api, changed: changes.raise) {
+    let resources = ResourceCache(kind.objectKind.path(in: nil), api, changed: changes.raise) {
       [placement] in
       CustomResource($0, kind, placement)
     }
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask { await resources.follow(logger: logger) }
       var writer = EntryWriter(
-        kind, cluster: settings.cluster, placement: placement, client: client, api: api, logger: logger)
-      await RetryLoop("apply \(kind.rawValue)", logger).run(pause: Self.resyncInterval, wake: changes) {
-        if let all = resources.values { try await writer.reconcile(all) }
+        kind, cluster: settings.cluster, placement: placement, client: client, logger: logger)
+      await reconciler.run("apply \(kind.rawValue)", pause: Self.resyncInterval, wake: changes) { round in
+        if let all = resources.values { try await writer.reconcile(all, round) }
       }
     }
   }

@@ -57,17 +57,16 @@ package struct Placement: Sendable {
     mirror == nil ? client : client.inNamespace(scope.namespace)
   }
 
-  /// Creates the namespaces that do not exist. Nothing deletes them, since they may hold more than the controller wrote.
-  func create(_ scopes: some Sequence<Scope>, _ client: ConsulClient) async throws {
-    guard let mirror else { return }
-    for scope in Set(scopes) where !scope.isDefaultNamespace && scope.nameProblem == nil {
-      guard try await client.namespaces.read(scope.namespace) == nil else { continue }
-      var namespace = Namespace(name: scope.namespace)
-      namespace.description = "Mirrors a Kubernetes namespace"
-      namespace.meta = StringMap([:], adding: [.externalSource: "kubernetes"])
-      namespace.defaults.policies = mirror.discoveryPolicy.map { [ACLLink(id: "", name: $0)] } ?? []
-      try await client.namespaces.write(namespace)
-    }
+  /// Creates a namespace unless it exists. Nothing deletes it, since it may hold more than the controller wrote.
+  func create(_ scope: Scope, _ client: ConsulClient) async throws {
+    guard let mirror, !scope.isDefaultNamespace, scope.nameProblem == nil,
+      try await client.namespaces.read(scope.namespace) == nil
+    else { return }
+    var namespace = Namespace(name: scope.namespace)
+    namespace.description = "Mirrors a Kubernetes namespace"
+    namespace.meta = StringMap([:], adding: [.externalSource: "kubernetes"])
+    namespace.defaults.policies = mirror.discoveryPolicy.map { [ACLLink(id: "", name: $0)] } ?? []
+    try await client.namespaces.write(namespace)
   }
 }
 

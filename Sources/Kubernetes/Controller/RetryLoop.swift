@@ -24,9 +24,11 @@ struct RetryLoop {
     return value
   }
 
-  /// - Parameter wake: ends a pause early.
+  /// - Parameters:
+  ///   - pause: is evaluated after each success.
+  ///   - wake: ends a pause early.
   func run(
-    pause: Duration, wake: WakeSignal = WakeSignal(), while continues: () -> Bool = { true },
+    pause: @autoclosure () -> Duration, wake: WakeSignal = WakeSignal(), while continues: () -> Bool = { true },
     _ work: () async throws -> Void
   ) async {
     var failures = 0
@@ -37,7 +39,7 @@ struct RetryLoop {
         if reported != nil { logger.info("now able to \(purpose)") }
         failures = 0
         reported = nil
-        await wake.wait(atMost: pause)
+        await wake.wait(atMost: pause())
       } catch {
         if Task.isCancelled { return }
         if reported != "\(error)" { logger.warning("cannot \(purpose)", metadata: ["error": "\(error)"]) }
@@ -67,26 +69,5 @@ func withTimeout<Value: Sendable>(
     }
     guard let value = try await tasks.next() ?? nil else { throw TimeoutExpired(limit: limit) }
     return value
-  }
-}
-
-/// Logs why objects are left out, once for each reason.
-struct ProblemLog {
-  /// Completes "cannot …".
-  private let purpose: String
-  private let logger: Logger
-  private var reported: [String: String] = [:]
-
-  init(_ purpose: String, _ logger: Logger) {
-    self.purpose = purpose
-    self.logger = logger
-  }
-
-  /// - Parameter problems: all current problems, by object name.
-  mutating func report(_ problems: [String: String]) {
-    for (object, problem) in problems where reported[object] != problem {
-      logger.error("cannot \(purpose)", metadata: ["object": "\(object)", "reason": "\(problem)"])
-    }
-    reported = problems
   }
 }

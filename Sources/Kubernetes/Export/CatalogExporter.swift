@@ -8,8 +8,10 @@ struct CatalogExporter: Sendable {
   let prefix: String
   let cluster: String
   let client: ConsulClient
-  let api: KubernetesAPI
-  let logger: Logger
+  let reconciler: Reconciler
+
+  private var api: KubernetesAPI { reconciler.api }
+  private var logger: Logger { reconciler.logger }
 
   /// Runs until the task is cancelled.
   func run() async {
@@ -21,15 +23,15 @@ struct CatalogExporter: Sendable {
       tasks.addTask { await services.cache.follow(logger: logger) }
       tasks.addTask { await slices.cache.follow(logger: logger) }
       tasks.addTask { await follow(catalog) }
-      var problems = ProblemLog("create a Service for a catalog service", logger)
-      await RetryLoop("create Services for the catalog", logger).run(pause: .seconds(30), wake: changes) {
+      await reconciler.run("create Services for the catalog", pause: .seconds(30), wake: changes) { round in
         // While the servers are unreachable, nothing is changed.
         guard let instances = catalog.value, let present = services.cache.values else { return }
         let export = CatalogExport(instances, prefix: prefix, namespace: api.namespace, present: present)
-        let refused = try await services.reconcile(export.services)
-        // Skip the slices of rejected Services. They would add endpoints to an unrelated Service of the same name.
-        let refusedSlices = try await slices.reconcile(export.slices.filter { refused[$0.key] == nil }.flatMap(\.value))
-        problems.report(export.problems.merging(refused) { $1 }.merging(refusedSlices) { $1 })
+        for (name, problem) in export.problems { round.report("create a Service for \(name)", for: nil, problem) }
+        let failures = try await services.reconcile(export.services, round)
+        // Slices without a Service of ours would add endpoints to an unrelated Service of the same name.
+        let missing = Set(failures.keys).subtracting(present.map(\.key))
+        try await slices.reconcile(export.slices.filter { !missing.contains($0.key) }.flatMap(\.value), round)
       }
     }
   }

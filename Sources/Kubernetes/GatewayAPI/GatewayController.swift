@@ -30,8 +30,10 @@ struct GatewayController: Sendable {
   let changes: WakeSignal
   let catalog: LatestValue<GatewayCatalog>
   let client: ConsulClient
-  let api: KubernetesAPI
-  let logger: Logger
+  let reconciler: Reconciler
+
+  private var api: KubernetesAPI { reconciler.api }
+  private var logger: Logger { reconciler.logger }
 
   /// Runs until the task is cancelled. Restarts when the API's custom resource definitions are installed or upgraded.
   func run() async {
@@ -55,22 +57,36 @@ struct GatewayController: Sendable {
       tasks.addTask { await watches.follow(logger: logger) }
       var access = GatewayAccess(
         group: "The Gateway", AccessWriter(placement: ownership.placement, client: client, logger: logger))
-      var entries = GatewayEntries(cluster: settings.cluster, client: client, logger: logger)
-      var secrets = GatewaySecrets(api: api)
+      var entries = GatewayEntries(cluster: settings.cluster, versions: versions, client: client, logger: logger)
+      var secrets = GatewaySecrets()
       var meshPorts: MeshPorts?
-      await RetryLoop("apply the Gateway API", logger).run(pause: Self.interval, wake: changes) {
+      await reconciler.run("apply the Gateway API", pause: Self.interval, wake: changes) { round in
         guard var inputs = inputs(from: watches) else { return }
-        inputs.secrets = try await secrets.read(GatewayPlan.secretKeys(inputs, ownership))
+        inputs.secrets = try await secrets.read(GatewayPlan.secretKeys(inputs, ownership), round)
         let plan = try await plan(inputs, &meshPorts)
         let running = plan.gateways.filter(\.isRunning)
         catalog.value = GatewayCatalog(gateways: running.map(\.definition), backends: plan.plainBackends)
-        if ownership.usesACLs { try await access.reconcile(running.map(\.definition)) }
-        let workloadProblems = try await run(plan.gateways, watches, apiVersion: versions[.gateways] ?? "")
-        try await secrets.announce(watches.secrets.cache.values ?? [], to: inputs.meshPods)
+        if ownership.usesACLs {
+          try await access.reconcile(
+            running.map { ($0.definition, versions.reference(to: $0.object, in: .gateways)) }, round)
+        }
+        // The plan treats a Secret that could not be read as missing, and would take its listener down.
+        var unread: Set<String> = []
+        for gateway in running {
+          guard let secret = secrets.unread(of: gateway) else { continue }
+          unread.insert(gateway.object.key)
+          let object = versions.reference(to: gateway.object, in: .gateways)
+          round.report("update the Gateway", for: object, "the Secret \(secret) cannot be read")
+        }
+        let workloads = try await run(plan.gateways, watches, unread: unread, versions[.gateways] ?? "", round)
+        var held = workloads.secrets.mapValues { _ in GatewayEntries.listenerKinds }
+        for key in unread { held[key] = GatewayEntries.kinds }
         let statuses = GatewayStatuses(
-          entryProblems: try await entries.reconcile(running), workloadProblems: workloadProblems,
-          services: inputs.services, pods: inputs.meshPods, now: WallClock.now())
-        try await publish(statuses, of: plan, versions)
+          entryProblems: try await entries.reconcile(running, holding: held, round), workloadProblems: workloads.all,
+          services: (watches.services.cache.values ?? []).map { KubernetesService($0) }, pods: inputs.meshPods,
+          now: WallClock.now())
+        try await publish(statuses, of: plan, except: unread, versions, round)
+        try await secrets.announce(watches.secrets.cache.values ?? [], to: inputs.meshPods, round)
         // Each round lists all entries, so wait to batch many pod changes into one round.
         try await Task.sleep(for: .seconds(1))
       }
@@ -104,54 +120,47 @@ struct GatewayController: Sendable {
     return GatewayPlan(inputs, ownership)
   }
 
-  /// - Returns: problems by the key of the Gateway.
-  private func run(_ gateways: [PlannedGateway], _ watches: GatewayWatches, apiVersion: String) async throws
-    -> [String: String]
-  {
+  /// - Parameter unread: the keys of the Gateways whose certificates are not known.
+  /// - Returns: the failures for Secrets, and for objects of any kind, by the key of the Gateway.
+  private func run(
+    _ gateways: [PlannedGateway], _ watches: GatewayWatches, unread: Set<String>, _ apiVersion: String, _ round: Round
+  ) async throws -> (secrets: [String: StepFailure], all: [String: StepFailure]) {
     let all = gateways.map { GatewayWorkload(gateway: $0, injection: settings.injection, apiVersion: apiVersion) }
     let refused = Set(gateways.filter { $0.refusal != nil }.map(\.object.key))
-    var problems: [String: String] = [:]
-    func write(
-      _ part: (GatewayWorkload) -> KubernetesObject, of workloads: [GatewayWorkload], to objects: ManagedObjects,
-      keeping kept: Set<String>
-    ) async throws {
-      let wanted = workloads.map(part)
-      let failures = try await objects.reconcile(wanted) { kept.contains(GatewayWorkload.gatewayKey(of: $0)) }
-      for (key, object) in zip(workloads.map(\.gateway.object.key), wanted) where problems[key] == nil {
-        problems[key] = failures[object.key]
-      }
+    var failures: [String: StepFailure] = [:]
+    @discardableResult
+    func write(_ wanted: [KubernetesObject], to objects: ManagedObjects, keeping kept: Set<String>) async throws
+      -> [String: StepFailure]
+    {
+      let own = try await objects.reconcile(wanted, round) { kept.contains(GatewayWorkload.gatewayKey(of: $0)) }
+      failures.merge(own) { first, next in first.cause == .temporary ? next : first }
+      return own
     }
     let accepted = all.filter { $0.gateway.refusal == nil }
-    try await write(\.account, of: accepted, to: watches.accounts, keeping: refused)
-    try await write(\.secret, of: all.filter(\.gateway.isRunning), to: watches.secrets, keeping: [])
-    try await write(\.deployment, of: accepted, to: watches.deployments, keeping: refused)
-    try await write(\.service, of: accepted, to: watches.services, keeping: refused)
-    return problems
+    let known = all.filter { $0.gateway.isRunning && !unread.contains($0.gateway.object.key) }
+    try await write(accepted.map(\.account), to: watches.accounts, keeping: refused)
+    let secrets = try await write(known.map(\.secret), to: watches.secrets, keeping: unread)
+    try await write(accepted.map(\.deployment), to: watches.deployments, keeping: refused)
+    try await write(accepted.map(\.service), to: watches.services, keeping: refused)
+    return (secrets, failures)
   }
 
-  private func publish(_ statuses: GatewayStatuses, of plan: GatewayPlan, _ versions: [GatewayCollection: String])
-    async throws
-  {
-    // If the API server rejects one status, the others are still written.
-    var failure: (any Error)?
+  private func publish(
+    _ statuses: GatewayStatuses, of plan: GatewayPlan, except unread: Set<String>,
+    _ versions: [GatewayCollection: String], _ round: Round
+  ) async throws {
     func publish(_ status: Dynamic?, of object: KubernetesObject, in collection: GatewayCollection) async throws {
       guard let status, !object.status.includes(status) else { return }
-      let namespace = object.namespace.isEmpty ? "" : "/namespaces/\(object.namespace)"
-      do {
-        try await api.publish(
-          status, of: object,
-          at: "/apis/\(versions[collection] ?? "")\(namespace)/\(collection.rawValue)/\(object.name)")
-      } catch ClientError.unexpectedStatus(let code, let reason) where code < 500 {
-        failure = ObjectProblem("the status of \(object.key) was refused: \(reason)")
-      }
+      try await round.publish(status, of: versions.reference(to: object, in: collection), ifVersion: object.version)
     }
     for own in plan.classes {
       try await publish(statuses.status(of: own.object, accepted: own.accepted), of: own.object, in: .classes)
     }
-    for gateway in plan.gateways { try await publish(statuses.status(of: gateway), of: gateway.object, in: .gateways) }
+    for gateway in plan.gateways where !unread.contains(gateway.object.key) {
+      try await publish(statuses.status(of: gateway), of: gateway.object, in: .gateways)
+    }
     for route in plan.routes {
       try await publish(statuses.status(of: route), of: route.object, in: route.kind.collection)
     }
-    if let failure { throw failure }
   }
 }

@@ -14,6 +14,15 @@ enum GatewayCollection: String, Sendable, CaseIterable {
   var group: String { [.classConfigs, .policies].contains(self) ? "consul.hashicorp.com" : GatewayPlan.group }
 }
 
+extension [GatewayCollection: String] {
+  /// Names a class, a Gateway or a route, given the API version of each collection.
+  func reference(to object: KubernetesObject, in collection: GatewayCollection) -> ObjectReference {
+    let route = RouteKind.allCases.first { $0.collection == collection }
+    let kind = route?.rawValue ?? (collection == .classes ? "GatewayClass" : "Gateway")
+    return ObjectReference(ObjectKind(self[collection] ?? "", kind, plural: collection.rawValue), object)
+  }
+}
+
 /// All inputs from which a `GatewayPlan` is derived.
 struct GatewayInputs {
   /// A collection is absent if its definition is not installed.

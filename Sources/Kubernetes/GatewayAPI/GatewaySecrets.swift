@@ -1,4 +1,3 @@
-import ConsulClient
 import Model
 
 /// Reads the Secrets of listeners, and delivers copies of them to the gateways' pods without delay.
@@ -15,20 +14,26 @@ struct GatewaySecrets {
     let certificate: Result<ListenerCertificate, ObjectProblem>?
   }
 
-  private let api: KubernetesAPI
   private var readings: [String: Reading] = [:]
   /// The version of the gateway's Secret that was last announced to each pod, by the pod's uid.
   private var announced: [String: String] = [:]
 
-  init(api: KubernetesAPI) { self.api = api }
-
+  /// A Secret that cannot be read keeps its last reading.
+  ///
   /// - Parameter keys: the Secrets to read, each as `namespace/name`.
-  mutating func read(_ keys: Set<String>) async throws -> [String: Result<ListenerCertificate, ObjectProblem>] {
+  mutating func read(_ keys: Set<String>, _ round: Round) async throws -> [String: Result<
+    ListenerCertificate, ObjectProblem
+  >] {
     readings = readings.filter { keys.contains($0.key) }
     for key in keys {
       let last = readings[key]
       if let last, last.time.duration(to: .now) < Self.rereadInterval { continue }
-      let secret = try await api.get("/api/v1/namespaces/" + key.split(separator: "/").joined(separator: "/secrets/"))
+      let reference = ObjectReference(
+        .secret, String(key.drop { $0 != "/" }.dropFirst()), in: String(key.prefix { $0 != "/" }))
+      let outcome = try await round.attempt("read the certificate", for: reference) {
+        try await round.api.get(reference.path)
+      }
+      guard case .success(let secret) = outcome else { continue }
       let certificate =
         secret?.version == last?.version
         ? last?.certificate
@@ -38,17 +43,25 @@ struct GatewaySecrets {
     return readings.compactMapValues(\.certificate)
   }
 
+  /// A Secret of the Gateway of which it is not even known whether it exists.
+  func unread(of gateway: PlannedGateway) -> String? {
+    gateway.listeners.flatMap(\.secretKeys).first { readings[$0] == nil }
+  }
+
   /// Changes an annotation on each pod, which makes the kubelet refresh the mounted Secret. Otherwise the kubelet does
   /// so only about once a minute.
   ///
   /// - Parameter copies: the Secrets that gateways mount. Each has the name of its gateway's service account.
-  mutating func announce(_ copies: [KubernetesObject], to pods: [MeshPod]) async throws {
+  mutating func announce(_ copies: [KubernetesObject], to pods: [MeshPod], _ round: Round) async throws {
     let versions = Dictionary(copies.map { ($0.key, $0.version) }) { first, _ in first }
     var current: [String: String] = [:]
     for pod in pods {
       guard let account = pod.gatewayAccount, let version = versions["\(pod.namespace)/\(account)"] else { continue }
+      if announced[pod.uid] != version {
+        let purpose = "announce version \(version) of the certificates"
+        guard try await round.annotate(purpose, pod, [Self.versionAnnotation: version]) == nil else { continue }
+      }
       current[pod.uid] = version
-      if announced[pod.uid] != version { try await api.annotate(pod, [Self.versionAnnotation: version]) }
     }
     announced = current
   }

@@ -4,9 +4,10 @@ import Model
 /// Computes the statuses of a plan's objects after the plan has been applied. It does no I/O.
 struct GatewayStatuses {
   /// Why entries are not in effect, by name.
-  let entryProblems: [String: String]
-  /// The reasons why Kubernetes objects that a Gateway needs are missing, by the Gateway's key.
-  let workloadProblems: [String: String]
+  let entryProblems: [String: StepFailure]
+  /// The reasons why Kubernetes objects that a Gateway needs were not written, by the Gateway's key.
+  let workloadProblems: [String: StepFailure]
+  /// The Services that the controller has created for Gateways.
   let services: [KubernetesService]
   let pods: [MeshPod]
   let now: Timestamp
@@ -24,7 +25,7 @@ struct GatewayStatuses {
         type: "Accepted", isTrue: true, reason: problems.isEmpty ? "Accepted" : "ListenersNotValid",
         message: problems.isEmpty ? "intentions name it as the source \(gateway.definition.name)" : problems)
     let own = services.first { $0.namespace == object.namespace && $0.name == object.name }
-    let addresses = workloadProblems[object.key] == nil && gateway.isRunning ? own?.addresses ?? [] : []
+    let addresses = gateway.isRunning ? own?.addresses ?? [] : []
     let running = programmed(gateway)
     let programmed =
       running.isTrue && addresses.isEmpty
@@ -49,10 +50,11 @@ struct GatewayStatuses {
 
   /// The condition `Programmed`, without regard to whether the Gateway has an address.
   private func programmed(_ gateway: PlannedGateway) -> Condition {
-    if let problem = gateway.refusal?.message ?? workloadProblems[gateway.object.key]
-      ?? entryProblems[gateway.definition.name]
-    {
-      return .failed("Programmed", "Invalid", problem)
+    if let refusal = gateway.refusal { return .failed("Programmed", "Invalid", refusal.message) }
+    let object = gateway.object
+    for failure in [workloadProblems[object.key], entryProblems[gateway.definition.name]].compactMap(\.self)
+    where failure.affects("Programmed", in: object.status, generation: object.generation) {
+      return .failed("Programmed", failure.isVerdict ? "Invalid" : Condition.pending, failure.message)
     }
     if gateway.listeners.allSatisfy({ $0.problem != nil }) {
       return .failed("Programmed", "Invalid", gateway.listenerProblems)
@@ -90,8 +92,9 @@ struct GatewayStatuses {
         switch parent.entries {
         case .failure(let refusal): refusal
         case .success(let names):
-          names.compactMap { entryProblems[$0] }.first.map { .failed("Accepted", "ConsulAgentError", $0) }
-            ?? .met("Accepted")
+          names.compactMap { entryProblems[$0] }
+            .first { $0.affects("Accepted", in: former, generation: route.object.generation) }
+            .map { Condition.failed("Accepted", $0.reason, $0.message) } ?? .met("Accepted")
         }
       let conditions = [
         accepted, route.resolvedRefs, accepted.isTrue ? route.partiallyInvalid : nil,

@@ -34,7 +34,7 @@ struct GatewayWatches: Sendable {
     _ versions: [GatewayCollection: String], followsAllPods: Bool, _ api: KubernetesAPI,
     changed: @escaping @Sendable () -> Void
   ) {
-    func managed(_ kind: ManagedObjects.Kind) -> ManagedObjects {
+    func managed(_ kind: ObjectKind) -> ManagedObjects {
       ManagedObjects(kind, for: "gateway", in: nil, api, changed: changed)
     }
     accounts = managed(.serviceAccount)
@@ -46,7 +46,7 @@ struct GatewayWatches: Sendable {
         (collection, ResourceCache("/apis/\(version)/\(collection.rawValue)", api, changed: changed) { $0 })
       })
     namespaces = ResourceCache("/api/v1/namespaces", api, changed: changed) { $0 }
-    slices = ResourceCache(ManagedObjects.Kind.endpointSlice.path(in: nil), api, changed: changed) {
+    slices = ResourceCache(ObjectKind.endpointSlice.path(in: nil), api, changed: changed) {
       ServiceEndpoints($0)
     }
     allPods = followsAllPods ? ResourceCache("/api/v1/pods", api, changed: changed) { PodAddresses($0) } : nil

@@ -8,36 +8,51 @@ struct GatewayAccess {
   private let group: String
   private let writer: AccessWriter
   /// The rules of the policies that were last written, by the descriptions of their binding rules.
-  private var written: (policies: [String: String], at: ContinuousClock.Instant)?
+  private var written: [String: String] = [:]
+  private var readAt: ContinuousClock.Instant?
 
   init(group: String, _ writer: AccessWriter) {
     self.group = group + " "
     self.writer = writer
   }
 
-  mutating func reconcile(_ gateways: [GatewayDefinition]) async throws {
-    var policies: [String: String] = [:]
-    for gateway in gateways { policies[description(of: gateway)] = try await rules(of: gateway) }
-    if let written, written.policies == policies, written.at.duration(to: .now) < .seconds(30) { return }
+  /// - Parameter gateways: each with the object that defines it, unless the chart does.
+  mutating func reconcile(_ gateways: [(GatewayDefinition, ObjectReference?)], _ round: Round) async throws {
     let acl = writer.client.acl
-    let present = try await acl.bindingRules(authMethod: writer.methodName)
-    var rules: [ACLBindingRule] = []
-    for gateway in gateways {
-      let description = description(of: gateway)
-      let name = "\(writer.placement.prefix)-k8s-gateway-\(Identifier.derived(from: description).suffix(12))"
-      try await writer.policy(named: name, policies[description] ?? "")
-      rules.append(
-        writer.rule(
-          description, if: AccessWriter.selector(account: gateway.account, in: gateway.namespace), binds: "policy", name
-        ))
+    let wanted = Set(gateways.map { description(of: $0.0) })
+    if readAt.map({ $0.duration(to: .now) >= .seconds(30) }) ?? true || !wanted.isSuperset(of: written.keys) {
+      var isClean = true
+      for rule in try await acl.bindingRules(authMethod: writer.methodName)
+      where rule.description.hasPrefix(group) && !wanted.contains(rule.description) {
+        let outcome = try await round.attempt("delete the policy \(rule.bindName)", for: nil) {
+          // Delete the policy first, because the binding rule is the only record of it.
+          if let policy = try await acl.policy(name: rule.bindName) { try await acl.deletePolicy(policy.id) }
+          try await acl.deleteBindingRule(rule.id)
+        }
+        if outcome.failure != nil { isClean = false }
+      }
+      written = [:]
+      readAt = isClean ? .now : nil
     }
-    try await writer.write(rules, over: present)
-    for rule in present where rule.description.hasPrefix(group) && policies[rule.description] == nil {
-      // Delete the policy first, because the binding rule is the only record of it.
-      if let policy = try await acl.policy(name: rule.bindName) { try await acl.deletePolicy(policy.id) }
-      try await acl.deleteBindingRule(rule.id)
+    var present: [ACLBindingRule]?
+    for (gateway, object) in gateways {
+      try await round.attempt("write the policy of the gateway \(gateway.name)", for: object) {
+        try await write(gateway, over: &present)
+      }
     }
-    written = (policies, .now)
+  }
+
+  /// - Parameter present: the binding rules, which are read when the first gateway needs them.
+  private mutating func write(_ gateway: GatewayDefinition, over present: inout [ACLBindingRule]?) async throws {
+    let description = description(of: gateway)
+    let policy = try await rules(of: gateway)
+    if written[description] == policy { return }
+    if present == nil { present = try await writer.client.acl.bindingRules(authMethod: writer.methodName) }
+    let name = "\(writer.placement.prefix)-k8s-gateway-\(Identifier.derived(from: description).suffix(12))"
+    let selector = AccessWriter.selector(account: gateway.account, in: gateway.namespace)
+    try await writer.policy(named: name, policy)
+    try await writer.write([writer.rule(description, if: selector, binds: "policy", name)], over: present ?? [])
+    written[description] = policy
   }
 
   private func description(of gateway: GatewayDefinition) -> String {

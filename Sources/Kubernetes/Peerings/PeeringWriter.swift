@@ -9,7 +9,7 @@ struct PeeringWriter: Sendable {
     case acceptor = "PeeringAcceptor"
     case dialer = "PeeringDialer"
 
-    var plural: String { rawValue.lowercased() + "s" }
+    var kind: ObjectKind { ObjectKind(CustomResourceKind.apiVersion, rawValue) }
   }
 
   /// The Secret that a resource names.
@@ -36,14 +36,15 @@ struct PeeringWriter: Sendable {
   let api: KubernetesAPI
   let logger: Logger
 
-  func reconcile(_ resources: [(role: Role, object: KubernetesObject)]) async throws {
+  func reconcile(_ resources: [(role: Role, object: KubernetesObject)], _ round: Round) async throws {
     let listed = try await client.perform(APIRequest("GET", "/v1/peerings")).json().array ?? []
     let peerings = Dictionary(listed.map { ($0.text("Name"), $0) }) { first, _ in first }
     var claimed: Set<String> = []
     for (role, resource) in resources.sorted(by: { KubernetesObject.isOlder($0.object, $1.object) }) {
-      let path = "\(CustomResourceKind.groupPath)/namespaces/\(resource.namespace)/\(role.plural)/\(resource.name)"
+      let reference = ObjectReference(role.kind, resource)
+      let peering = peerings[resource.name]
       if resource.isTerminating {
-        try await FinalizerRelease(resource)?.carryOut(at: path, api)
+        try await FinalizerRelease(resource)?.carryOut(for: reference, round)
         continue
       }
       let condition: Condition
@@ -53,48 +54,48 @@ struct PeeringWriter: Sendable {
           "the controller uses only Secrets of its own namespace; move this to \(api.namespace)")
       } else if !claimed.insert(resource.name).inserted {
         condition = .failed("Synced", "DuplicateResource", "another resource defines this peering")
+      } else if let peering, !isOwn(peering) {
+        condition = .failed(
+          "Synced", "ExternallyManagedConfigError",
+          "the peering was not created from this cluster, so it is left unchanged")
+      } else if let failure = try await round.write(
+        "make the peering", for: reference, { try await maintain(resource, as: role, peering) })
+      {
+        guard failure.affects("Synced", in: resource.status, generation: resource.generation) else { continue }
+        condition = .failed("Synced", failure.reason, failure.message)
       } else {
-        condition = try await maintain(resource, as: role, peerings[resource.name])
+        condition = .met("Synced", peering?.text("State") ?? "PENDING")
       }
       let status: Dynamic = [
         "conditions": [condition].json(
           replacing: resource.status, generation: resource.generation, now: WallClock.now())
       ]
-      if !resource.status.includes(status) { try await api.publish(status, of: resource, at: path) }
+      if !resource.status.includes(status) {
+        try await round.publish(status, of: reference, ifVersion: resource.version)
+      }
     }
     for (name, peering) in peerings
     where isOwn(peering) && !claimed.contains(name) && peering.text("State") != "DELETING" {
-      try await client.perform(APIRequest("DELETE", "/v1/peering/\(name)"))
-      logger.info("deleted a peering", metadata: ["name": "\(name)"])
+      try await round.attempt("delete the peering \(name)", for: nil) {
+        try await client.perform(APIRequest("DELETE", "/v1/peering/\(name)"))
+        logger.info("deleted a peering", metadata: ["name": "\(name)"])
+      }
     }
   }
 
   private func isOwn(_ peering: Dynamic) -> Bool { peering.texts("Meta")[MetaKey.cluster.rawValue] == cluster }
 
-  private func maintain(_ resource: KubernetesObject, as role: Role, _ peering: Dynamic?) async throws -> Condition {
-    if let peering, !isOwn(peering) {
-      return .failed(
-        "Synced", "ExternallyManagedConfigError",
-        "the peering was not created from this cluster, so it is left unchanged")
-    }
-    do {
-      let place = try TokenPlace(resource)
-      let path = "/api/v1/namespaces/\(api.namespace)/secrets/\(place.secret)"
-      let secret = try await api.get(path)
-      let used = peering?.texts("Meta")[Self.tokenKey]
-      switch role {
-      case .acceptor: try await accept(resource, into: place, at: path, replacing: secret, version: used)
-      // A token works only once, so the same token is retried only until it has succeeded.
-      case .dialer:
-        try await dial(
-          resource, with: secret?.json.texts("data")[place.key],
-          unless: peering?.text("State") == "PENDING" ? nil : used)
-      }
-      return .met("Synced", peering?.text("State") ?? "PENDING")
-    } catch let problem as ObjectProblem {
-      return .failed("Synced", "InvalidSpec", problem.description)
-    } catch ClientError.unexpectedStatus(_, let reason) {
-      return .failed("Synced", "ConsulAgentError", reason)
+  private func maintain(_ resource: KubernetesObject, as role: Role, _ peering: Dynamic?) async throws {
+    let place = try TokenPlace(resource)
+    let path = ObjectReference(.secret, place.secret, in: api.namespace).path
+    let secret = try await api.get(path)
+    let used = peering?.texts("Meta")[Self.tokenKey]
+    switch role {
+    case .acceptor: try await accept(resource, into: place, at: path, replacing: secret, version: used)
+    // A token works only once, so the same token is retried only until it has succeeded.
+    case .dialer:
+      try await dial(
+        resource, with: secret?.json.texts("data")[place.key], unless: peering?.text("State") == "PENDING" ? nil : used)
     }
   }
 
@@ -113,8 +114,7 @@ struct PeeringWriter: Sendable {
       return
     }
     let token = try await post("token", resource, marked: version).text("PeeringToken")
-    let owner = resource.ownerReference(
-      apiVersion: String(CustomResourceKind.groupPath.dropFirst("/apis/".count)), kind: Role.acceptor.rawValue)
+    let owner = resource.ownerReference(apiVersion: CustomResourceKind.apiVersion, kind: Role.acceptor.rawValue)
     try await api.apply(
       path,
       [

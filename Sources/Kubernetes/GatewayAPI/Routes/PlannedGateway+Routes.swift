@@ -42,9 +42,9 @@ extension PlannedGateway {
     let served = positions.map { listeners[$0] }.filter { $0.problem == nil }
     routeEntries += Dictionary(grouping: served, by: \.port).map { port, listeners in
       let entry = RouteEntry(route: route, gateway: self, port: port)
-      if kind == .tcp { return PlannedEntry(wanted: entry.tcp(to: translation.tcpBackend)) }
+      if kind == .tcp { return PlannedEntry(wanted: entry.tcp(to: translation.tcpBackend), route: (kind, route)) }
       return PlannedEntry(
-        wanted: entry.http(translation.rules, at: listeners),
+        wanted: entry.http(translation.rules, at: listeners), route: (kind, route),
         fallback: entry.http(translation.rules.map(\.failing), at: listeners))
     }
   }
