@@ -71,7 +71,11 @@ struct FailureLedger {
     let due = reportable(at: now).filter { step, entry in
       events[step].map { $0.message != entry.failure.message && now - $0.at >= Self.eventInterval } ?? true
     }
-    let taken = due.sorted { $0.value.since > $1.value.since }.prefix(Self.eventsPerRound)
+    let newest = due.sorted { $0.value.since > $1.value.since }
+    // All steps without an object share the controller's pod, so together they get one Event per interval.
+    let isPodQuiet = !events.contains { $0.key.object == nil && now - $0.value.at < Self.eventInterval }
+    let ofPod = newest.filter { $0.key.object == nil }.prefix(isPodQuiet ? 1 : 0)
+    let taken = Array(ofPod) + Array(newest.filter { $0.key.object != nil }.prefix(Self.eventsPerRound))
     for (step, entry) in taken { events[step] = (entry.failure.message, now) }
     return taken.map { ($0.key, $0.value.failure.message) }
   }

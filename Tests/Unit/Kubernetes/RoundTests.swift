@@ -61,6 +61,15 @@ import Testing
     #expect(counts == [1, 0, 0, 1, 0, 1])
   }
 
+  @Test func theControllersPodGetsOneEventPerMinute() {
+    var ledger = FailureLedger()
+    for purpose in ["a", "b", "c"] {
+      ledger.record(Self.refusal, of: ObjectStep(purpose: purpose, object: nil), at: start)
+    }
+    let counts = [0, 59, 60].map { (seconds: Int) in ledger.takeEvents(at: start + .seconds(seconds)).count }
+    #expect(counts == [1, 0, 1])
+  }
+
   @Test func aTemporaryFailureIsReportedOnlyIfItLasts() {
     var ledger = FailureLedger()
     ledger.record(StepFailure(.temporary, "busy"), of: step, at: start)
