@@ -4,10 +4,11 @@ import json
 import socket
 import threading
 import time
+import urllib.error
 from collections import Counter
 
 import pytest
-from harness import wait_until, wait_until_passes
+from harness import wait_until
 
 from .cluster import PATIENCE, Servers
 from .gateways import SETTLING, Gateways, echo, gateway, install, listener, route, to
@@ -184,7 +185,7 @@ def test_an_exported_service_keeps_its_endpoints_when_it_cannot_be_updated(kuber
         register_and_expect("192.0.2.2")
 
 
-def test_a_wrong_annotation_is_reported_on_its_pod(kubernetes, api):
+def test_a_wrong_annotation_is_reported_on_its_pod(kubernetes, servers):
     pod = "pod/" + kubernetes.pods("shop")[0]["metadata"]["name"]
     kubernetes.run(f"kubectl annotate --overwrite {pod} {PREFIX}connect-service=bank")
     try:
@@ -193,40 +194,64 @@ def test_a_wrong_annotation_is_reported_on_its_pod(kubernetes, api):
         kubernetes.run(f"kubectl annotate --overwrite {pod} {PREFIX}connect-service=shop")
 
 
-def limit_writes(kubernetes, servers, mode):
-    """Changes the servers' configuration without a restart. The annotation makes the kubelet deliver it at once."""
-    found = next(it for it in kubernetes.get("--namespace=consul configmaps")["items"] if "server.json" in it.get("data", {}))
-    config = json.loads(found["data"]["server.json"])
-    config.setdefault("limits", {})["request_limits"] = {"mode": mode, "write_rate": 0.001}
-    found["data"]["server.json"] = json.dumps(config)
-    kubernetes.run(f"kubectl replace -f - && kubectl --namespace=consul annotate --overwrite pod/consul-server-0 limits={mode}", json.dumps(found))
+@contextlib.contextmanager
+def rate_limit(kubernetes, servers, method, status, **rates):
+    """Sets the servers' `request_limits` without a restart, and waits until a burst of requests gets the status."""
+    def configure(mode):
+        found = next(it for it in kubernetes.get("--namespace=consul configmaps")["items"] if "server.json" in it.get("data", {}))
+        config = json.loads(found["data"]["server.json"])
+        config.setdefault("limits", {})["request_limits"] = {"mode": mode, **rates}
+        found["data"]["server.json"] = json.dumps(config)
+        # The annotation makes the kubelet deliver the file at once.
+        kubernetes.run(f"kubectl replace -f - && kubectl --namespace=consul annotate --overwrite pod/consul-server-0 limits={mode}", json.dumps(found))
 
-    def check() -> None:
+    def burst():
         try:
-            servers.call("PUT", "/v1/kv/probe", "")
-        except OSError as error:
-            assert mode == "enforcing" and getattr(error, "code", None) in (429, 503), error
-            print(f"the servers answer writes with {error}")
-        else:
-            assert mode == "disabled"
+            for _ in range(100):
+                servers.call(method, "/v1/kv/probe")
+        except urllib.error.HTTPError as error:
+            return error.code
+        return 200
 
-    wait_until_passes(f"the mode {mode}", check, PATIENCE)
+    servers.call("PUT", "/v1/kv/probe")
+    configure("enforcing")
+    try:
+        wait_until(f"the status {status}", lambda: burst() == status, PATIENCE)
+        yield
+    finally:
+        configure("disabled")
+        wait_until("the end of the limit", lambda: burst() == 200, PATIENCE)
 
 
-def test_a_rate_limit_of_the_servers_is_no_verdict(kubernetes, servers, api):
+def test_status_429_is_a_reason_to_retry(kubernetes, servers, api):
+    seen = set()
+
+    def reasons():
+        routes = [it for it in kubernetes.get("httproutes")["items"] if it["metadata"]["name"].startswith("many")]
+        statuses = [parent for it in routes for parent in it.get("status", {}).get("parents", [])]
+        now = {it["reason"] for status in statuses for it in status["conditions"] if it["type"] == "Accepted"}
+        seen.update(now, (it["reason"] for it in kubernetes.get("gateway/front")["status"]["conditions"]))
+        return now
+
+    with rate_limit(kubernetes, servers, "GET", 429, read_rate=5):
+        api.apply(*(route(f"many{number}", "front/http", to("shop", f"/many{number}")) for number in range(40)))
+        wait_until("a pending route", lambda: "Pending" in reasons(), SETTLING)
+    wait_until("all routes", lambda: reasons() == {"Accepted"}, SETTLING)
+    api.expect("front", {f"/many{number}": "shop" for number in range(40)})
+    assert seen == {"Accepted", "Programmed", "Pending"}
+
+
+def test_changes_are_pending_while_the_servers_limit_writes(kubernetes, servers, api):
     def reason():
         return [it["reason"] for it in kubernetes.get("servicedefaults/limited").get("status", {}).get("conditions", [])]
 
-    limit_writes(kubernetes, servers, "enforcing")
-    try:
+    with rate_limit(kubernetes, servers, "PUT", 503, write_rate=0.001):
         kubernetes.apply(gateway("front", listener(), listener("limited", port=82)))
         api.apply(route("limited", "front/http", to("shop", "/limited")), resource("ServiceDefaults", "limited", {"protocol": "http"}))
         api.expect_status("gateway/front", {"Accepted": True, "Programmed": "False Pending"})
         api.expect_status("httproute/limited", {"front.Accepted": "Unknown Pending"})
         wait_until("the status", lambda: reason() == ["Pending"], SETTLING)
         expect_warning(kubernetes, "httproute/limited", "rate limit")
-    finally:
-        limit_writes(kubernetes, servers, "disabled")
     api.expect("front", {"/limited": "shop"})
     api.expect_status("gateway/front", {"Programmed": True})
     kubernetes.run("kubectl wait --for=condition=Synced servicedefaults/limited")
