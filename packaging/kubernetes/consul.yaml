@@ -436,7 +436,8 @@ metadata: {name: consul-controller, labels: {app: consul}}
 rules:
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch]}
   - {apiGroups: [""], resources: [namespaces], resourceNames: [kube-system], verbs: [get]}
-  - {apiGroups: [""], resources: [services], verbs: [list, watch]}
+  - {apiGroups: [""], resources: [services], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [events], verbs: [create]}
   - {apiGroups: [consul.hashicorp.com], resources: ["*"], verbs: [list, watch, patch]}
   - {apiGroups: [consul.hashicorp.com], resources: ["*/status"], verbs: [patch]}
   - apiGroups: [admissionregistration.k8s.io]
@@ -476,13 +477,14 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames:
-      - consul-ca-cert
-      - consul-ca-key
-      - consul-gossip-encryption-key
-      - consul-bootstrap-acl-token
+      - "consul-ca-cert"
+      - "consul-ca-key"
+      - "consul-gossip-encryption-key"
+      - "consul-bootstrap-acl-token"
       - consul-server-acl-tokens
     verbs: [get, patch, create]
   - {apiGroups: [""], resources: [secrets], resourceNames: [consul-auth-method], verbs: [get]}
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [consul-server], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -639,6 +641,7 @@ metadata:
     consul.hashicorp.com/server.storage: "10Gi"
     consul.hashicorp.com/server.storageClass: ""
     consul.hashicorp.com/datacenter: "dc1"
+    consul.hashicorp.com/server.replicas: "3"
 spec:
   serviceName: consul-server
   replicas: 3
@@ -648,7 +651,7 @@ spec:
   template:
     metadata:
       labels: {"app":"consul","component":"server"}
-      annotations: {"checksum/config":"cba1fdbcacfaca42aa63c97dd6690380aad8bc89c365ae1355b4b99133e2093d","kubectl.kubernetes.io/default-container":"consul"}
+      annotations: {"checksum/config":"6702dfd69a47e7ae45f53bf8eaf4da8be2dba4ec3999ea18857d583e78b36ecd","kubectl.kubernetes.io/default-container":"consul"}
     spec:
       enableServiceLinks: false
       securityContext: {"fsGroup":1000,"runAsGroup":1000,"runAsNonRoot":true,"runAsUser":100,"seccompProfile":{"type":"RuntimeDefault"}}
@@ -657,6 +660,8 @@ spec:
       tolerations: []
       serviceAccountName: consul-server
       automountServiceAccountToken: false
+      # A surplus server waits this long for the others to become healthy. A restart takes seconds.
+      terminationGracePeriodSeconds: 120
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -699,6 +704,7 @@ spec:
           readinessProbe: {httpGet: {path: /ready, port: 8080}, periodSeconds: 2, timeoutSeconds: 5}
           volumeMounts:
             - {name: data, mountPath: /consul/data}
+            - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: secrets, mountPath: /consul/secrets}
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:
@@ -720,8 +726,8 @@ spec:
             - {name: CONSUL_CACERT, value: /consul/secrets/ca.pem}
           resources: {"requests":{"cpu":"100m","memory":"256Mi"}}
           readinessProbe: {httpGet: {path: /v1/status/leader, port: 8501, scheme: HTTPS}, periodSeconds: 2, timeoutSeconds: 5}
-          # Until the Services no longer lead here.
-          lifecycle: {preStop: {sleep: {seconds: 2}}}
+          # The companion answers once the Services no longer lead here, and any surplus servers have left the datacenter.
+          lifecycle: {preStop: {httpGet: {path: /stopping, port: 8080}}}
           volumeMounts:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}

@@ -28,7 +28,9 @@ struct CatalogPlan {
     // Where two pods would have the same id, the older one keeps it.
     let oldestFirst = pods.filter { !$0.address.isEmpty }.sorted { ($0.createdAt, $0.uid) < ($1.createdAt, $1.uid) }
     for pod in oldestFirst { nodeAddresses[pod.node] = pod.hostAddress.isEmpty ? pod.address : pod.hostAddress }
-    addSidecars(oldestFirst.filter { $0.gatewayAccount == nil }, ServiceIndex(services), presentByPod, cluster: cluster, allowsNamedPorts: allowsNamedPorts)
+    addSidecars(
+      oldestFirst.filter { $0.gatewayAccount == nil }, ServiceIndex(services), presentByPod, cluster: cluster,
+      allowsNamedPorts: allowsNamedPorts)
     for pod in oldestFirst where pod.gatewayAccount != nil {
       // The Gateways may not be listed yet.
       let gateway = gateways.first { $0.namespace == pod.namespace && $0.account == pod.gatewayAccount }

@@ -11,16 +11,16 @@ struct CatalogWriter {
   private let client: ConsulClient
   private let cluster: String
   private let placement: Placement
-  /// Whether this writer sets virtual IPs. A service has only one list of them, so only the cluster that runs the
-  /// servers sets it.
-  private let assignsVirtualIPs: Bool
+  /// Whether the installation runs the servers. Only such a cluster sets a service's one list of virtual IPs, and knows
+  /// that the servers accept named ports.
+  private let hasOwnServers: Bool
   private let logger: Logger
   private var present: CatalogPlan.Instances = [:]
   private var readAt: ContinuousClock.Instant?
   private var virtualIPs = VirtualIPLedger()
 
-  init(client: ConsulClient, cluster: String, placement: Placement, assignsVirtualIPs: Bool, logger: Logger) {
-    self.assignsVirtualIPs = assignsVirtualIPs
+  init(client: ConsulClient, cluster: String, placement: Placement, hasOwnServers: Bool, logger: Logger) {
+    self.hasOwnServers = hasOwnServers
     self.placement = placement
     self.client = client
     self.cluster = cluster
@@ -35,7 +35,8 @@ struct CatalogWriter {
     let isFresh = readAt.map { $0.duration(to: .now) < Self.rereadInterval } ?? false
     let emptyNodes = isFresh ? [] : try await read()
     var wanted = CatalogPlan(
-      pods: pods, services: services, gateways: gateways, sync: sync, present: present, cluster: cluster)
+      pods: pods, services: services, gateways: gateways, sync: sync, present: present, cluster: cluster,
+      allowsNamedPorts: hasOwnServers)
     wanted.add(backends, placement, cluster: cluster)
     for (owner, problem) in wanted.problems {
       let object = ObjectReference(description: owner)
@@ -57,7 +58,7 @@ struct CatalogWriter {
       }
     }
     // Before the removals: a service's instances are the only record that it may have virtual IPs.
-    if assignsVirtualIPs { try await assign(wanted.virtualIPs, round) }
+    if hasOwnServers { try await assign(wanted.virtualIPs, round) }
     // A ready pod keeps its old instances until their replacements are registered.
     let waiting = Set(
       batches.joined().filter { $0.isReady && present[$0.key] == nil }.compactMap { $0.service.meta[.podUID] })

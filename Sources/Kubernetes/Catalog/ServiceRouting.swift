@@ -63,7 +63,8 @@ struct ServiceRouting {
       return (rank: rank, destination: destination, pods: pods)
     }
     // While a rollout adds sidecars, the old pods serve until a new pod is ready.
-    guard let best = ranked.max(by: { ($0.rank, $1.destination.order) < ($1.rank, $0.destination.order) }), best.rank > 0
+    guard let best = ranked.max(by: { ($0.rank, $1.destination.order) < ($1.rank, $0.destination.order) }),
+      best.rank > 0
     else { return }
     for pod in best.pods { routes[pod.uid]?.addresses += best.destination.addresses }
     let names = Set(groups.keys.map(\.service.label))
@@ -86,7 +87,8 @@ extension ServiceRouting.Member {
 
   /// Whether the pod says that it has a port to which the Service leads.
   fileprivate func declares(_ service: KubernetesService) -> Bool {
-    options.listsPorts || pod.targets(of: service).contains { number in pod.containerPorts.contains { $0.port == number } }
+    options.listsPorts
+      || pod.targets(of: service).contains { number in pod.containerPorts.contains { $0.port == number } }
   }
 
   /// Empty for a Service without an IPv4 cluster IP.

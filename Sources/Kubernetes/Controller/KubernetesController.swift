@@ -168,7 +168,7 @@ package struct KubernetesController: Sendable {
       if settings.injection.ownership.usesACLs { tasks.addTask { await collectTokens(pods, wake: departures) } }
       var writer = CatalogWriter(
         client: client, cluster: settings.cluster, placement: placement,
-        assignsVirtualIPs: !settings.hasExternalServers, logger: logger)
+        hasOwnServers: !settings.hasExternalServers, logger: logger)
       var known: Set<String>?
       await reconciler.run("update the catalog", pause: Self.resyncInterval, wake: changes) { round in
         // Nothing is written, and above all nothing deleted, before every list is complete.

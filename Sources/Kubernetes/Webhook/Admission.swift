@@ -21,7 +21,8 @@ struct Admission: Sendable {
         propose(try GatewayInjection.patch(object, settings.current()))
       } else if case let pod = settings.addingDefaults(to: object), try SidecarInjection.isWanted(by: pod) {
         let name = try await fallbackName(of: pod)
-        let injection = try SidecarInjection(pod, fallbackName: name, isSelected: await isSelected(pod), settings.current())
+        let injection = try SidecarInjection(
+          pod, fallbackName: name, isSelected: await isSelected(pod), settings.current())
         propose(injection.patch)
         response.set("warnings", Dynamic(texts: injection.warnings))
       }
@@ -38,7 +39,9 @@ struct Admission: Sendable {
     let review = EntryReview(try kind.entry(of: resource, placement))
     if review.closingSetting != nil {
       var pods: [KubernetesObject] = []
-      try await api.list("/api/v1/pods", labels: "\(placement.podLabel.key)=\(placement.podLabel.value)") { pods.append($0) }
+      try await api.list("/api/v1/pods", labels: "\(placement.podLabel.key)=\(placement.podLabel.value)") {
+        pods.append($0)
+      }
       try review.check(service: kind == .proxyDefaults ? nil : kind.entryName(of: resource, placement), pods, placement)
     }
     return review.warnings

@@ -23,7 +23,9 @@ struct SidecarInjection {
   /// - Parameters:
   ///   - fallbackName: the name of the service unless an annotation gives one.
   ///   - isSelected: whether a Service leads to the pod, which then takes calls even if it declares no port.
-  init(_ pod: KubernetesObject, fallbackName: String, isSelected: Bool = false, _ settings: InjectionSettings) throws(ObjectProblem) {
+  init(_ pod: KubernetesObject, fallbackName: String, isSelected: Bool = false, _ settings: InjectionSettings)
+    throws(ObjectProblem)
+  {
     self.pod = pod
     self.isSelected = isSelected
     label = settings.placement.podLabel
@@ -93,7 +95,8 @@ struct SidecarInjection {
 
   /// The kubelet stops containers at the moment at which callers begin to learn of it.
   private func delayingShutdown(_ container: Dynamic) -> Dynamic {
-    let delay = options.shutdownDelay ?? (options.port == 0 && !isSelected ? 0 : min(Self.shutdownDelay, gracePeriod / 2))
+    let delay =
+      options.shutdownDelay ?? (options.port == 0 && !isSelected ? 0 : min(Self.shutdownDelay, gracePeriod / 2))
     var lifecycle = container.member("lifecycle")
     guard delay > 0, lifecycle["preStop"] == nil else { return container }
     lifecycle.set("preStop", ["sleep": ["seconds": Dynamic(integer: delay)]])

@@ -28,13 +28,17 @@ struct ServiceRoutingTests {
 
   @Test(arguments: [
     (#"[{"port": 80, "targetPort": "http"}]"#, "8080 k8s/default/web:0:"),
-    (#"[{"port": 80, "targetPort": 8080}, {"port": 90, "targetPort": 9090}]"#, "8080 k8s/default/web:0: k8s/default/web:90:9090"),
+    (
+      #"[{"port": 80, "targetPort": 8080}, {"port": 90, "targetPort": 9090}]"#,
+      "8080 k8s/default/web:0: k8s/default/web:90:9090"
+    ),
     (#"[{"port": 80, "targetPort": 8080}, {"port": 53, "protocol": "UDP"}]"#, "8080 k8s/default/web:0:"),
     // The sidecar's own listeners.
     (#"[{"port": 20200}, {"port": 15001}, {"port": 5432}]"#, "8080 k8s/default/web:0:"),
   ])
   func eachPortOfAServiceLeadsToItsTarget(ports: String, expected: String) {
-    #expect(routes(plan([SamplePod(annotations: ["connect-service-upstreams": "db:5432"])], [service(ports)])) == [expected])
+    #expect(
+      routes(plan([SamplePod(annotations: ["connect-service-upstreams": "db:5432"])], [service(ports)])) == [expected])
   }
 
   @Test func anAnnotationKeepsOtherPortsOutOfTheMesh() {

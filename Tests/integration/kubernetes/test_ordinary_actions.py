@@ -196,3 +196,8 @@ class TestResources:
                 self.put(kubernetes, kind, name, spec)
                 time.sleep(0.5)
                 self.assert_all_ready(kubernetes)
+
+
+def test_an_unchanged_pod_is_not_registered_again(kubernetes):
+    """The controller has compared the catalog with its plan every 30 seconds of the other tests."""
+    assert 1 <= sum("registered an instance" in line and "id=shop-" in line for line in kubernetes.controller_log().splitlines()) <= 3

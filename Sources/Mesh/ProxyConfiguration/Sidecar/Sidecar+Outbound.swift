@@ -163,7 +163,8 @@ extension ProxySnapshot {
       outbound += addPodIPs(in: outline, parts, label: filterChain.label, of: sidecar)
     }
     outbound.append(OutboundChain(filterChain, to: addresses))
-    let isOwnPod = sidecar.registration.service.isPodSidecar && plan.service.folded == sidecar.registration.identity.folded
+    let isOwnPod =
+      sidecar.registration.service.isPodSidecar && plan.service.folded == sidecar.registration.identity.folded
     if sidecar.isTransparent, !isOwnPod { addInstances(parts, label: filterChain.label, &outbound, from: &inputs) }
     if !addresses.isEmpty { addVirtualPorts(parts, plan, tagged: tagged, of: sidecar, &outbound) }
   }

@@ -31,7 +31,9 @@ extension ProxySnapshot {
     -> [OutboundChain]
   {
     // A connection to the pod's own address is not redirected on its way in, so it must stay plain.
-    let others = outline.podAddresses.filter { $0.service.isEmpty && $0.address != sidecar.registration.service.address }
+    let others = outline.podAddresses.filter {
+      $0.service.isEmpty && $0.address != sidecar.registration.service.address
+    }
     let service = parts.chain.service
     return Dictionary(grouping: others) { $0.tag }.sorted { $0.key < $1.key }.map { _, pods in
       var target = DiscoveryTarget()

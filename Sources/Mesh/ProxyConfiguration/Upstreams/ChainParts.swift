@@ -25,7 +25,9 @@ struct ChainParts {
 
   /// Whether the service's own instances in the caller's datacenter are among the targets.
   var leadsToOwnInstances: Bool {
-    chain.targets.values.contains { $0.serviceName == chain.service && $0.peer.isEmpty && $0.datacenter == scope.datacenter }
+    chain.targets.values.contains {
+      $0.serviceName == chain.service && $0.peer.isEmpty && $0.datacenter == scope.datacenter
+    }
   }
 
   private var start: DiscoveryGraphNode? { chain.nodes[chain.startNode] }

@@ -25,7 +25,7 @@ rules:
     resources: [secrets]
     resourceNames:
       {{- range $v.secrets }}
-      - {{ .name }}
+      - {{ quote .name }}
       {{- end }}
       - consul-server-acl-tokens
       {{- range $name, $isNeeded := dict "federation" $publishes "acl-replication-acl-token" $replicates "client-acl-token" $v.client.enabled }}
