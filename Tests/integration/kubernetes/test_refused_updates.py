@@ -185,11 +185,12 @@ def test_an_exported_service_keeps_its_endpoints_when_it_cannot_be_updated(kuber
         register_and_expect("192.0.2.2")
 
 
-def test_a_wrong_annotation_is_reported_on_its_pod(kubernetes, servers):
+def test_a_wrong_annotation_is_reported_on_its_pod_which_stays_a_backend(kubernetes, api):
     pod = "pod/" + kubernetes.pods("shop")[0]["metadata"]["name"]
     kubernetes.run(f"kubectl annotate --overwrite {pod} {PREFIX}connect-service=bank")
     try:
         expect_warning(kubernetes, pod, "does not own the name")
+        add_and_delete_a_route(api, "despite")
     finally:
         kubernetes.run(f"kubectl annotate --overwrite {pod} {PREFIX}connect-service=shop")
 

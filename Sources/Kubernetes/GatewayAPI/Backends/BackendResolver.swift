@@ -43,7 +43,7 @@ struct BackendResolver {
     services = Dictionary(inputs.services.map { ($0.key, $0) }) { first, _ in first }
     index = ServiceIndex(inputs.services)
     slices = Dictionary(grouping: inputs.slices, by: \.service)
-    let valid = inputs.meshPods.compactMap { pod in (try? pod.options.get()).map { (pod: pod, options: $0) } }
+    let valid = inputs.meshPods.compactMap { pod in pod.backendOptions.map { (pod: pod, options: $0) } }
     pods = Dictionary(grouping: valid, by: \.pod.namespace)
     guarded = inputs.settings.allowsPlainBackends ? GuardedAddresses(inputs) : nil
     for (pod, options) in valid {
