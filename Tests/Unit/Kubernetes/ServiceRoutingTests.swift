@@ -1,5 +1,6 @@
 import Model
 import ProconsulMeshRules
+import ProconsulTestSupport
 import Testing
 
 @testable import ProconsulKubernetes
