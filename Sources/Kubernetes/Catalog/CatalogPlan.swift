@@ -61,6 +61,25 @@ struct CatalogPlan {
     add(wanted ?? present.values.filter { $0.node == node }, of: "the backends of Gateways")
   }
 
+  /// Gives each virtual service the cluster IP of its Service, unless the address leads to pods, or would then lead to
+  /// pods that the Service does not select.
+  mutating func add(_ virtual: Set<VirtualService>, services: [KubernetesService], pods: [MeshPod]) {
+    if virtual.isEmpty { return }
+    let names = Dictionary(virtual.map { ($0.key, $0.name) }) { first, _ in first }
+    let serving = instances.values.filter { $0.isProxy && !$0.service.isCallerOnly }
+    let routed = Set(serving.flatMap(\.service.taggedAddresses.values).map(\.address))
+    let sidecars = Dictionary(grouping: serving, by: \.meshName)
+    let podsByUID = Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
+    for service in services.sorted(by: { $0.key < $1.key }) where !service.isIgnored {
+      guard let name = names[service.key], let address = service.clusterIPv4, !routed.contains(address) else {
+        continue
+      }
+      let own = (sidecars[name] ?? []).compactMap { podsByUID[$0.service.meta[.podUID] ?? ""] }
+      guard own.allSatisfy({ $0.namespace == service.namespace && service.selects($0.labels) }) else { continue }
+      virtualIPs[name] = Array((virtualIPs[name, default: []] + [address]).sorted().prefix(Self.virtualIPMax))
+    }
+  }
+
   private mutating func addSidecars(
     _ pods: [MeshPod], _ index: ServiceIndex, _ presentByPod: [String?: [CatalogInstance]], cluster: String,
     allowsNamedPorts: Bool

@@ -18,6 +18,7 @@ struct CatalogWriter {
   private var present: CatalogPlan.Instances = [:]
   private var readAt: ContinuousClock.Instant?
   private var virtualIPs = VirtualIPLedger()
+  private var knownVirtual: Set<VirtualService> = []
 
   init(client: ConsulClient, cluster: String, placement: Placement, hasOwnServers: Bool, logger: Logger) {
     self.hasOwnServers = hasOwnServers
@@ -30,7 +31,7 @@ struct CatalogWriter {
   /// - Parameter backends: nil while the routes of Gateways are not known.
   mutating func reconcile(
     pods: [MeshPod], services: [KubernetesService], gateways: [GatewayDefinition], backends: [String: PlainBackend]?,
-    sync: ServiceSync?, _ round: Round
+    virtual: Set<VirtualService>, sync: ServiceSync?, _ round: Round
   ) async throws {
     let isFresh = readAt.map { $0.duration(to: .now) < Self.rereadInterval } ?? false
     let emptyNodes = isFresh ? [] : try await read()
@@ -38,6 +39,10 @@ struct CatalogWriter {
       pods: pods, services: services, gateways: gateways, sync: sync, present: present, cluster: cluster,
       allowsNamedPorts: hasOwnServers)
     wanted.add(backends, placement, cluster: cluster)
+    wanted.add(virtual, services: services, pods: pods)
+    // An earlier leader may have assigned them the address of a Service that is gone.
+    for service in virtual.subtracting(knownVirtual) { virtualIPs.doubt(service.name) }
+    knownVirtual = virtual
     for (owner, problem) in wanted.problems {
       let object = ObjectReference(description: owner)
       round.report("update the catalog" + (object == nil ? " for \(owner)" : ""), for: object, problem)

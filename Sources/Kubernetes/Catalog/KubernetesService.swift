@@ -15,6 +15,7 @@ struct KubernetesService: Sendable, Equatable {
 
   let name: String
   let namespace: String
+  let createdAt: String
   let type: String
   /// Nil for a headless Service.
   let clusterIP: String?
@@ -36,6 +37,7 @@ struct KubernetesService: Sendable, Equatable {
     let spec = service.spec
     name = service.name
     namespace = service.namespace
+    createdAt = service.createdAt
     type = spec.text("type")
     clusterIP = IPAddress(spec.text("clusterIP"))?.description
     isHeadless = spec.text("clusterIP") == "None"
@@ -58,6 +60,12 @@ struct KubernetesService: Sendable, Equatable {
   /// `namespace/name`
   var key: String { "\(namespace)/\(name)" }
   var clusterIPv4: String? { clusterIP?.contains(":") == false ? clusterIP : nil }
+
+  /// Which of a pod's Services gives it a name: the older one, so that adding a Service renames no pod, or else the one
+  /// with the shorter name, such as `pg` beside `pg-headless`.
+  static func namesPodsBefore(_ first: Self, _ second: Self) -> Bool {
+    (first.createdAt, first.name.count, first.name) < (second.createdAt, second.name.count, second.name)
+  }
 
   func selects(_ labels: [String: String]) -> Bool {
     !isIgnored && !selector.isEmpty && selector.allSatisfy { labels[$0.key] == $0.value }

@@ -43,7 +43,8 @@ struct ServiceRouting {
       let ports = PodPorts(of: member.pod, member.options, behind: services, allowsSeveral: allowsNamedPorts)
       let isDialed = services.contains(where: \.isHeadless) && member.options.isTransparent == true
       routes[member.pod.uid] = Routes(ports: ports, addresses: isDialed ? member.ownAddresses(ports) : [])
-      for service in services where !ports.all.isEmpty {
+      warnIfNoServiceLeadsToDefault(of: ports, member, services)
+      for service in services where !ports.all.isEmpty && !member.pod.targets(of: service).isEmpty {
         let addresses = member.addresses(of: service, ports)
         if addresses.isEmpty { continue }
         candidates[service.key, default: [:]][Destination(service: member.meshName, addresses: addresses), default: []]
@@ -51,6 +52,19 @@ struct ServiceRouting {
       }
     }
     for (service, groups) in candidates.sorted(by: { $0.key < $1.key }) { choose(among: groups, for: service, routed) }
+  }
+
+  /// Routers, splitters and resolvers apply only to the default port, so they would be stored and have no effect.
+  private mutating func warnIfNoServiceLeadsToDefault(
+    of ports: PodPorts, _ member: Member, _ services: [KubernetesService]
+  ) {
+    let targets = services.flatMap(member.pod.targets)
+    guard let own = services.first(where: { $0.name == member.options.service && $0.clusterIPv4 != nil }),
+      !targets.isEmpty, targets.allSatisfy({ !ports.name(of: $0).isEmpty })
+    else { return }
+    problems["Service \(own.key)"] =
+      "it does not lead to the first port of its pods, so routers, splitters and resolvers do not apply to its traffic; "
+      + "name the target port first in the pods' annotation connect-service-port"
   }
 
   /// Leads a cluster IP to the pods of which most are ready, so that a rollout that changes them fails no call.
@@ -71,7 +85,7 @@ struct ServiceRouting {
     if names.count > 1 {
       problems["Service \(service)"] =
         "it selects the pods of the services \(names.sorted().joined(separator: ", ")), but callers in the mesh reach "
-        + "only those of \(best.destination.service.label); give the pods one service account, or use a ServiceSplitter"
+        + "only those of \(best.destination.service.label); give the pods one service account, or each account a Service"
     } else if groups.count > 1 {
       problems["Service \(service)"] =
         "its pods name or order their ports differently, so callers in the mesh reach only some of the pods"

@@ -82,17 +82,20 @@ package struct KubernetesController: Sendable {
       parse: { KubernetesService($0) })
     let gateways = LatestValue<GatewayCatalog>(changed: catalog.raise)
     if settings.gatewayAPI == nil { gateways.value = GatewayCatalog() }
+    let virtual = CustomResourceKind.allCases.map { _ in LatestValue<Set<VirtualService>>(changed: catalog.raise) }
     await withTaskGroup(of: Void.self) { tasks in
       tasks.addTask {
         await ControllerPresence(cluster: settings.cluster, placement, client: client).maintain(logger: logger)
       }
       tasks.addTask { await pods.follow(logger: logger) }
       tasks.addTask { await services.follow(logger: logger) }
-      tasks.addTask { await maintainCatalog(pods, services, gateways, catalog) }
+      tasks.addTask { await maintainCatalog(pods, services, gateways, virtual, catalog) }
       tasks.addTask { await publishAuthorities(to: pods, wake: podChanges) }
       if ownership.usesACLs { tasks.addTask { await maintainAccess() } }
       if settings.writesEntries {
-        for kind in CustomResourceKind.allCases { tasks.addTask { await maintainEntries(kind) } }
+        for (kind, virtual) in zip(CustomResourceKind.allCases, virtual) {
+          tasks.addTask { await maintainEntries(kind, virtual: virtual) }
+        }
       }
       if settings.makesPeerings { tasks.addTask { await maintainPeerings() } }
       if let prefix = settings.exportPrefix {
@@ -153,7 +156,7 @@ package struct KubernetesController: Sendable {
 
   private func maintainCatalog(
     _ pods: ResourceCache<MeshPod>, _ services: ResourceCache<KubernetesService>,
-    _ gateways: LatestValue<GatewayCatalog>, _ changes: WakeSignal
+    _ gateways: LatestValue<GatewayCatalog>, _ virtual: [LatestValue<Set<VirtualService>>], _ changes: WakeSignal
   ) async {
     let slices = ResourceCache("/apis/discovery.k8s.io/v1/endpointslices", api, changed: changes.raise) {
       ServiceEndpoints($0)
@@ -185,7 +188,7 @@ package struct KubernetesController: Sendable {
         known = running
         try await writer.reconcile(
           pods: pods, services: services, gateways: settings.gateways + (gateways.value?.gateways ?? []),
-          backends: gateways.value?.backends, sync: sync, round)
+          backends: gateways.value?.backends, virtual: Set(virtual.flatMap { $0.value ?? [] }), sync: sync, round)
       }
     }
   }
@@ -230,7 +233,8 @@ package struct KubernetesController: Sendable {
     }
   }
 
-  private func maintainEntries(_ kind: CustomResourceKind) async {
+  /// - Parameter virtual: receives the virtual services that the resources of this kind define.
+  private func maintainEntries(_ kind: CustomResourceKind, virtual: LatestValue<Set<VirtualService>>) async {
     let changes = WakeSignal()
     let resources = ResourceCache(kind.objectKind.path(in: nil), api, changed: changes.raise) {
       [placement] in
@@ -241,7 +245,10 @@ package struct KubernetesController: Sendable {
       var writer = EntryWriter(
         kind, cluster: settings.cluster, placement: placement, client: client, logger: logger)
       await reconciler.run("apply \(kind.rawValue)", pause: Self.resyncInterval, wake: changes) { round in
-        if let all = resources.values { try await writer.reconcile(all, round) }
+        guard let all = resources.values else { return }
+        try await writer.reconcile(all, round)
+        // Afterwards, because a service can get addresses only once it has an entry.
+        virtual.value = Set(all.compactMap(VirtualService.init))
       }
     }
   }

@@ -37,12 +37,13 @@ struct Admission: Sendable {
   private func warnings(about resource: KubernetesObject, of kind: CustomResourceKind) async throws -> [String] {
     let placement = settings.placement
     let review = EntryReview(try kind.entry(of: resource, placement))
-    if review.closingSetting != nil {
+    if review.outage != nil {
       var pods: [KubernetesObject] = []
       try await api.list("/api/v1/pods", labels: "\(placement.podLabel.key)=\(placement.podLabel.value)") {
         pods.append($0)
       }
-      try review.check(service: kind == .proxyDefaults ? nil : kind.entryName(of: resource, placement), pods, placement)
+      let service = kind == .serviceDefaults ? kind.entryName(of: resource, placement) : nil
+      try review.check(service: service, pods, placement)
     }
     return review.warnings
   }
@@ -67,9 +68,8 @@ struct Admission: Sendable {
       return pod.serviceAccount
     }
     if let name = options.kubernetesService { return name }
-    let names = try await services(selecting: pod).map(\.name)
-    if names.count == 1 { return names[0] }
-    if names.isEmpty, pod.serviceAccount != "default" { return pod.serviceAccount }
-    throw Annotations.problem("connect-service", "it is needed, because \(names.count) Services select the pod")
+    if let front = try await services(selecting: pod).min(by: KubernetesService.namesPodsBefore) { return front.name }
+    if pod.serviceAccount != "default" { return pod.serviceAccount }
+    throw Annotations.problem("connect-service", "it is needed, because no Service selects the pod")
   }
 }

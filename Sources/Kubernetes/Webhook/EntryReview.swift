@@ -4,13 +4,15 @@ import ProconsulMeshRules
 /// What a valid config entry would do to the sidecars of pods. Its condition `Synced` says only that the servers have
 /// stored it.
 struct EntryReview {
-  /// The setting that only Envoy can enforce, and at which the built-in proxy therefore fails closed.
-  private(set) var closingSetting: String?
+  /// Why the entry would stop the traffic of pods, and what to do instead.
+  private(set) var outage: (cause: String, remedy: String)?
   private(set) var warnings: [String]
 
   init(_ entry: ConfigEntry) {
     warnings = entry.caveats
     var extensions: [EnvoyExtension] = []
+    // The built-in proxy fails closed at a setting that only Envoy can enforce.
+    var closingSetting: String?
     if let defaults = entry.as(ServiceDefaults.self) { extensions = defaults.envoyExtensions }
     if let defaults = entry.as(ProxyDefaults.self) {
       extensions = defaults.envoyExtensions
@@ -34,10 +36,14 @@ struct EntryReview {
         closingSetting = "the required extension \(item.name)"
       }
     }
+    if let closingSetting {
+      outage = ("\(closingSetting) needs Envoy", "remove it, or set it only for services whose proxies are Envoys")
+    }
+    if let obstacle = entry.as(MeshDefaults.self)?.handshakeObstacle { outage = (obstacle, "change one of them") }
   }
 
   /// - Parameters:
-  ///   - service: whose defaults the entry holds; nil for the defaults of all proxies.
+  ///   - service: whose defaults the entry holds; nil if it applies to all proxies.
   ///   - pods: those of the installation.
   /// - Throws: if a pod would stop taking calls.
   func check(service: ServiceName?, _ pods: [KubernetesObject], _ placement: Placement) throws(ObjectProblem) {
@@ -46,9 +52,7 @@ struct EntryReview {
       let own = ServiceName(name, in: placement.scope(of: pod.namespace))
       return !pod.isGateway && !pod.hasEnded && [nil, own.folded].contains(service?.folded)
     }
-    guard let closingSetting, let affected else { return }
-    throw ObjectProblem(
-      "spec: \(closingSetting) needs Envoy, so pods such as \(affected.key) would become unready; remove it, or set it "
-        + "only for services whose proxies are Envoys")
+    guard let outage, let affected else { return }
+    throw ObjectProblem("spec: \(outage.cause), so calls to pods such as \(affected.key) would fail; \(outage.remedy)")
   }
 }

@@ -34,6 +34,7 @@ struct ServiceRoutingTests {
       "8080 k8s/default/web:0: k8s/default/web:90:9090"
     ),
     (#"[{"port": 80, "targetPort": 8080}, {"port": 53, "protocol": "UDP"}]"#, "8080 k8s/default/web:0:"),
+    (#"[{"port": 80, "targetPort": "unknown"}]"#, "8080"),
     // The sidecar's own listeners.
     (#"[{"port": 20200}, {"port": 15001}, {"port": 5432}]"#, "8080 k8s/default/web:0:"),
   ])
@@ -71,6 +72,39 @@ struct ServiceRoutingTests {
     #expect(tied.virtualIPs == ["web": ["10.96.0.9"]])
     #expect(Array(tied.problems.keys) == ["Service default/web"])
     #expect(plan([SamplePod(), api("api-1"), api("api-2")], [front], after: tied).virtualIPs == ["api": ["10.96.0.9"]])
+  }
+
+  @Test func aServiceThatMissesTheDefaultPortIsReportedAndKeptFromGateways() {
+    let pod = SamplePod(container: ["ports": [["containerPort": 9090], ["containerPort": 8080]]])
+    for (port, isDefault) in [(9090, true), (8080, false)] {
+      let made = plan([pod], [service(#"[{"port": \#(port)}]"#)])
+      #expect(made.problems.isEmpty == isDefault)
+      #expect(
+        made.instances.values.first(where: \.isProxy)?.service.meta[SelectingServices.key]
+          == SelectingServices.value(isDefault ? ["web"] : []))
+    }
+  }
+
+  @Test func aVirtualServiceGetsItsClusterIPUnlessThatWouldReachOtherPods() {
+    let services = [service(#"[{"port": 8080}]"#)]
+    func addresses(_ pods: [SamplePod], resource: String = "default/web") -> [String]? {
+      var made = plan(pods, services)
+      made.add([VirtualService(name: "web", key: resource)], services: services, pods: pods.compactMap(\.running))
+      return made.virtualIPs["web"]
+    }
+    #expect(addresses([]) == ["10.96.0.9"])
+    #expect(addresses([SamplePod(isReady: false)]) == ["10.96.0.9"])
+    #expect(addresses([SamplePod()]) == ["10.96.0.9"])
+    #expect(addresses([SamplePod(namespace: "staging")]) == nil)
+    #expect(addresses([], resource: "staging/web") == nil)
+  }
+
+  @Test func aPodIsNamedAfterItsOldestServiceWithTheShortestName() {
+    let services = [("db", 2), ("pg-headless", 1), ("pg-rw", 1)].map { name, day in
+      let metadata: Dynamic = ["name": .string(name), "creationTimestamp": .string("2026-01-0\(day)T00:00:00Z")]
+      return KubernetesService(KubernetesObject(["metadata": metadata]))
+    }
+    #expect(services.min(by: KubernetesService.namesPodsBefore)?.name == "pg-rw")
   }
 
   @Test func aServiceThatOmitsPodsIsNoVirtualIP() {

@@ -186,7 +186,25 @@ class TestResources:
         spec = {"envoyExtensions": [{"name": "builtin/otel-access-logging", "required": True, "arguments": arguments}]}
         done = kubernetes.attempt("kubectl apply --dry-run=server -f -", json.dumps(resource(kind, name, spec)))
         assert (done.returncode != 0) == is_refused
-        assert ("would become unready" if is_refused else "works only with Envoy") in done.stderr
+        assert ("would fail" if is_refused else "works only with Envoy") in done.stderr
+
+    def test_tls_settings_with_which_sidecars_cannot_connect_are_refused(self, kubernetes):
+        spec = {"tls": {"incoming": {"tlsMaxVersion": "TLSv1_2", "cipherSuites": ["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"]}}}
+        done = kubernetes.attempt("kubectl apply --dry-run=server -f -", json.dumps(resource("Mesh", "mesh", spec)))
+        assert done.returncode != 0 and "no cipher suite in common" in done.stderr
+
+    def test_a_service_without_pods_is_redirected_or_fails_over(self, kubernetes, installation):
+        kubernetes.apply(front("alias", {"app": "alias"}), *service("old", pod("old")), allow("alias", "shop"), allow("old", "shop"))
+        self.put(kubernetes, "ServiceResolver", "alias", {"redirect": {"service": "api"}})
+        self.put(kubernetes, "ServiceResolver", "old", {"failover": {"*": {"targets": [{"service": "api"}]}}})
+        wait_until("a call to the old pod", lambda: call(kubernetes, "shop", "old").startswith("old-"), PATIENCE)
+        [virtual] = [ip for ip in installation.get("/v1/discovery-chain/alias")["Chain"]["AutoVirtualIPs"] if ":" not in ip]
+        with calls(kubernetes, "alias", virtual, "old"):
+            kubernetes.run("kubectl delete deployment old --cascade=foreground")
+            wait_until("the end of the old pod", lambda: not installation.instances("old"))
+            time.sleep(2)
+        assert {call(kubernetes, "shop", address) for address in ("alias", virtual, "old")} == {kubernetes.pods("api")[0]["metadata"]["name"]}
+        kubernetes.run("kubectl delete serviceresolver alias old")
 
     def test_the_resources_of_tutorials_fail_no_request(self, kubernetes):
         # A change of the protocol ends the connections that are open.

@@ -1,7 +1,7 @@
 package import Model
 
 extension ConfigEntry {
-  /// The valid settings that one of the proxies does not honour, for whoever writes the entry.
+  /// The valid settings that one of the proxies does not honour, or that stop their traffic, for whoever writes the entry.
   package var caveats: [String] {
     var seen: Set<String> = []
     return ((record as? any HasCaveats)?.caveats ?? []).filter { seen.insert($0).inserted }
@@ -33,6 +33,12 @@ extension ProxyDefaults: HasCaveats {
       caveats.append("FailoverPolicy has no effect; proxies try the targets of a failover in the order of their list.")
     }
     return caveats
+  }
+}
+
+extension MeshDefaults: HasCaveats {
+  fileprivate var caveats: [String] {
+    handshakeObstacle.map { ["\($0), so proxies cannot connect to each other."] } ?? []
   }
 }
 

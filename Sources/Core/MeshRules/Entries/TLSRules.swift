@@ -56,7 +56,7 @@ enum TLSRules {
       try require(
         cipherSuites.contains(suite),
         "\(prefix)Envoy does not support the cipher suite \(suite); use one such as "
-          + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
+          + "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256")
     }
   }
 }

@@ -102,10 +102,13 @@ struct BackendResolver {
     guard names.count == 1, let name = names.first else {
       throw .unresolved("BackendNotFound", "the Service \(service.key) selects the pods of several services")
     }
-    let isDefaultPort = selected.contains { pod, options in
-      pod.number(of: port) == PodPorts(of: pod, options, behind: index.selecting(pod)).defaultNumber
+    // The pods that the gateway would call: see `SelectingServices`.
+    let called = selected.map {
+      (pod: $0.pod, port: PodPorts(of: $0.pod, $0.options, behind: index.selecting($0.pod)).defaultNumber)
     }
-    guard isDefaultPort else {
+    .filter { $0.pod.targets(of: service).contains($0.port) }
+    let others = called.filter { $0.pod.number(of: port) != $0.port }
+    guard others.count < called.count, !others.contains(where: \.pod.readiness.isReady) else {
       throw .unresolved(
         "BackendNotFound",
         "a gateway reaches only the first port of a pod's service, and port \(port.port) of \(service.key) leads to another"
@@ -115,12 +118,16 @@ struct BackendResolver {
   }
 
   /// The backend for a Service's pods. A mesh service can have more pods than the Service selects: canary pods and,
-  /// without mirroring, pods in other namespaces. The route must not reach those pods.
+  /// without mirroring, pods in other namespaces. The route must reach neither them, nor pods with another default port.
   private func backend(_ name: String, behind service: KubernetesService) -> ResolvedBackend {
     let namespace = service.namespace
     var backend = ResolvedBackend(service: ServiceName(name, in: placement.scope(of: namespace)))
     if owners[backend.service.folded]?.isSubset(of: [namespace]) == false { backend.details.podNamespace = namespace }
-    let omitsPods = (pods[namespace] ?? []).contains { $0.options.service == name && !service.selects($0.pod.labels) }
+    let omitsPods = (pods[namespace] ?? []).contains { pod, options in
+      guard options.service == name else { return false }
+      let declared = PodPorts(of: pod, options, behind: []).defaultNumber
+      return !service.selects(pod.labels) || !pod.targets(of: service).contains(declared)
+    }
     if omitsPods, !service.selector.isEmpty { backend.details.selectedBy = service.name }
     return backend
   }

@@ -60,10 +60,10 @@ extension ChainParts {
       if !backend.podNamespace.isEmpty {
         conditions.append("Service.Meta[\"k8s-namespace\"] == \(backend.podNamespace.goQuoted)")
       }
-      // If a resolver or splitter has chosen a subset, another service or another datacenter, that choice takes
+      // If a resolver or splitter has chosen a filter, another service or another datacenter, that choice takes
       // precedence over the selector.
       let isUsual =
-        target.serviceName == chain.service && target.serviceSubset.isEmpty && target.datacenter == scope.datacenter
+        target.serviceName == chain.service && target.subset.filter.isEmpty && target.datacenter == scope.datacenter
       if isUsual, !backend.selectedBy.isEmpty { conditions.append(SelectingServices.filter(backend.selectedBy)) }
       narrow(id, by: conditions)
     }

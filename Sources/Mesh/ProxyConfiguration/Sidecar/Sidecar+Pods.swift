@@ -59,8 +59,8 @@ extension ChainParts {
     prefix = "\(service)~"
     for (id, target) in chain.targets
     where target.serviceName == chain.service && target.peer.isEmpty && target.datacenter == scope.datacenter {
-      // A subset that a resolver or splitter has chosen takes precedence over the selector.
-      let pods = target.serviceSubset.isEmpty ? PodAddress.filter(of:) : PodAddress.filter(ofNamespaceOf:)
+      // The filter of a subset takes precedence over the selector.
+      let pods = target.subset.filter.isEmpty ? PodAddress.filter(of:) : PodAddress.filter(ofNamespaceOf:)
       narrow(id, by: [pods(service)])
     }
   }

@@ -195,14 +195,18 @@ extension StateSnapshot {
       Set(gateways.map(\.name)).sorted(by: bytewiseLess).flatMap { tables.services(behindGateway: $0) }, of: gateways)
   }
 
-  /// The services that have proxies, native instances or a terminating gateway. External destinations are not among them.
-  func callableServices() -> QueryResult<[String]> {
+  /// The services that have proxies, native instances or a terminating gateway, and the virtual services. External
+  /// destinations are not among them.
+  func callableServices(includingVirtual: Bool = true) -> QueryResult<[String]> {
     let gateways = entries(TerminatingGateway.self) + tables.linkedEntries(TerminatingGateway.self)
     let linked = gateways.flatMap { tables.in($0.scope).services(behindGateway: $0.name) }.filter {
       $0.service.scope == scope
     }
     let inMesh = serviceNames(kind: KindOf.connectEnabled).value
-    return callable(inMesh, linked.map(\.service.name), watch: [.index(IndexName.gatewayServices)])
+    let chains = configEntries(includingVirtual ? ConfigEntry.divertingKinds : [])
+    return callable(
+      inMesh, linked.map(\.service.name) + chains.value.filter(\.divertsCalls).map(\.name),
+      watch: chains.watch + [.index(IndexName.gatewayServices)])
   }
 
   /// The same among a few names, at a cost that does not depend on the others.
@@ -210,14 +214,16 @@ extension StateSnapshot {
     let names = wanted.filter { $0 != anyService }
     let inMesh = names.compactMap { tables.kindNames[.of(KindOf.connectEnabled, $0)]?.name }
     let others = names.filter { tables.kindNames[.of(KindOf.connectEnabled, $0)] == nil }
+    let linked = others.filter { !tables.gateways(.terminatingGateway, leadingTo: $0).isEmpty }
+    let chains = others.flatMap { name in ConfigEntry.divertingKinds.map { configEntry($0, name) } }
     return callable(
-      inMesh, others.filter { !tables.gateways(.terminatingGateway, leadingTo: $0).isEmpty },
-      watch: others.flatMap { tables.watch(.terminatingGateway, leadingTo: ServiceKey($0)) })
+      inMesh, linked + chains.compactMap(\.value).filter(\.divertsCalls).map(\.name),
+      watch: others.flatMap { tables.watch(.terminatingGateway, leadingTo: ServiceKey($0)) } + chains.flatMap(\.watch))
   }
 
-  private func callable(_ inMesh: [String], _ linked: [String], watch: [WatchPoint]) -> QueryResult<[String]> {
-    var known = linked.isEmpty ? [] : Set(inMesh.map(\.folded))
-    let outside = linked.filter {
+  private func callable(_ inMesh: [String], _ others: [String], watch: [WatchPoint]) -> QueryResult<[String]> {
+    var known = others.isEmpty ? [] : Set(inMesh.map(\.folded))
+    let outside = others.filter {
       entry(ServiceDefaults.self, $0)?.destination == nil && known.insert($0.folded).inserted
     }
     let names = IndexName.kindNames(KindOf.connectEnabled)

@@ -25,7 +25,7 @@ package struct ServiceTopologyGet: NamespacedQuery {
 
   package func evaluate(_ state: StateSnapshot) -> QueryResult<IndexedServiceTopology> {
     let proxies = state.serviceDump(kind: ServiceKind.connectProxy)
-    let callable = state.callableServices()
+    let callable = state.callableServices(includingVirtual: false)
     let search = TopologySearch(
       state: state, server: server, proxies: proxies.value.map(\.service.value).filter { $0.peerName.isEmpty },
       callable: callable.value)

@@ -111,7 +111,7 @@ extension UpstreamQuery {
   }
 }
 
-/// The services that a service may call: those of the mesh, and those behind terminating gateways.
+/// The services that a service may call: those of the mesh, those behind terminating gateways, and virtual services.
 package struct IntentionUpstreams: UpstreamQuery, CacheableQuery {
   package static let method = "Internal.IntentionUpstreams"
   package let service: String

@@ -22,7 +22,7 @@ import Testing
     Refusal(
       #"{"Kind": "mesh", "TLS": {"Outgoing": {"CipherSuites": ["ROT13"]}}}"#,
       "TLS.outgoing: Envoy does not support the cipher suite ROT13; use one such as "
-        + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"),
+        + "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"),
     Refusal(
       #"{"Kind": "mesh", "HTTP": {"Incoming": {"RequestNormalization": {"PathWithEscapedSlashesAction": "EAT"}}}}"#,
       "unknown RequestNormalization.PathWithEscapedSlashesAction EAT; use one of "

@@ -45,13 +45,18 @@ struct PodAddressTests {
     #expect(try reached("10.96.0.3", from: caller) == ["10.1.0.1", "10.1.0.2", "192.0.2.1"])
   }
 
-  @Test func `A subset takes precedence over the selector, within the Service's namespace`() throws {
+  @Test(arguments: [
+    (#"{"Filter": "Service.Port != 1"}"#, ["10.1.0.1", "10.1.0.2"]), (#"{"OnlyPassing": true}"#, ["10.1.0.1"]),
+  ])
+  func `A subset's filter takes precedence over the selector, within the Service's namespace`(
+    subset: String, expected: [String]
+  ) throws {
     pod(1, PodAddress(service: "a/rw", "10.96.0.1"))
     pod(2)
     pod(3, namespace: "b")
     try home.write(
-      #"{"Kind": "service-resolver", "Name": "pg", "DefaultSubset": "all", "Subsets": {"all": {"OnlyPassing": true}}}"#)
-    #expect(try reached("10.96.0.1") == ["10.1.0.1", "10.1.0.2"])
+      #"{"Kind": "service-resolver", "Name": "pg", "DefaultSubset": "all", "Subsets": {"all": \#(subset)}}"#)
+    #expect(try reached("10.96.0.1") == expected)
   }
 
   @Test func `A pod dials the others behind a headless Service with mutual TLS, and itself without`() throws {

@@ -186,7 +186,9 @@ import Testing
         }
         let linked = state.gatewayServices().value.filter { $0.gatewayKind == ServiceKind.terminatingGateway }
           .map(\.service.name).filter { state.entry(ServiceDefaults.self, $0)?.destination == nil }
-        let services = (state.serviceNames(kind: KindOf.connectEnabled).value + linked).filter(mayCall)
+        let virtual = state.configEntries(ConfigEntry.divertingKinds).value.filter(\.divertsCalls).map(\.name)
+          .filter { state.entry(ServiceDefaults.self, $0)?.destination == nil }
+        let services = (state.serviceNames(kind: KindOf.connectEnabled).value + linked + virtual).filter(mayCall)
         let found = Self.upstreams(IntentionUpstreams.self, of: name, allows: allows, state).value
         #expect(found.map(\.folded).sorted() == Set(services.map(\.folded)).sorted(), place)
         let external = state.entries(ServiceDefaults.self).filter { $0.destination != nil }.map(\.name).filter(mayCall)

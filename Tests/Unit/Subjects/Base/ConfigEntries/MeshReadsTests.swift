@@ -60,5 +60,13 @@ import Testing
     #expect(upstreams("web", allowsByDefault: true) == ["web", "api"])
     #expect(upstreams("api", allowsByDefault: true) == ["web", "api", "db"])
     #expect(upstreams("web", allowsByDefault: false).isEmpty)
+
+    var alias = ServiceResolver(name: "alias")
+    alias.redirect = ServiceResolverRedirect()
+    alias.redirect?.service = "db"
+    for resolver in [alias, ServiceResolver(name: "plain")] {
+      apply(.configEntry(ConfigEntryRequest(.upsert, ConfigEntry(resolver))))
+    }
+    #expect(upstreams("web", allowsByDefault: true) == ["web", "api", "alias"])
   }
 }
