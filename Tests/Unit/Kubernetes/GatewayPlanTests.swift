@@ -152,6 +152,23 @@ struct GatewayPlanTests {
     #expect(try backends(planned) == [granted == "red" ? .mesh : .invalid])
   }
 
+  @Test(arguments: [false, true])
+  func aRouteNeverReachesAPodAtAnotherPort(hasAdminPort: Bool) throws {
+    let ports: [Dynamic] = [["name": "http", "containerPort": 8080], ["name": "admin", "containerPort": 9090]]
+    let pods = [
+      SamplePod(container: ["ports": .array(ports)]),
+      SamplePod(name: "web-2", container: ["ports": .array(ports.reversed())]),
+    ]
+    let admin = hasAdminPort ? #", {"port": 90, "targetPort": "admin"}"# : ""
+    let planned = plan(routes: [rule()]) {
+      $0.services = [sampleService("web", #"{"ports": [{"port": 80, "targetPort": "http"}\#(admin)]}"#)]
+      $0.meshPods = pods.compactMap(\.running)
+    }
+    let backend = try #require(RouteDetails(of: httpRoute(planned))?.rules.first?.backends.first)
+    #expect(backend.kind == (hasAdminPort ? .invalid : .mesh))
+    #expect(backend.selectedBy == (hasAdminPort ? "" : "web"))
+  }
+
   @Test(arguments: [("default", "billing"), ("consul", "unresolved-backend")])
   func onlyAServiceOfTheInstallationStandsForOneOfTheCatalog(installation: String, service: String) throws {
     let planned = plan(routes: [rule()]) { inputs in

@@ -108,7 +108,9 @@ struct BackendResolver {
     }
     .filter { $0.pod.targets(of: service).contains($0.port) }
     let others = called.filter { $0.pod.number(of: port) != $0.port }
-    guard others.count < called.count, !others.contains(where: \.pod.readiness.isReady) else {
+    // A pod that declares no port may be one that only calls others.
+    let isMixed = others.contains { $0.pod.readiness.isReady && !$0.pod.containerPorts.isEmpty }
+    guard others.count < called.count, !isMixed else {
       throw .unresolved(
         "BackendNotFound",
         "a gateway reaches only the first port of a pod's service, and port \(port.port) of \(service.key) leads to another"
