@@ -126,7 +126,7 @@ enum WatchCommand {
     }
     if !invocation[tag].isEmpty { parameters.append("tag", .array(invocation[tag].map { .string($0) })) }
     if !invocation[passingOnly].isEmpty {
-      guard let value = parseBoolean(invocation[passingOnly]) else {
+      guard let value = Bool(goText: invocation[passingOnly]) else {
         throw CommandFailure(
           "-passingonly must be true or false, not \"\(invocation[passingOnly])\"")
       }

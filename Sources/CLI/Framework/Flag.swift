@@ -46,7 +46,7 @@ extension Flag where Value == Bool {
       name: name, placeholder: nil, help: help, defaultValue: defaultValue,
       shownDefault: defaultValue ? "true" : nil
     ) { text, value throws(FlagValueError) in
-      guard let parsed = parseBoolean(text) else { throw .syntax }
+      guard let parsed = Bool(goText: text) else { throw .syntax }
       value = parsed
     }
   }
@@ -124,15 +124,6 @@ extension Flag where Value == [String: String] {
       }
       value[String(text[..<equals])] = String(text[text.index(after: equals)...])
     }
-  }
-}
-
-/// Parses the boolean values that Consul accepts in flags and environment variables.
-func parseBoolean(_ text: String) -> Bool? {
-  switch text {
-  case "1", "t", "T", "TRUE", "true", "True": true
-  case "0", "f", "F", "FALSE", "false", "False": false
-  default: nil
   }
 }
 

@@ -48,7 +48,7 @@ extension Endpoints {
 enum AuthorityEndpoints {
   static func roots(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let options = request.readOptions(exchange)
-    let asPEM = request.query["pem"].flatMap { GoBool($0) }?.isTrue ?? false
+    let asPEM = request.query["pem"].flatMap { Bool(goText: $0) } ?? false
     exchange.read(ConnectCARoots(), options) { answer in
       guard asPEM else {
         return exchange.json(exchange.head(answer, options)) { answer.value.encodeJSON(&$0) }

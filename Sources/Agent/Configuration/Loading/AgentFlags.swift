@@ -52,13 +52,8 @@ package struct AgentFlags: Sendable, Equatable {
   }
 
   private static func bool(_ flag: AgentFlag, _ text: String) throws(Failure) -> Bool {
-    switch text {
-    case "1", "t", "T", "true", "TRUE", "True": return true
-    case "0", "f", "F", "false", "FALSE", "False": return false
-    default:
-      let reason = "strconv.ParseBool: parsing \"\(text)\": invalid syntax"
-      throw .invalidValue(name: flag.name, value: text, reason: reason)
-    }
+    if let value = Bool(goText: text) { return value }
+    throw .invalidValue(name: flag.name, value: text, reason: "strconv.ParseBool: parsing \"\(text)\": invalid syntax")
   }
 
   private static func int(_ flag: AgentFlag, _ text: String) throws(Failure) -> Int64 {

@@ -98,7 +98,7 @@ enum AgentServices {
       throw error.httpError
     }
     for permission in exchange.local.permissions(for: registration) { try exchange.permissions.require(permission) }
-    let replaces = request.query["replace-existing-checks"].map { $0.isEmpty || GoBool($0)?.isTrue == true } ?? false
+    let replaces = request.query["replace-existing-checks"].map { $0.isEmpty || Bool(goText: $0) == true } ?? false
     let local: LocalAgent
     do throws(LocalAgentError) {
       local = try api.local.registering(in: request.scope)
@@ -139,8 +139,10 @@ extension Request {
   /// Whether to turn maintenance mode on or off.
   func enableParameter() throws(HTTPError) -> Bool {
     guard let text = query["enable"] else { throw .badRequest("?enable is missing; add enable=true or enable=false") }
-    guard let value = GoBool(text) else { throw .badRequest("?enable \"\(text)\" is not a boolean; use true or false") }
-    return value.isTrue
+    guard let value = Bool(goText: text) else {
+      throw .badRequest("?enable \"\(text)\" is not a boolean; use true or false")
+    }
+    return value
   }
 }
 

@@ -71,10 +71,10 @@ enum KeyringEndpoints {
 
   private static func localOnly(_ request: borrowing Request) throws(HTTPError) -> Bool {
     guard let text = request.query["local-only"], !text.isEmpty else { return false }
-    guard let value = GoBool(text) else {
+    guard let value = Bool(goText: text) else {
       throw .badRequest("?local-only \(text.goQuoted) is not a boolean; use true or false")
     }
-    return value.isTrue
+    return value
   }
 }
 

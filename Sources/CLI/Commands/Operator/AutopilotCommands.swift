@@ -180,7 +180,7 @@ extension Flag where Value == Bool? {
   static func optionalBool(_ name: String, _ help: String) -> Flag {
     Flag(name: name, placeholder: "true|false", help: help, defaultValue: nil, shownDefault: nil) {
       text, value throws(FlagValueError) in
-      guard let parsed = parseBoolean(text) else { throw .syntax }
+      guard let parsed = Bool(goText: text) else { throw .syntax }
       value = parsed
     }
   }

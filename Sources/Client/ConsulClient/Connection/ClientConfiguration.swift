@@ -1,3 +1,5 @@
+import Model
+
 /// The address of an agent and the client's credentials.
 public struct ClientConfiguration: Sendable, Equatable {
   /// HTTP Basic authentication, for an agent behind a proxy that requires it.
@@ -61,7 +63,7 @@ extension ClientConfiguration {
     }
     func flag(_ name: String) -> Bool? {
       guard let text = value(name) else { return nil }
-      if let flag = Self.boolean(text) { return flag }
+      if let flag = Bool(goText: text) { return flag }
       warn("could not parse \(name): \"\(text)\" is neither true nor false")
       return nil
     }
@@ -81,14 +83,6 @@ extension ClientConfiguration {
     tls.verifies = flag("CONSUL_HTTP_SSL_VERIFY") ?? true
     namespace = value("CONSUL_NAMESPACE")
     partition = value("CONSUL_PARTITION")
-  }
-
-  static func boolean(_ text: String) -> Bool? {
-    switch text {
-    case "1", "t", "T", "TRUE", "true", "True": true
-    case "0", "f", "F", "FALSE", "false", "False": false
-    default: nil
-    }
   }
 
   /// The name to expect in the agent's certificate.

@@ -58,16 +58,16 @@ public struct ServiceURL: Sendable, Equatable {
       return value
     }
     switch name {
-    case "healthy": onlyPassing = try valid(ClientConfiguration.boolean(text))
+    case "healthy": onlyPassing = try valid(Bool(goText: text))
     case "tag": if !text.isEmpty { tags.append(text) }
     case "dc": options.datacenter = text
     case "near": options.near = text
     case "limit": limit = Int(try valid(UInt32(text)))
     case "wait": options.waitTime = try valid(GoDuration(text)).duration
     case "token": options.token = text
-    case "allow-stale": options.allowStale = try valid(ClientConfiguration.boolean(text))
-    case "require-consistent": options.requireConsistent = try valid(ClientConfiguration.boolean(text))
-    case "insecure": configuration.tls.verifies = !(try valid(ClientConfiguration.boolean(text)))
+    case "allow-stale": options.allowStale = try valid(Bool(goText: text))
+    case "require-consistent": options.requireConsistent = try valid(Bool(goText: text))
+    case "insecure": configuration.tls.verifies = !(try valid(Bool(goText: text)))
     default: throw .configuration("Unknown parameter: \(name)")
     }
   }

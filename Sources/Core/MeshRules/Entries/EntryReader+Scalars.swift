@@ -27,12 +27,9 @@ extension EntryReader {
   }
 
   private mutating func bool(_ text: String, path: String) -> Dynamic {
-    switch text {
-    case "1", "t", "T", "true", "TRUE", "True": return .bool(true)
-    case "", "0", "f", "F", "false", "FALSE", "False": return .bool(false)
-    default:
-      return refuse("'\(path)' must be true or false, not \(text.goQuoted)")
-    }
+    if text.isEmpty { return .bool(false) }
+    guard let flag = Bool(goText: text) else { return refuse("'\(path)' must be true or false, not \(text.goQuoted)") }
+    return .bool(flag)
   }
 
   private mutating func integer(_ value: Dynamic, _ shape: Shape, path: String) -> Dynamic {

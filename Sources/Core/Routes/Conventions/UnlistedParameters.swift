@@ -95,6 +95,6 @@ package final class UnlistedParameters: Sendable {
 
   /// Clients send empty values for options that are not set.
   private static func selects(_ name: String, _ value: String) -> Bool {
-    name == "passing" ? GoBool(value)?.isTrue ?? true : !value.isEmpty
+    name == "passing" ? Bool(goText: value) ?? true : !value.isEmpty
   }
 }

@@ -221,10 +221,10 @@ enum PreparedQueries {
 
   private static func connect(_ request: borrowing Request) throws(HTTPError) -> Bool {
     guard let text = request.query["connect"], !text.isEmpty else { return false }
-    guard let value = GoBool(text) else {
+    guard let value = Bool(goText: text) else {
       throw .server("?connect \(text.goQuoted) is not a boolean; use true or false")
     }
-    return value.isTrue
+    return value
   }
 }
 

@@ -185,7 +185,7 @@ private enum FilterTest: Sendable {
     case (.equal, .int): self = .int(try coerced("ParseInt") { Int64($0) })
     case (.equal, .uint): self = .uint(try coerced("ParseUint") { UInt64($0) })
     case (.equal, .double): self = .double(try coerced("ParseFloat") { Double($0) })
-    case (.equal, .bool): self = .bool(try coerced("ParseBool", goBool))
+    case (.equal, .bool): self = .bool(try coerced("ParseBool") { Bool(goText: $0) })
     case (.contains, .string), (.contains, .strings), (.contains, .map), (.contains, .lists),
       (.contains, .recordMap):
       self = .contains(value)
@@ -237,15 +237,6 @@ extension Selected {
     case .recordMap(let members): members.count
     default: 0
     }
-  }
-}
-
-/// Parses the strings that Go accepts as booleans.
-private func goBool(_ text: String) -> Bool? {
-  switch text {
-  case "1", "t", "T", "true", "TRUE", "True": true
-  case "0", "f", "F", "false", "FALSE", "False": false
-  default: nil
   }
 }
 

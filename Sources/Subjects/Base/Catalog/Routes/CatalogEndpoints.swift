@@ -108,14 +108,14 @@ enum Catalog {
 
   static func maintenance(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     if request.suffix.isEmpty { throw .badRequest("The path names no node; append the node's name") }
-    guard let enable = request.query["enable"].flatMap({ GoBool($0) }) else {
+    guard let enable = request.query["enable"].flatMap({ Bool(goText: $0) }) else {
       throw .badRequest("?enable is missing or not a boolean; use true or false")
     }
     if request.query["service-id"] == "" { throw .badRequest("?service-id is empty; omit it for the whole node") }
     var change = CatalogMaintenance()
     change.node = request.suffix
     change.serviceID = request.query["service-id"] ?? ""
-    change.isEnabled = enable.isTrue
+    change.isEnabled = enable
     change.reason = request.query["reason"] ?? ""
     let instance = change.serviceID.isEmpty ? "" : "instance \(change.serviceID.goQuoted) on the "
     let unknown = HTTPError.notFound("The catalog has no \(instance)node \(change.node.goQuoted)")

@@ -191,7 +191,9 @@ package enum Health {
   static func passingOnly(_ request: borrowing Request) throws(HTTPError) -> Bool {
     guard !request.query.isEmpty, let text = request.query["passing"] else { return false }
     if text.isEmpty { return true }
-    guard let value = GoBool(text) else { throw .badRequest("?passing is not a boolean; use true, false or no value") }
-    return value.isTrue
+    guard let value = Bool(goText: text) else {
+      throw .badRequest("?passing is not a boolean; use true, false or no value")
+    }
+    return value
   }
 }
