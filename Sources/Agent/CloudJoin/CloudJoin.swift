@@ -18,13 +18,6 @@ protocol Provider: Sendable {
 }
 
 extension StringProtocol {
-  var withoutSurroundingSpace: String {
-    let rest = drop(while: \.isWhitespace)
-    return rest.lastIndex { !$0.isWhitespace }.map { String(rest[...$0]) } ?? ""
-  }
-
-  var withoutFinalSlash: String { String(hasSuffix("/") ? dropLast() : self[...]) }
-
   /// Whether this is not empty, and has only ASCII letters, digits and the characters of `others`.
   func isName(allowing others: String) -> Bool {
     !isEmpty && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || others.contains($0)) }

@@ -96,8 +96,3 @@ package protocol ProviderTransport: Sendable {
   func perform(
     _ request: OutboundRequest, _ completion: @escaping @Sendable (Result<OutboundResponse, OutboundFailure>) -> Void)
 }
-
-extension String {
-  /// The URL without a trailing slash, so that paths can be appended.
-  package var droppingLastSlash: String { hasSuffix("/") ? String(dropLast()) : self }
-}

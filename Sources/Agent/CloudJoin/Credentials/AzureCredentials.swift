@@ -56,7 +56,7 @@ package struct AzureCredentials: Sendable {
         return try await signIn(tenant, ownClient, [("client_secret", lookup.use(Secret(secret)))])
       }
       if let path = lookup.variable("AZURE_FEDERATED_TOKEN_FILE") {
-        let assertion = lookup.use(Secret(try await lookup.text(ofFile: path).withoutSurroundingSpace))
+        let assertion = lookup.use(Secret(try await lookup.text(ofFile: path).trimmed))
         let type = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
         return try await signIn(tenant, ownClient, [("client_assertion_type", type), ("client_assertion", assertion)])
       }

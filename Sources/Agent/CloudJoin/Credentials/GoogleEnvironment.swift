@@ -20,7 +20,7 @@ package struct GoogleEnvironment {
   func project() async throws -> String {
     do {
       let name = try await lookup.metadata(metadata("project/project-id"))
-      return String(decoding: name, as: UTF8.self).withoutSurroundingSpace
+      return String(decoding: name, as: UTF8.self).trimmed
     } catch {
       throw DiscoveryError("the project is unknown (\(error)): add project_name=")
     }
@@ -112,7 +112,7 @@ package struct GoogleEnvironment {
     } else {
       throw DiscoveryError("the credential_source of \(path) is not supported: use a token from a file or a URL")
     }
-    guard source["format"]?["type"] == "json" else { return Secret(text.withoutSurroundingSpace) }
+    guard source["format"]?["type"] == "json" else { return Secret(text.trimmed) }
     let name = source["format"]?["subject_token_field_name"]?.text ?? ""
     return try lookup.accessToken(in: (try? Dynamic(json: Array(text.utf8))) ?? .null, named: name)
   }

@@ -62,7 +62,7 @@ final class Lookup: Sendable {
   func output(of command: [String], variables: [String: String] = [:]) async throws -> [UInt8] {
     let result = try await host.run(command, variables: variables)
     guard let failure = result.failure else { return result.output }
-    let reason = hidingSecrets(in: String(decoding: result.errors, as: UTF8.self)).withoutSurroundingSpace
+    let reason = hidingSecrets(in: String(decoding: result.errors, as: UTF8.self)).trimmed
     let excerpt = String(decoding: reason.utf8.prefix(1024), as: UTF8.self)
     throw DiscoveryError("\(command.first ?? ""): \(failure)" + (excerpt.isEmpty ? "" : ": \(excerpt)"))
   }

@@ -25,7 +25,7 @@ package struct AddressTemplate: Sendable {
 
   /// The text with all templates replaced.
   package func resolve(_ text: String) throws(Failure) -> String {
-    guard text.contains("{{") else { return Self.trimmed(text) }
+    guard text.contains("{{") else { return text.trimmed }
     var environment = TextTemplate.Environment()
     environment.data = .array(interfaces.map(\.templateValue))
     environment.functions = Self.functions
@@ -33,16 +33,9 @@ package struct AddressTemplate: Sendable {
     environment.output = { NetworkInterface.list($0).map(addresses) }
     environment.isLenient = true
     do {
-      return Self.trimmed(try TextTemplate.fill(text, in: environment))
+      return try TextTemplate.fill(text, in: environment).trimmed
     } catch {
       throw error as? Failure ?? .syntax((error as? TemplateError)?.reason ?? "\(error)")
     }
-  }
-
-  static func trimmed(_ text: String) -> String {
-    var slice = text[...]
-    while slice.first?.isWhitespace == true { slice.removeFirst() }
-    while slice.last?.isWhitespace == true { slice.removeLast() }
-    return String(slice)
   }
 }

@@ -88,7 +88,7 @@ struct RuntimeBuilder {
 
   private func nodeName() -> String {
     let name = reader.values["node_name"]?.string ?? host.hostName()
-    return AddressTemplate.trimmed(name)
+    return name.trimmed
   }
 
   private func locality() -> Locality? {

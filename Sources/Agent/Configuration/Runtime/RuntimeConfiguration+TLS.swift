@@ -120,9 +120,7 @@ extension RuntimeConfiguration {
 
     private static func curves(_ text: String, _ reader: inout SettingReader, _ path: String) -> [Curve] {
       var curves: [Curve] = []
-      for name in text.split(separator: ",", omittingEmptySubsequences: false).map({
-        AddressTemplate.trimmed(String($0))
-      }) {
+      for name in text.split(separator: ",", omittingEmptySubsequences: false).map(\.trimmed) {
         guard let curve = Curve(name: name) else {
           let known = Curve.allCases.map(\.rawValue).joined(separator: ", ")
           reader.problem("\(path): unknown curve \"\(name)\": choose from [\(known)]")
@@ -148,7 +146,7 @@ extension RuntimeConfiguration {
         reader.problem("\(path): TLS 1.3 has fixed cipher suites: remove this option, or lower tls_min_version")
         return []
       }
-      let names = text.split(separator: ",").map { AddressTemplate.trimmed(String($0)) }
+      let names = text.split(separator: ",").map(\.trimmed)
       for name in names where !supportedSuites.contains(name) {
         reader.problem(
           "\(path): \(MatchedPhrase.Output.unknownCipherSuite) \(name)")

@@ -1,4 +1,5 @@
 import ConsulClient
+import Model
 
 /// `consul acl …`: ACLs.
 enum ACLCommands {

@@ -83,13 +83,3 @@ package enum FileReader {
     }
   }
 }
-
-extension String {
-  /// Without leading and trailing white space.
-  package var trimmed: String {
-    guard let first = firstIndex(where: { !$0.isWhitespace }), let last = lastIndex(where: { !$0.isWhitespace }) else {
-      return ""
-    }
-    return String(self[first...last])
-  }
-}

@@ -38,9 +38,7 @@ package struct SampleRequest: Record {
         && (condition.contains.isEmpty || compared(value).contains(compared(condition.contains)))
         && Self.matches(value, regex: condition.regex)
     }
-    let elements = value.split(separator: ",").map {
-      String($0.trimmingPrefix(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
-    }
+    let elements = value.split(separator: ",").map(\.trimmed)
     return (isMatch(value) || (isDenial != condition.invert && elements.contains(where: isMatch))) != condition.invert
   }
 

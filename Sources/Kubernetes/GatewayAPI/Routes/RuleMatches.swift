@@ -103,6 +103,4 @@ extension String {
       return String(Unicode.Scalar(byte))
     }
   }
-
-  fileprivate var withoutFinalSlash: String { hasSuffix("/") ? String(dropLast()) : self }
 }

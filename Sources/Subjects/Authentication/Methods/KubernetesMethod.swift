@@ -27,7 +27,7 @@ package struct KubernetesMethod: Sendable {
     }
     if reviewer.isEmpty { throw .setting("Config.ServiceAccountJWT is required") }
     _ = try SignedToken(reviewer, doing: "Config.ServiceAccountJWT is not a valid JWT")
-    self.host = (host.contains("://") ? host : "https://" + host).droppingLastSlash
+    self.host = (host.contains("://") ? host : "https://" + host).withoutFinalSlash
     trust = .authorities(authority)
     self.reviewer = reviewer
   }

@@ -141,11 +141,3 @@ package struct AWSCredentialSources: Sendable {
     return source.then { [self] signer in assume(role, session: session, externalID: profile["external_id"], signer) }
   }
 }
-
-extension String {
-  /// Without surrounding white space.
-  package var trimmed: String {
-    let start = firstIndex { !$0.isWhitespace } ?? endIndex
-    return self[start...].lastIndex { !$0.isWhitespace }.map { String(self[start...$0]) } ?? ""
-  }
-}

@@ -1,3 +1,4 @@
+import ProconsulCodec
 import ProconsulOutbound
 
 /// The URLs of AWS services and the CAs to trust, according to the environment variables and the profile of the AWS
@@ -25,7 +26,7 @@ package struct AWSEndpoints: Sendable {
 
   /// The URL of a service, such as `https://ec2.eu-west-1.amazonaws.com/`.
   func url(of service: String, in region: String) -> String {
-    if let given = configured(service) { return given.droppingLastSlash + "/" }
+    if let given = configured(service) { return given.withoutFinalSlash + "/" }
     let partition = AWSPartition(region: region)
     let isDualStack = isOn("use_dualstack_endpoint")
     // In GovCloud, the standard endpoints of these services are already the FIPS endpoints.

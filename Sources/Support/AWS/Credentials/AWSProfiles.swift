@@ -1,3 +1,5 @@
+import ProconsulCodec
+
 /// The profiles in the shared files of the AWS tools: `~/.aws/credentials` and `~/.aws/config`.
 struct AWSProfiles: Sendable {
   private typealias Sections = [String: [String: String]]

@@ -47,7 +47,7 @@ extension AWSCredentialSources {
   func instance(_ region: String) throws(ProviderError) -> ProviderFlow<AWSRequestSigner> {
     let nothing = "no AWS credentials in the environment or in the profile \(profileName.goQuoted)"
     if variables["AWS_EC2_METADATA_DISABLED"]?.lowercased() == "true" { throw .provider(nothing) }
-    let base = (variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] ?? addresses.instance).droppingLastSlash
+    let base = (variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] ?? addresses.instance).withoutFinalSlash
     var request = OutboundRequest(.put, base + "/latest/api/token")
     request.headers = [("X-aws-ec2-metadata-token-ttl-seconds", "60")]
     // Outside of AWS, there is no such service.

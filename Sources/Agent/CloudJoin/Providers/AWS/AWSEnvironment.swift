@@ -68,7 +68,7 @@ struct AWSEnvironment {
     let base = (lookup.variable("AWS_EC2_METADATA_SERVICE_ENDPOINT") ?? standard).withoutFinalSlash
     var request = OutboundRequest(.put, "\(base)/latest/api/token")
     request.headers = [("X-aws-ec2-metadata-token-ttl-seconds", "60")]
-    let token = String(decoding: try await lookup.metadata(request), as: UTF8.self).withoutSurroundingSpace
+    let token = String(decoding: try await lookup.metadata(request), as: UTF8.self).trimmed
     let document = try await lookup.metadataJSON(
       .get("\(base)/latest/dynamic/instance-identity/document", headers: [("X-aws-ec2-metadata-token", token)]))
     guard let region = document["region"]?.text else { throw DiscoveryError("the identity document has no region") }

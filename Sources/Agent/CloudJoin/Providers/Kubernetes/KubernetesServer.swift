@@ -42,6 +42,6 @@ struct KubernetesServer {
   }
 
   mutating func useToken(_ token: String, _ lookup: Lookup) {
-    authorization = Secret("Bearer \(lookup.use(Secret(token.withoutSurroundingSpace)))")
+    authorization = Secret("Bearer \(lookup.use(Secret(token.trimmed)))")
   }
 }

@@ -28,7 +28,7 @@ struct AzureContainer: Bucket {
     }
     let endpoint =
       settings.endpoint.isEmpty
-      ? "https://\(settings.account).blob.\(cloud.storage)" : settings.endpoint.droppingLastSlash
+      ? "https://\(settings.account).blob.\(cloud.storage)" : settings.endpoint.withoutFinalSlash
     guard let key = try? Base64.decode(settings.key.revealed).get() else {
       throw CommandFailure("Invalid configuration: account_key is not base64")
     }

@@ -15,7 +15,7 @@ struct GoogleBucket: Bucket {
   let token: Secret
 
   static func store(_ settings: GoogleSettings) -> BucketStore {
-    let endpoint = settings.endpoint.isEmpty ? "https://storage.googleapis.com" : settings.endpoint.droppingLastSlash
+    let endpoint = settings.endpoint.isEmpty ? "https://storage.googleapis.com" : settings.endpoint.withoutFinalSlash
     return BucketStore(url: "gs://\(settings.name)", keyPrefix: settings.keyPrefix) {
       let file = settings.credentialsFile.isEmpty ? nil : settings.credentialsFile
       let token = try await GoogleEnvironment.accessToken(
