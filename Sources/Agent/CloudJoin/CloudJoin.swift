@@ -16,10 +16,3 @@ protocol Provider: Sendable {
   /// Each address is `host` or `host:port`.
   func addresses(_ lookup: Lookup) async throws -> [String]
 }
-
-extension StringProtocol {
-  /// Whether this is not empty, and has only ASCII letters, digits and the characters of `others`.
-  func isName(allowing others: String) -> Bool {
-    !isEmpty && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || others.contains($0)) }
-  }
-}

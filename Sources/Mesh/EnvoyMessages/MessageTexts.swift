@@ -22,12 +22,12 @@ package struct EnvoyDuration {
     if isNegative { rest.removeFirst() }
     guard rest.popLast() == UInt8(ascii: "s") else { return nil }
     let parts = rest.split(separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
-    guard let whole = parts.first, whole.allSatisfy(\.isDigit), let seconds = Int64(Substring(whole)),
+    guard let whole = parts.first, whole.allSatisfy(\.isASCIIDigit), let seconds = Int64(Substring(whole)),
       seconds <= Self.limit
     else { return nil }
     if parts.count > 1 {
       let fraction = parts[1]
-      guard (1...9).contains(fraction.count), fraction.allSatisfy(\.isDigit) else { return nil }
+      guard (1...9).contains(fraction.count), fraction.allSatisfy(\.isASCIIDigit) else { return nil }
       for place in 0..<9 {
         let digit = place < fraction.count ? fraction[fraction.index(fraction.startIndex, offsetBy: place)] - 0x30 : 0
         nanoseconds = nanoseconds * 10 + Int32(digit)
@@ -62,7 +62,7 @@ enum FieldName {
     var letters: [UInt8] = []
     var isStart = false
     for letter in name.utf8 {
-      if letter != UInt8(ascii: "_") { letters.append(isStart && letter.isLowercase ? letter - 0x20 : letter) }
+      if letter != UInt8(ascii: "_") { letters.append(isStart && letter.isASCIILowercase ? letter - 0x20 : letter) }
       isStart = letter == UInt8(ascii: "_")
     }
     return String(decoding: letters, as: UTF8.self)
@@ -71,7 +71,7 @@ enum FieldName {
   static func original(_ name: Substring) -> String {
     var letters: [UInt8] = []
     for letter in name.utf8 {
-      if (0x41...0x5A).contains(letter) {
+      if letter.isASCIIUppercase {
         letters += [UInt8(ascii: "_"), letter + 0x20]
       } else {
         letters.append(letter)
@@ -79,11 +79,6 @@ enum FieldName {
     }
     return String(decoding: letters, as: UTF8.self)
   }
-}
-
-extension UInt8 {
-  fileprivate var isDigit: Bool { (0x30...0x39).contains(self) }
-  fileprivate var isLowercase: Bool { (0x61...0x7A).contains(self) }
 }
 
 extension String {
@@ -122,7 +117,7 @@ extension Dynamic {
     case .string("-Infinity"): return -.infinity
     case .string(let text):
       // Swift also reads hexadecimal numbers and names.
-      return text.utf8.allSatisfy { $0.isDigit || "+-.eE".utf8.contains($0) } ? Double(text) : nil
+      return text.utf8.allSatisfy { $0.isASCIIDigit || "+-.eE".utf8.contains($0) } ? Double(text) : nil
     default: return nil
     }
   }

@@ -26,7 +26,7 @@ public enum MetadataRules {
 
   private static func keyProblem(_ key: String, _ value: String, _ allowsReserved: Bool) -> String? {
     if key.isEmpty { return "the key is empty" }
-    return key.utf8.allSatisfy(isKeyByte) ? nil : "a key may contain only letters, digits, '-' and '_'"
+    return key.isName(allowing: "-_") ? nil : "a key may contain only letters, digits, '-' and '_'"
   }
 
   private static func limitProblem(_ key: String, _ value: String, _ allowsReserved: Bool) -> String? {
@@ -35,13 +35,5 @@ public enum MetadataRules {
       return "keys that start with 'consul-' belong to the agent; choose another prefix"
     }
     return value.utf8.count > valueLimit ? "the value is longer than \(valueLimit) bytes" : nil
-  }
-
-  private static func isKeyByte(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"): true
-    case UInt8(ascii: "-"), UInt8(ascii: "_"): true
-    default: (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-    }
   }
 }

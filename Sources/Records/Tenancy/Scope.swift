@@ -89,25 +89,15 @@ public struct Scope: Hashable, Sendable, CustomStringConvertible {
     hasher.combine(names.partition)
   }
 
-  /// Why the namespace or partition name is invalid; nil if both are valid.
+  /// Why the namespace or partition name is invalid; nil if both are valid. Both become labels of DNS names.
   public var nameProblem: String? {
-    guard Self.isLabel(partition), partition.first?.isLetter == true else {
+    guard partition.isLowercaseLabel, partition.first?.isLetter == true else {
       return "\(partition.shortened(to: 80).goQuoted) cannot name a partition: "
         + "use up to 63 letters and digits, with a letter first and '-' only between them"
     }
-    if Self.isLabel(namespace) { return nil }
+    if namespace.isLowercaseLabel { return nil }
     return
       "\(namespace.shortened(to: 80).goQuoted) cannot name a namespace: use up to 63 letters and digits, with '-' between them"
-  }
-
-  /// Both names become labels of DNS names (RFC 1035, section 2.3.4).
-  private static func isLabel(_ name: String) -> Bool {
-    func isAlphanumeric(_ byte: UInt8?) -> Bool {
-      byte.map { (0x30...0x39).contains($0) || (0x61...0x7A).contains($0) } ?? false
-    }
-    let bytes = name.utf8
-    return bytes.count <= 63 && isAlphanumeric(bytes.first) && isAlphanumeric(bytes.last)
-      && bytes.allSatisfy { isAlphanumeric($0) || $0 == UInt8(ascii: "-") }
   }
 }
 

@@ -1,3 +1,4 @@
+import Basics
 import ProconsulCodec
 
 /// # HCL
@@ -137,15 +138,7 @@ package struct HCLValue: Sendable, Equatable {
 
 extension UInt8 {
   var isWhitespace: Bool { self == 0x20 || (0x09...0x0D).contains(self) }
-  var isDecimalDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
 
   /// The value of a hexadecimal digit, nil for anything else.
-  var hexadecimalDigit: UInt32? {
-    switch self {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): UInt32(self - UInt8(ascii: "0"))
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): UInt32(self - UInt8(ascii: "a")) + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): UInt32(self - UInt8(ascii: "A")) + 10
-    default: nil
-    }
-  }
+  var hexadecimalDigit: UInt32? { Hexadecimal.value(self).map { UInt32($0) } }
 }

@@ -1,3 +1,5 @@
+import ProconsulCodec
+
 /// Numbers, quoted strings and heredocs.
 extension HCLScanner {
   // MARK: Numbers
@@ -18,7 +20,7 @@ extension HCLScanner {
   }
 
   private static func belongsToNumber(_ byte: UInt8, after previous: UInt8?) -> Bool {
-    if byte.isDecimalDigit || byte == UInt8(ascii: ".") || isLetter(byte) { return true }
+    if byte.isASCIIDigit || byte == UInt8(ascii: ".") || isLetter(byte) { return true }
     guard byte == UInt8(ascii: "-") || byte == UInt8(ascii: "+") else { return false }
     return previous == nil || previous == UInt8(ascii: "e") || previous == UInt8(ascii: "E")
   }
@@ -46,7 +48,7 @@ extension HCLScanner {
   /// A number with a fraction or exponent; integers beyond 64 bits are rejected instead of losing precision.
   static func decimal(_ text: String) -> Double? {
     guard text.utf8.contains(where: { $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "e") || $0 == UInt8(ascii: "E") }),
-      text.utf8.allSatisfy({ $0.isDecimalDigit || ".eE+-".utf8.contains($0) }),
+      text.utf8.allSatisfy({ $0.isASCIIDigit || ".eE+-".utf8.contains($0) }),
       let value = Double(text), value.isFinite
     else { return nil }
     return value
@@ -180,8 +182,8 @@ extension HCLScanner {
 
   private mutating func heredocMarker(at place: HCLPosition) throws(HCLError) -> ArraySlice<UInt8> {
     let marker = takeLine()
-    guard let first = marker.first, Self.isLetter(first) || first.isDecimalDigit,
-      marker.allSatisfy({ Self.isLetter($0) || $0.isDecimalDigit || $0 == UInt8(ascii: "-") })
+    guard let first = marker.first, Self.isLetter(first) || first.isASCIIDigit,
+      marker.allSatisfy({ Self.isLetter($0) || $0.isASCIIDigit || $0 == UInt8(ascii: "-") })
     else { throw failure(.malformedHeredoc, at: place) }
     return marker
   }

@@ -1,3 +1,5 @@
+import ProconsulCodec
+
 /// Splits an HCL document into tokens, without comments and white space.
 struct HCLScanner {
   enum Token: Equatable {
@@ -81,7 +83,7 @@ struct HCLScanner {
     case UInt8(ascii: "\""): return (.string(try quotedString()), start)
     case UInt8(ascii: "<"): return (.string(try heredoc()), start)
     case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): return (try number(), start)
-    case UInt8(ascii: ".") where self.byte(ahead: 1)?.isDecimalDigit == true: return (try number(), start)
+    case UInt8(ascii: ".") where self.byte(ahead: 1)?.isASCIIDigit == true: return (try number(), start)
     case 0: throw failure(.nullCharacter)
     default: return (try word(), start)
     }
@@ -176,10 +178,7 @@ struct HCLScanner {
     }
   }
 
-  static func isLetter(_ byte: UInt8) -> Bool {
-    (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte) || (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
-      || byte == UInt8(ascii: "_") || byte >= 0x80
-  }
+  static func isLetter(_ byte: UInt8) -> Bool { byte.isASCIILetter || byte == UInt8(ascii: "_") || byte >= 0x80 }
 
   private static func belongsToWord(_ scalar: UnicodeScalar) -> Bool {
     let properties = scalar.properties
@@ -192,7 +191,7 @@ struct HCLScanner {
   }
 
   private static func continuesWord(_ byte: UInt8) -> Bool {
-    byte.isDecimalDigit || byte == UInt8(ascii: "-") || byte == UInt8(ascii: ".")
+    byte.isASCIIDigit || byte == UInt8(ascii: "-") || byte == UInt8(ascii: ".")
   }
 
   /// The text of a range of the document; throws if it is not UTF-8.

@@ -161,9 +161,4 @@ struct HTTPProbe: Probe {
 }
 
 /// Whether a byte is allowed in a method or field name (RFC 9110, section 5.6.2).
-private func isTokenByte(_ byte: UInt8) -> Bool {
-  switch byte {
-  case 48...57, 65...90, 97...122: true  // 0-9, A-Z, a-z
-  default: "!#$%&'*+-.^_`|~".utf8.contains(byte)
-  }
-}
+private func isTokenByte(_ byte: UInt8) -> Bool { byte.isASCIIAlphanumeric || "!#$%&'*+-.^_`|~".utf8.contains(byte) }

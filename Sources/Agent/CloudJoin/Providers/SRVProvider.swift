@@ -1,4 +1,5 @@
 import Basics
+import Model
 
 /// `provider=srv`: the targets of the SRV records of `_service._proto.domain` (RFC 2782).
 struct SRVProvider: Provider {

@@ -46,13 +46,9 @@ struct DefinitionReader {
     var rest = b.utf8[...]
     for byte in a.utf8 where byte != UInt8(ascii: "_") {
       while rest.first == UInt8(ascii: "_") { rest.removeFirst() }
-      guard let other = rest.popFirst(), lowercase(byte) == lowercase(other) else { return false }
+      guard let other = rest.popFirst(), byte.asciiLowercased == other.asciiLowercased else { return false }
     }
     return rest.allSatisfy { $0 == UInt8(ascii: "_") }
-  }
-
-  private static func lowercase(_ byte: UInt8) -> UInt8 {
-    (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte) ? byte | 0x20 : byte
   }
 
   /// A service's `connect { … }` block, including managed proxies, which the record has no field for.

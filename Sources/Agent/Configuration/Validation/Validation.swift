@@ -63,7 +63,7 @@ enum Validation {
   private static func checkUserInterface(_ configuration: RuntimeConfiguration) throws(ConfigurationError) {
     let ui = configuration.ui
     let written = configuration.settings.string("ui_config.content_path")
-    guard written.utf8.allSatisfy({ isNameByte($0, upperCase: true) || $0 == UInt8(ascii: "/") }) else {
+    guard written.isEmpty || written.isName(allowing: "-_/") else {
       throw .invalid("ui_config.content_path allows only letters, digits, -, _ and /, but is \"\(written)\"")
     }
     let isVersion = { (part: Substring) in
@@ -104,7 +104,7 @@ enum Validation {
   ) throws(ConfigurationError) {
     let datacenter = configuration.datacenter
     guard !datacenter.isEmpty else { throw .invalid("datacenter cannot be empty") }
-    guard datacenter.utf8.allSatisfy({ isNameByte($0, upperCase: false) }) else {
+    guard datacenter.isName(allowing: "-_"), datacenter == datacenter.lowercased() else {
       throw .invalid(
         "datacenter allows only lower-case letters, digits, - and _, but is \"\(datacenter)\"")
     }
@@ -126,21 +126,13 @@ enum Validation {
   }
 
   private static func nodeNameWarning(_ name: String) -> String? {
-    let valid = name.utf8.allSatisfy { isNameByte($0, upperCase: true) && $0 != UInt8(ascii: "_") }
+    let valid = name.isEmpty || name.isName(allowing: "-")
     if !valid {
       return
         "Node name \"\(name)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens."
     }
     guard name.utf8.count > 63 else { return nil }
     return "Node name \"\(name)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes."
-  }
-
-  private static func isNameByte(_ byte: UInt8, upperCase: Bool) -> Bool {
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "-"), UInt8(ascii: "_"): true
-    case UInt8(ascii: "A")...UInt8(ascii: "Z"): upperCase
-    default: (0x30...0x39).contains(byte)
-    }
   }
 
   // MARK: Addresses

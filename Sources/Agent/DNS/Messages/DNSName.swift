@@ -1,3 +1,5 @@
+import Model
+
 /// A domain name in wire format: length-prefixed labels without the final zero byte. Case is preserved; `==` is case-sensitive,
 /// ``isEqual(to:)`` is not (RFC 4343).
 package struct DNSName: Hashable, Sendable {
@@ -96,11 +98,11 @@ extension DNSName: CustomStringConvertible {
       case UInt8(ascii: "\\"):
         guard let first = next else { throw .invalidText(text) }
         next = bytes.next()
-        guard Self.isDigit(first) else {
+        guard first.isASCIIDigit else {
           wire.append(first)
           continue
         }
-        guard let second = next, let third = bytes.next(), Self.isDigit(second), Self.isDigit(third) else {
+        guard let second = next, let third = bytes.next(), second.isASCIIDigit, third.isASCIIDigit else {
           throw .invalidText(text)
         }
         next = bytes.next()
@@ -121,8 +123,6 @@ extension DNSName: CustomStringConvertible {
     guard wire.count < Self.byteMax else { throw .invalidText(text) }
     self.init(uncheckedWire: wire)
   }
-
-  private static func isDigit(_ byte: UInt8) -> Bool { (48...57).contains(byte) }
 
   /// Presentation format with a final dot; bytes other than printable ASCII are escaped as `\DDD`.
   package var description: String {

@@ -191,15 +191,7 @@ struct Resolver<Context: ResolverContext, Random: RandomNumberGenerator> {
   }
 
   private static func isHostName(_ text: String) -> Bool {
-    !text.isEmpty && text.utf8.count <= DNSName.labelMax
-      && text.utf8.allSatisfy { byte in
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-          UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"):
-          true
-        default: false
-        }
-      }
+    text.utf8.count <= DNSName.labelMax && text.isName(allowing: "-")
   }
 
   // MARK: Reverse lookups

@@ -9,7 +9,7 @@ struct InstanceSearch {
 
   private let words: [[UInt8]]
 
-  init(_ text: String) { words = text.utf8.map(Self.lowercased).split(separator: UInt8(ascii: " ")).map(Array.init) }
+  init(_ text: String) { words = text.utf8.map(\.asciiLowercased).split(separator: UInt8(ascii: " ")).map(Array.init) }
 
   func matches(among instances: [ServiceInstance]) -> [InstanceMatch] {
     var matches: [InstanceMatch] = []
@@ -37,13 +37,9 @@ struct InstanceSearch {
     var text = text
     return text.withUTF8 { bytes in
       stride(from: 0, through: bytes.count - word.count, by: 1).contains { start in
-        word.indices.allSatisfy { word[$0] == lowercased(bytes[start + $0]) }
+        word.indices.allSatisfy { word[$0] == bytes[start + $0].asciiLowercased }
       }
     }
-  }
-
-  private static func lowercased(_ byte: UInt8) -> UInt8 {
-    (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte) ? byte | 0x20 : byte
   }
 }
 

@@ -28,13 +28,5 @@ enum NameWarnings {
     return warnings
   }
 
-  private static func isLabel(_ text: String) -> Bool {
-    !text.isEmpty
-      && text.utf8.allSatisfy { byte in
-        switch byte | 0x20 {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"): true
-        default: (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) || byte == UInt8(ascii: "-")
-        }
-      }
-  }
+  private static func isLabel(_ text: String) -> Bool { text.isName(allowing: "-") }
 }

@@ -1,11 +1,8 @@
+import Model
+
 /// The naming rules of ACL policies, roles and so on.
 package enum ACLNames {
   private static let limit = 128
-
-  private static func isWord(_ byte: UInt8) -> Bool {
-    (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
-      || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "_")
-  }
 
   /// Why the name of a policy is invalid; nil if it is valid.
   package static func problem(ofPolicy name: String) -> String? {
@@ -15,23 +12,23 @@ package enum ACLNames {
       return "the name starts with '/' or the reserved 'builtin/': choose another one"
     }
     let slashes = name.utf8.count { $0 == UInt8(ascii: "/") }
-    guard slashes <= 1, !name.hasSuffix("/"), name.utf8.allSatisfy({ isWord($0) || $0 == UInt8(ascii: "/") }) else {
+    guard slashes <= 1, !name.hasSuffix("/"), name.isName(allowing: "-_/") else {
       return "the name is malformed: use letters, digits, '-', '_' and at most one inner '/'"
     }
     return nil
   }
 
   package static func isValidRole(_ name: String) -> Bool {
-    (1...256).contains(name.utf8.count) && name.utf8.allSatisfy(isWord)
+    (1...256).contains(name.utf8.count) && name.isName(allowing: "-_")
   }
 
   package static func isValidAuthMethod(_ name: String) -> Bool {
-    (1...limit).contains(name.utf8.count) && name.utf8.allSatisfy(isWord)
+    (1...limit).contains(name.utf8.count) && name.isName(allowing: "-_")
   }
 
   /// Whether a name is valid in a service or node identity: lower case, starting and ending with a letter or digit.
   package static func isValidIdentity(_ name: String) -> Bool {
-    func isAlphanumeric(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte) }
+    func isAlphanumeric(_ byte: UInt8) -> Bool { byte.isASCIIDigit || byte.isASCIILowercase }
     guard (1...256).contains(name.utf8.count), let first = name.utf8.first, let last = name.utf8.last else {
       return false
     }

@@ -29,7 +29,7 @@ extension APIGateway: EntryRules {
     var names: Set<String> = []
     for listener in listeners {
       try require(
-        !listener.name.isEmpty && listener.name.utf8.allSatisfy { $0.isAlphanumeric || $0 == UInt8(ascii: "-") },
+        listener.name.isName(allowing: "-"),
         "\(listener.name.goQuoted) cannot name a listener; use one or more letters, digits and dashes")
       try require(
         names.insert(listener.name).inserted, "two listeners are named \(listener.name.goQuoted); rename one")

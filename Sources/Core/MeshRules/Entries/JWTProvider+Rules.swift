@@ -96,9 +96,9 @@ extension String {
     let scheme = utf8[..<colon]
     if scheme.isEmpty { return "has no scheme" }
     for (index, byte) in scheme.enumerated() {
-      let isLetter = byte.isAlphanumeric && byte > UInt8(ascii: "9")
-      let isOther = [UInt8(ascii: "+"), UInt8(ascii: "-"), UInt8(ascii: ".")].contains(byte) || byte.isAlphanumeric
-      if isLetter || (isOther && index > 0) { continue }
+      let isOther =
+        [UInt8(ascii: "+"), UInt8(ascii: "-"), UInt8(ascii: ".")].contains(byte) || byte.isASCIIAlphanumeric
+      if byte.isASCIILetter || (isOther && index > 0) { continue }
       return "has an invalid scheme"
     }
     return nil

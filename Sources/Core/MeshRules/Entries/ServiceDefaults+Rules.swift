@@ -147,19 +147,7 @@ extension String {
     guard (1...253).contains(utf8.count) else { return false }
     return split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
       guard let first = label.utf8.first, let last = label.utf8.last, label.utf8.count <= 63 else { return false }
-      return first.isAlphanumeric && last.isAlphanumeric
-        && label.utf8.allSatisfy { $0.isAlphanumeric || $0 == UInt8(ascii: "-") }
-    }
-  }
-}
-
-extension UInt8 {
-  var isAlphanumeric: Bool {
-    switch self {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-      UInt8(ascii: "0")...UInt8(ascii: "9"):
-      true
-    default: false
+      return first.isASCIIAlphanumeric && last.isASCIIAlphanumeric && label.isName(allowing: "-")
     }
   }
 }

@@ -23,7 +23,7 @@ extension ServiceResolver: EntryRules {
     for (name, subset) in subsets.sorted(by: { bytewiseLess($0.key, $1.key) }) {
       try require(!name.isEmpty, "a subset has an empty name; give it one, such as \"v1\"")
       try require(
-        name.isSubsetName,
+        name.isLowercaseLabel,
         "the subset name \(name.goQuoted) cannot be a DNS label; use up to 63 lowercase letters, digits and "
           + "inner dashes")
       if subset.filter.isEmpty { continue }
@@ -121,18 +121,6 @@ extension ServiceResolver: EntryRules {
     try require(
       has(subset: subset),
       "\(place): ServiceSubset \(subset.goQuoted) is undefined for \(name.goQuoted); add it to Subsets")
-  }
-}
-
-extension String {
-  /// Whether it is a valid subset name: it becomes a label in host names.
-  fileprivate var isSubsetName: Bool {
-    guard let first = utf8.first, let last = utf8.last, utf8.count <= 63 else { return false }
-    func isLowerAlphanumeric(_ byte: UInt8) -> Bool {
-      byte.isAlphanumeric && !(UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
-    }
-    return isLowerAlphanumeric(first) && isLowerAlphanumeric(last)
-      && utf8.allSatisfy { isLowerAlphanumeric($0) || $0 == UInt8(ascii: "-") }
   }
 }
 

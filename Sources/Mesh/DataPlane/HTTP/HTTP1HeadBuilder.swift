@@ -1,4 +1,5 @@
 import Basics
+import Model
 
 /// Makes a head, or trailers, from their lines. Codec fields are validated and become properties of the head.
 struct HTTP1HeadBuilder {

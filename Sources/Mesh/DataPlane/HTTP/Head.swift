@@ -1,4 +1,5 @@
 import Basics
+import Model
 
 /// The head of a request or a response, independent of the HTTP version.
 final class Head {

@@ -1,9 +1,8 @@
+import Model
+
 // HTTP compares bytes. Swift's own string operations treat canonically equivalent Unicode as equal, and services do not.
 
 extension UInt8 {
-  @inline(__always) var isASCIIDigit: Bool { self &- 48 < 10 }
-  @inline(__always) var isASCIIUppercase: Bool { self &- 65 < 26 }
-  @inline(__always) var isASCIILetter: Bool { (self | 32) &- 97 < 26 }
   @inline(__always) var isSpaceOrTab: Bool { self == 32 || self == 9 }
   /// Anything but a control character other than the tab.
   @inline(__always) var isFieldValueByte: Bool { self >= 32 ? self != 127 : self == 9 }

@@ -64,17 +64,7 @@ package struct IntroductionAuthorizer: Sendable {
   }
 
   /// Whether a name is safe in an assertion and in a certificate.
-  package static func isValidName(_ name: String) -> Bool {
-    !name.isEmpty && name.utf8.count <= 255
-      && name.utf8.allSatisfy { byte in
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-          UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: "."):
-          true
-        default: false
-        }
-      }
-  }
+  package static func isValidName(_ name: String) -> Bool { name.utf8.count <= 255 && name.isName(allowing: "-_.") }
 
   /// Succeeds if the agent is authorized.
   ///

@@ -34,10 +34,7 @@ package struct Machine: Record {
 
   /// Node names end up in ACL rules, certificates and join tokens, so they are limited to the characters of host names.
   package static func problem(withName name: String) -> String? {
-    let isPlain = name.utf8.allSatisfy { byte in
-      Character(Unicode.Scalar(byte)).isASCIIAlphanumeric || "-_.".utf8.contains(byte)
-    }
-    if isPlain, (1...253).contains(name.utf8.count) { return nil }
+    if name.utf8.count <= 253, name.isName(allowing: "-_.") { return nil }
     return
       "the node name \(name.goQuoted) cannot be enrolled: use up to 253 letters, digits, dots, hyphens and underscores"
   }
@@ -101,8 +98,4 @@ package struct Machine: Record {
 extension Secret {
   /// What servers store in place of a random secret: its SHA-256 in hexadecimal.
   package var digest: String { Hexadecimal.text(SHA256.hash(data: Array(revealed.utf8))) }
-}
-
-extension Character {
-  fileprivate var isASCIIAlphanumeric: Bool { isASCII && (isLetter || isNumber) }
 }

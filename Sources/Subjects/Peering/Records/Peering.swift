@@ -74,8 +74,7 @@ package struct Peering: Record, ProtobufMessage {
 
   /// Why a peer cannot have this name; nil if it can. The name becomes a label in DNS names and SNIs.
   static func problem(name: String) -> String? {
-    let isLabel = name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
-    if isLabel, (1...63).contains(name.utf8.count), !name.hasPrefix("-"), !name.hasSuffix("-") { return nil }
+    if name.isLowercaseLabel { return nil }
     return "\(name) is not a valid peer name: use up to 63 lower-case letters and digits, with '-' only between them"
   }
 

@@ -65,7 +65,5 @@ extension PeeringRemote {
 
 extension String {
   /// Whether it can stand in an SNI and in a SPIFFE id.
-  var isHostName: Bool {
-    (1...253).contains(utf8.count) && allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-._".contains($0)) }
-  }
+  var isHostName: Bool { utf8.count <= 253 && isName(allowing: "-._") }
 }

@@ -183,13 +183,13 @@ struct FilterParser {
   }
 
   private mutating func identifier() -> String? {
-    guard let first = peek, first.isLetter else {
+    guard let first = peek, first.isASCIILetter else {
       expect("[a-zA-Z]")
       return nil
     }
     let start = place
     place += 1
-    while let byte = peek, byte.isLetter || byte.isDigit || byte == UInt8(ascii: "_") { place += 1 }
+    while let byte = peek, byte.isASCIIAlphanumeric || byte == UInt8(ascii: "_") { place += 1 }
     expect("[a-zA-Z0-9_]")
     return String(decoding: text[start..<place], as: UTF8.self)
   }
@@ -207,16 +207,16 @@ struct FilterParser {
     let start = place
     _ = word("-")
     if !word("0") {
-      guard let byte = peek, byte.isDigit else {
+      guard let byte = peek, byte.isASCIIDigit else {
         expect("[1-9]")
         place = start
         return nil
       }
-      while let byte = peek, byte.isDigit { place += 1 }
+      while let byte = peek, byte.isASCIIDigit { place += 1 }
     }
-    if peek == UInt8(ascii: "."), place + 1 < text.count, text[place + 1].isDigit {
+    if peek == UInt8(ascii: "."), place + 1 < text.count, text[place + 1].isASCIIDigit {
       place += 1
-      while let byte = peek, byte.isDigit { place += 1 }
+      while let byte = peek, byte.isASCIIDigit { place += 1 }
     }
     guard let next = peek, !next.isSpace, next != UInt8(ascii: ")") else {
       return String(decoding: text[start..<place], as: UTF8.self)
@@ -344,7 +344,5 @@ struct FilterParser {
 }
 
 extension UInt8 {
-  var isLetter: Bool { (0x41...0x5A).contains(self) || (0x61...0x7A).contains(self) }
-  var isDigit: Bool { (0x30...0x39).contains(self) }
   var isSpace: Bool { self == 0x20 || self == 0x09 || self == 0x0A || self == 0x0D }
 }

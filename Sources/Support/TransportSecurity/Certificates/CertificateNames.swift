@@ -38,7 +38,7 @@ public struct CertificateNames: Sendable, Equatable {
   static func name(_ name: String, covers host: String) -> Bool {
     // Only ASCII is folded and bytes are compared, because Unicode equates the Kelvin sign with a K.
     func labels(_ text: String) -> [ArraySlice<UInt8>] {
-      let bytes = text.utf8.map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
+      let bytes = text.utf8.map(\.asciiLowercased)
       return bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     }
     let (pattern, wanted) = (
