@@ -1,3 +1,4 @@
+import Basics
 import Model
 import ProconsulBaseSubjects
 
@@ -54,17 +55,5 @@ final class ChangeChunk<Change: LoggedChange>: Sendable {
     func key(_ position: UInt8) -> String { changes[Int(position)].value.key }
     let first = byKey.partitionPoint { key($0).withWireBytes { !$0.lexicographicallyPrecedes(keys.bytes) } }
     return byKey[first...].prefix { keys.contains(key($0)) }.sorted().map { changes[Int($0)] }
-  }
-}
-
-extension Array {
-  /// The first position whose element satisfies a condition that all later elements satisfy, too; `count` if there is none.
-  func partitionPoint(_ isPast: (Element) -> Bool) -> Int {
-    var range = indices
-    while !range.isEmpty {
-      let middle = range.lowerBound + range.count / 2
-      range = isPast(self[middle]) ? range.lowerBound..<middle : middle + 1..<range.upperBound
-    }
-    return range.lowerBound
   }
 }

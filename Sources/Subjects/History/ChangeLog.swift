@@ -1,3 +1,4 @@
+import Basics
 import ProconsulSystem
 package import Model
 import ProconsulBaseSubjects

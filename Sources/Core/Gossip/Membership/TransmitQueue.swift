@@ -1,3 +1,4 @@
+import Basics
 import ProconsulSystem
 
 /// Broadcasts that are retransmitted a number of times, the least transmitted first (SWIM, section 4.1).
@@ -115,12 +116,6 @@ package struct TransmitQueue: Sendable {
 
   /// The first index whose item does not precede one of this length and id.
   private func position(in tier: [Item], length: Int, id: UInt64) -> Int {
-    var low = 0
-    var high = tier.count
-    while low < high {
-      let middle = (low + high) / 2
-      if tier[middle].precedes(length: length, id: id) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    tier.partitionPoint { !$0.precedes(length: length, id: id) }
   }
 }

@@ -60,16 +60,3 @@ enum HashTable {
     }
   }
 }
-
-extension Array {
-  /// Binary search for the first index from which on a predicate is true; `count` if there is none.
-  func partitionPoint(where predicate: (Element) -> Bool) -> Int {
-    var low = 0
-    var high = count
-    while low < high {
-      let middle = (low + high) / 2
-      if predicate(self[middle]) { high = middle } else { low = middle + 1 }
-    }
-    return low
-  }
-}

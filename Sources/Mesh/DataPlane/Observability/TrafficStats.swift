@@ -1,3 +1,5 @@
+import Basics
+
 /// One worker's counters for a cluster, a route or a filter chain.
 final class TrafficStats {
   /// In milliseconds. A subset of Envoy's buckets, so that the histograms of both proxies can be aggregated.

@@ -1,3 +1,5 @@
+import Basics
+
 /// The general categories, scripts and simple case folding of the version of Unicode that RE2 has. The standard library has
 /// no scripts, and its version follows the toolchain.
 enum UnicodeClasses {
@@ -26,13 +28,8 @@ enum UnicodeClasses {
 
   /// The other cases of the characters in a range.
   static func otherCases(in range: ClosedRange<UInt32>) -> ArraySlice<(code: UInt32, other: UInt32)> {
-    var low = 0
-    var high = casePairs.count
-    while low < high {
-      let middle = (low + high) / 2
-      if casePairs[middle].code < range.lowerBound { low = middle + 1 } else { high = middle }
-    }
-    return casePairs[low...].prefix { $0.code <= range.upperBound }
+    let first = casePairs.partitionPoint { $0.code >= range.lowerBound }
+    return casePairs[first...].prefix { $0.code <= range.upperBound }
   }
 
   static func isGroupName(_ scalar: UnicodeScalar) -> Bool {

@@ -1,3 +1,4 @@
+import Basics
 import ProconsulSystem
 import Model
 import NIOHPACK
@@ -133,12 +134,6 @@ struct HealthView: Sendable {
   /// The first position not before `position`. Snapshots are sorted, so it is nearly always the end.
   private static func lowerBound(of position: InstancePosition, in instances: [ServiceInstance]) -> Int {
     if let last = instances.last, InstancePosition(last) < position { return instances.count }
-    var low = 0
-    var high = instances.count
-    while low < high {
-      let middle = (low + high) / 2
-      if InstancePosition(instances[middle]) < position { low = middle + 1 } else { high = middle }
-    }
-    return low
+    return instances.partitionPoint { !(InstancePosition($0) < position) }
   }
 }

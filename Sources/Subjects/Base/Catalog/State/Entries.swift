@@ -1,3 +1,4 @@
+import Basics
 package import Model
 import ProconsulStore
 
@@ -61,13 +62,7 @@ package final class KindName: Sendable {
 extension [Row<HealthCheck>] {
   /// The first position whose check id is not less than `id`, in a sorted list.
   private func place(of id: Key) -> Int {
-    var low = 0
-    var high = count
-    while low < high {
-      let middle = (low + high) / 2
-      if Key.of(self[middle].value.checkID).lexicographicallyPrecedes(id) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    partitionPoint { !Key.of($0.value.checkID).lexicographicallyPrecedes(id) }
   }
 
   private func has(_ id: Key, at place: Int) -> Bool { place < count && Key.of(self[place].value.checkID) == id }
