@@ -72,8 +72,7 @@ extension LocalAgent {
       var catalog = CatalogPermissions(OwnRecords(node: core.state.node.name, state: core.state))
       return requests.flatMap { catalog.toRegister($0) }
     }
-    var known: Set<Permission> = []
-    return required.map(\.permission).filter { known.insert($0).inserted }
+    return required.map(\.permission).withoutDuplicates
   }
 }
 

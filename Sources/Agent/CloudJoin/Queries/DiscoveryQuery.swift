@@ -56,7 +56,6 @@ package struct DiscoveryQuery: Sendable, CustomStringConvertible {
   /// - Returns: `host` or `host:port` of each server, without duplicates.
   package func addresses(on host: any DiscoveryHost) async throws(DiscoveryError) -> [String] {
     let found = try await Lookup(host, secrets: secrets).run(provider.addresses)
-    var seen: Set<String> = []
-    return Array(found.filter { seen.insert($0).inserted }.prefix(Self.addressMax))
+    return Array(found.withoutDuplicates.prefix(Self.addressMax))
   }
 }

@@ -85,8 +85,7 @@ package struct ReportedConfiguration: Sendable {
       }
       return error(part)
     }
-    var seen: Set<String> = []
-    return ([first] + separate).flatMap(Self.messages).filter { seen.insert($0).inserted }
+    return ([first] + separate).flatMap(Self.messages).withoutDuplicates
   }
 
   /// The options that are set, but would have no effect.

@@ -51,8 +51,7 @@ package final class ServerDiscovery: Sendable {
     if Task.isCancelled { return [] }
     latest.withLock { $0 = reports }
     for report in reports { log(report) }
-    var seen: Set<String> = []
-    return (fixed + reports.flatMap(\.addresses)).filter { seen.insert($0).inserted }
+    return (fixed + reports.flatMap(\.addresses)).withoutDuplicates
   }
 
   private func run(_ query: DiscoveryQuery) async -> Report {

@@ -1,3 +1,4 @@
+import Model
 import ProconsulDialing
 import Basics
 import NIOCore
@@ -47,8 +48,7 @@ struct JoinAddress: Sendable, Equatable {
 
   /// Each address once, without those of a family that this machine has only for loopback, unless none would be left.
   static func usable(_ addresses: [IPAddress], from own: [IPAddress]) -> [IPAddress] {
-    var seen = Set<IPAddress>()
-    let distinct = addresses.filter { seen.insert($0).inserted }
+    let distinct = addresses.withoutDuplicates
     let usable = distinct.filter { address in own.contains { !$0.isLoopback && $0.isIPv4 == address.isIPv4 } }
     return usable.isEmpty ? distinct : usable
   }

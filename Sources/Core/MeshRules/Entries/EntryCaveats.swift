@@ -2,10 +2,7 @@ package import Model
 
 extension ConfigEntry {
   /// The valid settings that one of the proxies does not honour, or that stop their traffic, for whoever writes the entry.
-  package var caveats: [String] {
-    var seen: Set<String> = []
-    return ((record as? any HasCaveats)?.caveats ?? []).filter { seen.insert($0).inserted }
-  }
+  package var caveats: [String] { (record as? any HasCaveats)?.caveats.withoutDuplicates ?? [] }
 }
 
 private protocol HasCaveats {

@@ -74,7 +74,6 @@ extension ConfigEntry {
     } else if let route = self.as(HTTPRoute.self) {
       providers = route.rules.flatMap { $0.filters.jwt?.providers ?? [] }
     }
-    var seen: Set<String> = []
-    return providers.map(\.name).filter { seen.insert($0).inserted }
+    return providers.map(\.name).withoutDuplicates
   }
 }

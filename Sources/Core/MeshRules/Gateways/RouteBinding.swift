@@ -141,9 +141,7 @@ extension HTTPRoute: GatewayRoute {
   var listenerProtocol: String { ServiceProtocol.http.rawValue }
   var dependsOnProtocols: Bool { !hasGatewayAPIDetails }
   var serviceNames: [ServiceName] {
-    rules.flatMap { $0.services.map { $0.target(from: scope) } }.reduce(into: []) {
-      if !$0.contains($1) { $0.append($1) }
-    }
+    rules.flatMap { $0.services.map { $0.target(from: scope) } }.withoutDuplicates
   }
 }
 
@@ -152,6 +150,6 @@ extension TCPRoute: GatewayRoute {
   var hostnames: [String] { [] }
   var dependsOnProtocols: Bool { backend.kind == .mesh }
   var serviceNames: [ServiceName] {
-    services.map { $0.target(from: scope) }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+    services.map { $0.target(from: scope) }.withoutDuplicates
   }
 }

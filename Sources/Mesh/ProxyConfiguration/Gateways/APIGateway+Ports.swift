@@ -31,7 +31,7 @@ struct APIPort {
 
   /// Those that exist, without duplicates.
   var certificates: [ResourceReference] {
-    listeners.flatMap(\.certificates).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+    listeners.flatMap(\.certificates).withoutDuplicates
   }
 
   /// The TLS for routes without a certificate of their own; nil for plaintext. The listener's certificates come first, then

@@ -36,8 +36,7 @@ extension Gateway {
   func listeners(_ name: String, _ port: Int, _ chains: [ListenerChain], readsServerName: Bool = false)
     -> [ProxyListener]
   {
-    var taken: Set<String> = []
-    return bindAddresses.map(\.address.address).filter { taken.insert($0).inserted }.map { address in
+    bindAddresses.map(\.address.address).withoutDuplicates.map { address in
       var listener = ProxyListener(name, address, port, .outbound)
       listener.chains = chains
       listener.readsServerName = readsServerName

@@ -64,8 +64,7 @@ package struct CatalogServices: CacheableQuery, NamespacedQuery {
       let matching = Dictionary(grouping: try matcher.select(from: candidates) { ServiceNode($0.instance) }, by: \.name)
       return reply.compactMap { service in
         guard let found = matching[service.name] else { return nil }
-        var seen: Set<String> = []
-        let tags = found.flatMap(\.instance.service.value.tags).filter { seen.insert($0).inserted }
+        let tags = found.flatMap(\.instance.service.value.tags).withoutDuplicates
         return ServiceSummary(name: service.name, tags: tags)
       }
     } catch {
