@@ -22,22 +22,17 @@ package enum ConfigurationError: Error, Sendable, Equatable, CustomStringConvert
     case .syntax(let source, let error): "failed to parse \(source): \(error)"
     case .source(let source, let error): "failed to parse \(source): \(error)"
     case .unknownKeys(let keys):
-      Self.list(
+      ErrorList.text(
         keys.map {
           "invalid config key \($0)"
             + (EnterpriseMesh.refusal(ofField: $0).map { ": \($0)" } ?? SettingTable.root.suggestion(for: $0))
         })
-    case .wrongTypes(let messages), .invalidValues(let messages): Self.list(messages)
+    case .wrongTypes(let messages), .invalidValues(let messages): ErrorList.text(messages)
     case .invalid(let message): message
     case .cannotRead(let path, let reason): "config: Open failed on \(path). \(reason)"
     case .unknownExtension(let path):
       "file \(path) ends in neither .hcl nor .json: rename it, or pass -config-format"
     case .unknownFormat: "unknown -config-format: choose hcl or json"
     }
-  }
-
-  private static func list(_ messages: [String]) -> String {
-    let head = messages.count == 1 ? "1 error occurred:" : "\(messages.count) errors occurred:"
-    return head + "\n" + messages.map { "\t* \($0)\n" }.joined() + "\n"
   }
 }

@@ -24,11 +24,7 @@ extension NodeService {
   public var problemText: String? { Self.list(problems) }
 
   /// A heading with the count, followed by one bullet per problem.
-  public static func list(_ problems: [String]) -> String? {
-    guard !problems.isEmpty else { return nil }
-    let heading = problems.count == 1 ? "1 error occurred" : "\(problems.count) errors occurred"
-    return "\(heading):\n" + problems.map { "\t* \($0)\n" }.joined() + "\n"
-  }
+  public static func list(_ problems: [String]) -> String? { problems.isEmpty ? nil : ErrorList.text(problems) }
 
   private var proxyProblems: [String] {
     let proxy = proxy.value

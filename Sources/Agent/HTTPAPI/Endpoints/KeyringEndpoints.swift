@@ -52,9 +52,7 @@ enum KeyringEndpoints {
       let pool = response.isWAN ? "WAN" : "\(response.datacenter) (LAN)"
       return ["\(pool) error: \(response.error)"] + response.messages.map { "\($0.key): \($0.value)" }
     }
-    if errors.isEmpty { return nil }
-    let head = errors.count == 1 ? "1 error occurred:" : "\(errors.count) errors occurred:"
-    return head + errors.map { "\n\t* \($0)" }.joined() + "\n\n"
+    return errors.isEmpty ? nil : ErrorList.text(errors)
   }
 
   /// How many other members relay each response, in case the direct one is lost.

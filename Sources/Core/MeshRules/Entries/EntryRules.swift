@@ -51,12 +51,7 @@ extension ServiceIntentions {
 
 extension ConfigEntryError {
   /// Formats several errors like Consul.
-  init(list problems: [String]) { self.init(Self.list(problems)) }
-
-  static func list(_ problems: [String]) -> String {
-    let head = problems.count == 1 ? "1 error occurred:" : "\(problems.count) errors occurred:"
-    return head + "\n" + problems.map { "\t* \($0)\n" }.joined() + "\n"
-  }
+  init(list problems: [String]) { self.init(ErrorList.text(problems)) }
 }
 
 /// Throws an error unless the condition holds.

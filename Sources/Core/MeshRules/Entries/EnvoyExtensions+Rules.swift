@@ -12,7 +12,7 @@ enum EnvoyExtensionRules {
         return "\(place)[\(item.name)]: unknown extension; use one of \(names)"
       }
       let problems = rules(ExtensionArguments(item.arguments.members))
-      return problems.isEmpty ? nil : "\(place)[\(item.name)]: " + ConfigEntryError.list(problems)
+      return problems.isEmpty ? nil : "\(place)[\(item.name)]: " + ErrorList.text(problems)
     }
   }
 

@@ -54,7 +54,7 @@ extension UpstreamConfiguration {
       } else if upstream.name == "*" {
         problems.append(place + "Name cannot be \"*\"; use UpstreamConfig.Defaults for all upstreams")
       } else if !upstream.problems.isEmpty {
-        problems.append(place + ConfigEntryError.list(upstream.problems))
+        problems.append(place + ErrorList.text(upstream.problems))
       }
     }
     if let defaults {
@@ -62,7 +62,7 @@ extension UpstreamConfiguration {
       if !defaults.name.isEmpty {
         problems.append(place + "defaults apply to all upstreams; remove Name, or move the settings to Overrides")
       } else if !defaults.problems.isEmpty {
-        problems.append(place + ConfigEntryError.list(defaults.problems))
+        problems.append(place + ErrorList.text(defaults.problems))
       }
     }
     return problems
