@@ -123,32 +123,6 @@ package struct AgentVersion: Record {
   }
 }
 
-/// A server in the Raft configuration.
-package struct RaftPeer: Record {
-  package var id = ""
-  /// The name of its node.
-  package var node = ""
-  /// `ip:port`
-  package var address = ""
-  package var isLeader = false
-  package var protocolVersion = "3"
-  package var isVoter = true
-  /// The last entry of its log, as far as this agent knows.
-  package var lastIndex: UInt64 = 0
-
-  package init() {}
-
-  package static let schema = Schema<RaftPeer>("structs.RaftServer") {
-    $0.field("ID", \.id)
-    $0.field("Node", \.node)
-    $0.field("Address", \.address)
-    $0.field("Leader", \.isLeader)
-    $0.field("ProtocolVersion", \.protocolVersion)
-    $0.field("Voter", \.isVoter)
-    $0.field("LastIndex", \.lastIndex)
-  }
-}
-
 /// A member of a gossip pool.
 package struct AgentMember: Record {
   package var name = ""

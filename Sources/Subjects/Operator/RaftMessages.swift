@@ -19,9 +19,11 @@ package struct RaftRemovePeerRequest: RPCWriteRequest {
 }
 
 /// A server in the Raft configuration.
-package struct RaftServerEntry: Record {
+package struct RaftPeer: Record {
   package var id = ""
+  /// The name of its node.
   package var node = ""
+  /// `ip:port`
   package var address = ""
   package var isLeader = false
   package var protocolVersion = ""
@@ -31,7 +33,7 @@ package struct RaftServerEntry: Record {
 
   package init() {}
 
-  package static let schema = Schema<RaftServerEntry>("structs.RaftServer") {
+  package static let schema = Schema<RaftPeer>("structs.RaftServer") {
     $0.field("ID", \.id)
     $0.field("Node", \.node)
     $0.field("Address", \.address)
@@ -44,7 +46,7 @@ package struct RaftServerEntry: Record {
 
 /// The Raft configuration.
 package struct RaftConfigurationResponse: Record {
-  package var servers: [RaftServerEntry] = []
+  package var servers: [RaftPeer] = []
   package var index: UInt64 = 0
 
   package init() {}

@@ -2,7 +2,7 @@ import Model
 package import NIOCore
 package import ProconsulACL
 package import ProconsulBaseSubjects
-package import ProconsulHTTPAPI
+import ProconsulHTTPAPI
 package import ProconsulKernel
 package import ProconsulOperator
 import ProconsulRPC
@@ -12,7 +12,12 @@ extension Agent {
   package func raftServers(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<[RaftPeer]> {
     future(on: loop) { (done: @escaping Completion<RaftConfigurationResponse>) in
       cluster.backend.raftConfiguration(options, on: loop, done)
-    }.map { $0.servers.map { RaftPeer($0) } }
+    }.map { (configuration: RaftConfigurationResponse) -> [RaftPeer] in
+      var peers = configuration.servers
+      // Proconsul speaks no other version, whatever the answering server knows about a peer.
+      for index in peers.indices { peers[index].protocolVersion = "3" }
+      return peers
+    }
   }
 
   package func autopilotState(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<AutopilotState> {
@@ -75,17 +80,5 @@ extension Agent {
 
   package func transferLeadership(to id: String, token: String, on loop: any EventLoop) -> EventLoopFuture<Void> {
     future(on: loop) { cluster.operators.transferLeadership(to: id, token: token, on: loop, $0) }
-  }
-}
-
-extension RaftPeer {
-  init(_ server: RaftServerEntry) {
-    self.init()
-    id = server.id
-    node = server.node
-    address = server.address
-    isLeader = server.isLeader
-    isVoter = server.isVoter
-    lastIndex = server.lastIndex
   }
 }

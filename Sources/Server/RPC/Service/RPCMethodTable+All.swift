@@ -97,7 +97,7 @@ extension ServerNode {
     var response = RaftConfigurationResponse()
     response.servers = status.latestConfiguration.servers.map { server in
       let seen = ServerObservation(server, status, ownID: raftID, member: members.member(ofNode: server.id))
-      var entry = RaftServerEntry()
+      var entry = RaftPeer()
       entry.id = server.id
       entry.node = seen.name.isEmpty ? "(unknown)" : seen.name
       entry.address = server.address

@@ -76,6 +76,8 @@ final class TestControl: AgentControl, Sendable {
   func raftServers(_ options: QueryOptions, on loop: any EventLoop) -> EventLoopFuture<[RaftPeer]> {
     var peer = RaftPeer()
     peer.id = "id"
+    peer.protocolVersion = "3"
+    peer.isVoter = true
     return known([peer], in: options.datacenter, loop)
   }
   var calls: [String] { state.withLock { $0.calls } }
