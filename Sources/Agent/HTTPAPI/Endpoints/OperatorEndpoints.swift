@@ -240,32 +240,11 @@ extension ServiceUsage {
   }
 }
 
-extension QueryOptions.Consistency {
-  fileprivate var name: String {
-    switch self {
-    case .leaseBased: "leader"
-    case .consistent: "consistent"
-    case .stale: "stale"
-    }
-  }
-}
-
 extension Answer {
   /// Query metadata that some operator endpoints repeat in the body.
   fileprivate func encodeMeta(_ writer: inout JSONWriter, _ options: QueryOptions) {
-    writer.member("Index")
-    writer.integer(index)
-    writer.member("LastContact")
-    writer.integer(lastContactMilliseconds)
-    writer.member("KnownLeader")
-    writer.bool(knownLeader)
-    writer.member("ConsistencyLevel")
-    writer.string(options.consistency.name)
-    writer.member("NotModified")
-    writer.bool(false)
-    writer.member("Backend")
-    writer.integer(0)
-    writer.member("ResultsFilteredByACLs")
-    writer.bool(false)
+    writer.queryMeta(
+      index: index, lastContact: lastContactMilliseconds, knownLeader: knownLeader, consistency: options.consistency,
+      isFiltered: false)
   }
 }

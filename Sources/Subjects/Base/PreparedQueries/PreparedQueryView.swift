@@ -6,7 +6,7 @@ import ProconsulRoutes
 struct PreparedQueryMeta {
   /// For the headers. Results have no index, so they do not support blocking.
   let head: QueryMeta
-  private let consistency: String
+  private let consistency: QueryOptions.Consistency
   private let isFiltered: Bool
 
   init<Reply>(_ answer: Answer<Reply>, _ options: QueryOptions, _ exchange: Exchange) {
@@ -14,30 +14,14 @@ struct PreparedQueryMeta {
     head.index = 1
     self.head = head
     isFiltered = answer.isFiltered
-    consistency =
-      switch options.consistency {
-      case .leaseBased: "leader"
-      case .consistent: "consistent"
-      case .stale: "stale"
-      }
+    consistency = options.consistency
   }
 
   func encodeMembers(_ writer: inout JSONWriter) {
-    writer.member("Index")
-    writer.integer(head.index)
-    writer.member("LastContact")
-    // Nanoseconds.
-    writer.integer(head.lastContact &* 1_000_000)
-    writer.member("KnownLeader")
-    writer.bool(head.knownLeader)
-    writer.member("ConsistencyLevel")
-    writer.string(consistency)
-    writer.member("NotModified")
-    writer.bool(false)
-    writer.member("Backend")
-    writer.integer(0)
-    writer.member("ResultsFilteredByACLs")
-    writer.bool(isFiltered)
+    let nanoseconds = head.lastContact &* 1_000_000
+    writer.queryMeta(
+      index: head.index, lastContact: nanoseconds, knownLeader: head.knownLeader, consistency: consistency,
+      isFiltered: isFiltered)
   }
 }
 

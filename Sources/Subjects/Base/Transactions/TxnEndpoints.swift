@@ -169,21 +169,10 @@ struct TransactionResponse {
       writer.array(response.errors) { inRequest($1).encodeJSON(&$0) }
     }
     if let read {
-      writer.member("Index")
-      writer.integer(read.index)
-      writer.member("LastContact")
-      // Nanoseconds.
-      writer.integer(read.lastContactMilliseconds &* 1_000_000)
-      writer.member("KnownLeader")
-      writer.bool(read.knownLeader)
-      writer.member("ConsistencyLevel")
-      writer.string("")
-      writer.member("NotModified")
-      writer.bool(false)
-      writer.member("Backend")
-      writer.integer(0)
-      writer.member("ResultsFilteredByACLs")
-      writer.bool(isFiltered)
+      let nanoseconds = read.lastContactMilliseconds &* 1_000_000
+      writer.queryMeta(
+        index: read.index, lastContact: nanoseconds, knownLeader: read.knownLeader, consistency: nil,
+        isFiltered: isFiltered)
     }
     writer.endObject()
   }
