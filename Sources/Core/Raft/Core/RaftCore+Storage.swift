@@ -23,16 +23,7 @@ extension RaftCore {
   }
 
   /// The response to a request that cannot be executed.
-  func refusal(of request: RaftRequest) -> RaftResponse {
-    switch request {
-    case .appendEntries:
-      .appendEntries(AppendEntriesResponse(term: term, lastLog: log.lastIndex, success: false))
-    case .requestVote: .requestVote(VoteResponse(term: term, granted: false))
-    case .requestPreVote: .requestPreVote(VoteResponse(term: term, granted: false))
-    case .installSnapshot: .installSnapshot(InstallSnapshotResponse(term: term, success: false))
-    case .timeoutNow: .timeoutNow
-    }
-  }
+  func refusal(of request: RaftRequest) -> RaftResponse { .refusal(of: request, term: term, lastLog: log.lastIndex) }
 
   /// The log has no room for the entries from `index` on. A follower responds once it has. A leader without peers withdraws
   /// them: nobody else has seen them, so their indexes can be reused. The noop of its term stays, and so does a configuration,

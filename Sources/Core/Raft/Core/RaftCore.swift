@@ -172,7 +172,7 @@ struct RaftCore: Sendable {
   private mutating func receive(_ request: RaftRequest, from: RaftHeader, token: UInt64, now: MonotonicInstant) {
     // This server took over another one's address and received its own request.
     if from.id == id {
-      return emit(.reply(token: token, .refusal(of: request, term: term, lastLog: log.lastIndex)))
+      return emit(.reply(token: token, refusal(of: request)))
     }
     switch request {
     case .appendEntries(let append): receiveAppend(append, from: from, token: token, now: now)

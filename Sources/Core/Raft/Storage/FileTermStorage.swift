@@ -59,23 +59,13 @@ package final class FileTermStorage: TermStorage {
     guard bytes.count >= 28, bytes[0..<8].elementsEqual(magic) else {
       throw .corrupt(file: path, offset: 0, reason: "not a term file")
     }
-    func load<T: FixedWidthInteger>(_ offset: Int, as type: T.Type) -> T {
-      T(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: type))
-    }
-    let sum = CRC32C.of(UnsafeRawBufferPointer(rebasing: bytes[0..<bytes.count - 4]))
-    guard sum == load(bytes.count - 4, as: UInt32.self) else {
-      throw .corrupt(file: path, offset: 0, reason: "the checksum does not match")
-    }
-    let version = load(8, as: UInt32.self)
-    guard version <= Self.version else {
-      throw .newerFormat(file: path, version: version, supported: Self.version)
-    }
-    let voteLength = load(12, as: UInt32.self)
-    guard voteLength != noVote else { return HardState(term: load(16, as: UInt64.self)) }
+    try bytes.checkSumAndVersion(supported: Self.version, path: path)
+    let voteLength = bytes.littleEndian(at: 12, as: UInt32.self)
+    guard voteLength != noVote else { return HardState(term: bytes.littleEndian(at: 16, as: UInt64.self)) }
     guard Int(voteLength) == bytes.count - 28 else {
       throw .corrupt(file: path, offset: 12, reason: "the length of the vote is wrong")
     }
     let vote = String(decoding: bytes[24..<24 + Int(voteLength)], as: UTF8.self)
-    return HardState(term: load(16, as: UInt64.self), votedFor: vote)
+    return HardState(term: bytes.littleEndian(at: 16, as: UInt64.self), votedFor: vote)
   }
 }

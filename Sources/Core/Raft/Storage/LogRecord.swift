@@ -126,3 +126,19 @@ extension [UInt8] {
     Swift.withUnsafeBytes(of: value.littleEndian) { append(contentsOf: $0) }
   }
 }
+
+extension UnsafeRawBufferPointer {
+  func littleEndian<T: FixedWidthInteger>(at offset: Int, as type: T.Type) -> T {
+    T(littleEndian: loadUnaligned(fromByteOffset: offset, as: type))
+  }
+
+  /// Checks a small file that has its format version at offset 8, and ends in the CRC-32C of everything before.
+  func checkSumAndVersion(supported: UInt32, path: String) throws(StorageError) {
+    let sum = CRC32C.of(UnsafeRawBufferPointer(rebasing: self[0..<count - 4]))
+    guard sum == littleEndian(at: count - 4, as: UInt32.self) else {
+      throw .corrupt(file: path, offset: 0, reason: "the checksum does not match")
+    }
+    let version = littleEndian(at: 8, as: UInt32.self)
+    guard version <= supported else { throw .newerFormat(file: path, version: version, supported: supported) }
+  }
+}

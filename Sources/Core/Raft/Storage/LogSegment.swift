@@ -52,20 +52,17 @@ enum LogSegment {
       guard bytes[0..<8].elementsEqual(LogSegment.magic) else {
         throw .corrupt(file: file, offset: 0, reason: "not a log segment")
       }
-      func load<T: FixedWidthInteger>(_ offset: Int, as type: T.Type) -> T {
-        T(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: type))
-      }
-      let version = load(8, as: UInt32.self)
+      let version = bytes.littleEndian(at: 8, as: UInt32.self)
       let sum = CRC32C.of(UnsafeRawBufferPointer(rebasing: bytes[0..<60]))
-      guard sum == load(60, as: UInt32.self) else {
+      guard sum == bytes.littleEndian(at: 60, as: UInt32.self) else {
         throw .corrupt(file: file, offset: 0, reason: "the header's checksum does not match")
       }
       guard version <= LogSegment.version else {
         throw .newerFormat(file: file, version: version, supported: LogSegment.version)
       }
-      sequence = load(16, as: UInt64.self)
-      size = load(24, as: UInt64.self)
-      salt = load(32, as: UInt64.self)
+      sequence = bytes.littleEndian(at: 16, as: UInt64.self)
+      size = bytes.littleEndian(at: 24, as: UInt64.self)
+      salt = bytes.littleEndian(at: 32, as: UInt64.self)
     }
   }
 

@@ -34,25 +34,16 @@ extension SnapshotMetadata {
     guard bytes.count >= 56, bytes[0..<8].elementsEqual(Self.magic) else {
       throw .corrupt(file: path, offset: 0, reason: "not a snapshot metadata file")
     }
-    func load<T: FixedWidthInteger>(_ offset: Int, as type: T.Type) -> T {
-      T(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: type))
-    }
-    let sum = CRC32C.of(UnsafeRawBufferPointer(rebasing: bytes[0..<bytes.count - 4]))
-    guard sum == load(bytes.count - 4, as: UInt32.self) else {
-      throw .corrupt(file: path, offset: 0, reason: "the checksum does not match")
-    }
-    let version = load(8, as: UInt32.self)
-    guard version <= Self.version else {
-      throw .newerFormat(file: path, version: version, supported: Self.version)
-    }
-    guard Int(load(48, as: UInt32.self)) == bytes.count - 56,
+    try bytes.checkSumAndVersion(supported: Self.version, path: path)
+    guard Int(bytes.littleEndian(at: 48, as: UInt32.self)) == bytes.count - 56,
       let configuration = try? RaftConfiguration(decoding: Array(bytes[52..<bytes.count - 4]))
     else { throw .corrupt(file: path, offset: 52, reason: "the configuration cannot be read") }
     self.name = name
-    checksum = load(12, as: UInt32.self)
-    size = load(40, as: UInt64.self)
+    checksum = bytes.littleEndian(at: 12, as: UInt32.self)
+    size = bytes.littleEndian(at: 40, as: UInt64.self)
     position = SnapshotPosition(
-      index: load(16, as: UInt64.self), term: load(24, as: UInt64.self), configuration: configuration,
-      configurationIndex: load(32, as: UInt64.self))
+      index: bytes.littleEndian(at: 16, as: UInt64.self), term: bytes.littleEndian(at: 24, as: UInt64.self),
+      configuration: configuration,
+      configurationIndex: bytes.littleEndian(at: 32, as: UInt64.self))
   }
 }
