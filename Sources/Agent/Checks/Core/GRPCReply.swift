@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import NIOHPACK
 import ProconsulGRPC
@@ -117,13 +118,9 @@ enum HealthMessages {
   /// `HealthCheckRequest { string service = 1 }`
   static func request(service: String) -> [UInt8] {
     if service.isEmpty { return [] }
-    var message: [UInt8] = [1 << 3 | 2]
-    var length = service.utf8.count
-    while length >= 0x80 {
-      message.append(UInt8(truncatingIfNeeded: length) | 0x80)
-      length >>= 7
-    }
-    return message + [UInt8(length)] + Array(service.utf8)
+    var writer = ProtobufWriter()
+    writer.string(1, service)
+    return writer.bytes
   }
 
   /// `HealthCheckResponse { ServingStatus status = 1 }`; unknown fields are skipped. Nil for an invalid message.

@@ -64,7 +64,7 @@ enum Sessions {
     guard let members = value.object else {
       throw .badRequest(
         "Request decode failed: "
-          + DecodingError.mismatch(path: "", found: value.typeName, expected: "").apiText("structs.Session"))
+          + DecodingError.mismatch(path: "", found: value.jsonTypeName, expected: "").apiText("structs.Session"))
     }
     do throws(DecodingError) {
       try session.assign(members, DecodingContext(.api))
@@ -123,20 +123,6 @@ enum Sessions {
     _ sessions: [Row<Session>], _ answer: Answer<Reply>, _ options: QueryOptions, _ exchange: Exchange
   ) {
     exchange.list(exchange.head(answer, options), sessions) { $1.encodeJSON(&$0) }
-  }
-}
-
-extension Dynamic {
-  /// What JSON decoders call the type.
-  var typeName: String {
-    switch self {
-    case .null: "null"
-    case .bool: "bool"
-    case .int, .uint, .double: "number"
-    case .string: "string"
-    case .array: "array"
-    case .object: "object"
-    }
   }
 }
 

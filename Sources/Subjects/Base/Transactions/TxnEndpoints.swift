@@ -63,7 +63,7 @@ struct TransactionBody: Sendable {
     case .array(let list): elements = list
     case .null: elements = []
     default:
-      let mismatch = DecodingError.mismatch(path: "", found: value.typeName, expected: "")
+      let mismatch = DecodingError.mismatch(path: "", found: value.jsonTypeName, expected: "")
       throw .badRequest(Self.failure + mismatch.apiText("api.TxnOps"))
     }
     if scope == nil { try Namespaces.check(body: value) }
@@ -98,7 +98,7 @@ struct TransactionBody: Sendable {
     for (place, element) in elements.enumerated() {
       if case .null = element { throw .badRequest(failure + "operation \(place) is null") }
       guard element.object != nil else {
-        let mismatch = DecodingError.mismatch(path: "", found: element.typeName, expected: "")
+        let mismatch = DecodingError.mismatch(path: "", found: element.jsonTypeName, expected: "")
         throw .badRequest(failure + mismatch.apiText(TransactionOperation.schema.name))
       }
       do throws(DecodingError) {

@@ -159,7 +159,7 @@ extension Dynamic {
   }
 
   /// What JSON decoders call the type.
-  var jsonTypeName: String {
+  package var jsonTypeName: String {
     switch self {
     case .null: "null"
     case .bool: "bool"
