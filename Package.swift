@@ -341,7 +341,10 @@ tests(
   ["ProconsulKernel", .product(name: "NIOEmbedded", package: "swift-nio")])
 tests(
   "ProconsulSubjectsTests", at: "Tests/Unit/Subjects",
-  ["ProconsulBackendTestSupport", "ProconsulSubjectTestSupport", "ProconsulTestSupport"], exclude: ["Authentication"])
+  [
+    "ProconsulBackendTestSupport", "ProconsulProxyConfiguration", "ProconsulSubjectTestSupport", "ProconsulTestSupport",
+  ],
+  exclude: ["Authentication"])
 tests(
   "ProconsulServerTests", at: "Tests/Unit/Server/Node", ["ProconsulBackendTestSupport", "ProconsulServerTestSupport"])
 tests("ProconsulRPCTests", at: "Tests/Unit/Server/RPC", ["ProconsulServerTestSupport"])

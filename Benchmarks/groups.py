@@ -58,7 +58,7 @@ GROUPS = {
     "history": [
         Measure("history_writes", "durable writes with and without a history", history.beside_writes, rounds=1),
         Measure("history_readers", "10,000 readers of one prefix's changes", history.readers),
-        Measure("config_diff", "the commands for a folder of 2,000 config entries", history.config_folder),
+        Measure("config_diff", "the commands for a folder of 2,000 config entries, with 5,000 sidecars", history.config_folder),
         Measure("mirrors", "1,000 mirrors of 5,000 services, through a client agent", outages.mirrors, rounds=1),
         Measure("history_size", "a full history of 64 MiB, and of 640 MiB", history.when_full, rounds=1),
     ],

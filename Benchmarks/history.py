@@ -63,14 +63,23 @@ def when_full(run: Run) -> Figures:
 
 
 def config_folder(run: Run) -> Figures:
-    """Each service has four entries. The second version changes all of them."""
+    """Each service has four entries and ten sidecars. Half of the services have five upstreams, and the others are transparent.
+    The second version changes all entries."""
     with single_agent(run, "server", {"connect": {"enabled": True}}) as agent:
         folder = agent.folder / "mesh"
         folder.mkdir()
+        services = run.size(500)
+        for number in range(services * 10):
+            name = f"service-{number % services}"
+            upstreams = [{"DestinationName": f"service-{(number - step) % services}", "LocalBindPort": 9000 + step} for step in range(5)]
+            proxy: dict[str, object] = {"Mode": "transparent"} if number % 2 else {"Upstreams": upstreams}
+            agent.put("/v1/catalog/register", {"Node": f"node-{number}", "Address": "127.0.0.1", "Service": {
+                "Kind": "connect-proxy", "Service": f"{name}-proxy", "Port": 20000, "Proxy": proxy | {"DestinationServiceName": name},
+                "Meta": {"version": ["old0", "new0", "old1"][number // services % 3]}}})
 
         def write(version: int) -> None:
             subsets = {name: {"Filter": f"Service.Meta.version == {name}{version}"} for name in ("old", "new")}
-            for number in range(run.size(500)):
+            for number in range(services):
                 entries: dict[str, dict[str, object]] = {
                     "service-defaults": {"Protocol": ["http", "grpc"][version]},
                     "service-resolver": {"Subsets": subsets},

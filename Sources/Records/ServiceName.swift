@@ -53,7 +53,7 @@ public struct ServiceName: Record, Hashable {
 }
 
 /// The name of a service, with the peer that it was imported from.
-public struct PeeredServiceName: Record {
+public struct PeeredServiceName: Record, Hashable {
   /// "" for a local service.
   public var peer = ""
   public var serviceName = ServiceName()

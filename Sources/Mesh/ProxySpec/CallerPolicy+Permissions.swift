@@ -1,6 +1,12 @@
 package import Model
 
 extension CallerPolicy {
+  /// Whether an intention's source is the service in a caller's certificate. Unlike in the catalog, case matters.
+  package func applies(_ intention: Intention, to caller: ServiceName) -> Bool {
+    (intention.sourceName == "*" || intention.sourceName.utf8.elementsEqual(caller.name.utf8))
+      && source(of: intention).covers(caller)
+  }
+
   /// The permissions of an intention as every proxy applies them: the first one that matches both request and JWT
   /// decides.
   ///

@@ -51,6 +51,8 @@ package final class ServerNode: Sendable {
     package var autoConfiguration: AutoConfigService?
     /// What enrollment needs from the agent; nil where no machine can enroll, as in simulations.
     package var enrollment: (any EnrollmentHost)?
+    /// Nil where no proxies are configured, as in simulations.
+    package var previewer: MeshPreviewer?
     /// The setting `tenancy.enabled`.
     package var hasTenancy = false
     /// Nil if cluster peering is disabled.

@@ -34,10 +34,8 @@ package struct ConfigApply: PlannedWrite {
   private typealias Item = (id: ConfigEntryID, entry: ConfigEntry?, position: Int?)
 
   func fill(_ plan: inout ConfigPlan) throws(ServerError) {
-    let items: [Item] =
-      previewed.isEmpty
-      ? listed(in: plan.context.state.scope, hasTenancy: plan.context.hasTenancy, &plan.report.problems)
-      : previewed.compactMap { change in change.entryID.map { ($0, change.after, nil) } }
+    guard previewed.isEmpty else { return try fillReplica(&plan) }
+    let items = listed(in: plan.context.state.scope, hasTenancy: plan.context.hasTenancy, &plan.report.problems)
     for item in items { try plan.requireRead(item.id) }
     var named: Set<ConfigEntryID> = []
     for (id, entry, position) in items {
@@ -58,6 +56,21 @@ package struct ConfigApply: PlannedWrite {
     }
     // Prune only if there are no problems: an entry that could not be decoded would look as if it had been removed.
     if plan.report.problems.isEmpty { plan.prune(keeping: named) }
+  }
+
+  /// The entries lack their private keys, so they cannot be validated again, and must never be written.
+  private func fillReplica(_ plan: inout ConfigPlan) throws(ServerError) {
+    guard options.isDryRun else { throw .invalid("previewed changes can only be previewed") }
+    // A datacenter that is its own primary does not replicate the entries.
+    guard plan.context.primaryDatacenter != nil else { return }
+    for change in previewed {
+      guard let id = change.entryID else { continue }
+      try plan.requireRead(id)
+      plan.want(
+        id,
+        toBe: change.after?.kind == .inlineCertificate
+          ? change.after : try change.after?.checked(plan.context.in(id.home)))
+    }
   }
 
   private func listed(in scope: Scope, hasTenancy: Bool, _ problems: inout [ConfigReport.Problem]) -> [Item] {

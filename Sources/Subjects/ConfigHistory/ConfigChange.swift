@@ -87,8 +87,13 @@ package struct ConfigChange: Record {
 extension ConfigChange: Guarded {
   /// - Parameter reader: the caller, with its permissions in all namespaces.
   package func isVisible(to reader: Reader) -> Bool {
-    entryID.map(reader.mayRead) ?? reader.in(scope).allows(.aclRead)
+    reader.in(entryID?.home ?? scope).allows(entryID?.historyPermission ?? .aclRead)
   }
+}
+
+extension ConfigEntryID {
+  /// Everybody may read some entries, but not their removed values and their authors.
+  var historyPermission: Permission { kind.readPermission(service.name) ?? .meshRead }
 }
 
 extension Reader {

@@ -2,6 +2,7 @@ import Model
 import NIOCore
 import ProconsulACL
 import ProconsulAuthorization
+import ProconsulBaseSubjects
 import ProconsulHTTPServer
 import ProconsulKernel
 import ProconsulMeshRules
@@ -78,26 +79,32 @@ private enum ConfigHistoryRoutes {
     write(rollback, request, exchange)
   }
 
-  /// The primary datacenter executes the write. A preview also includes the effects in the datacenter that the request
-  /// names.
+  /// The primary datacenter executes the write. A preview also includes the effects in all other datacenters.
   private static func write(_ write: some PlannedWrite, _ request: borrowing Request, _ exchange: Exchange) {
     let scope = request.scope.isAllNamespaces ? request.scope.defaultNamespace : request.scope
-    let datacenter = request.datacenter.isEmpty ? exchange.api.backend.datacenter : request.datacenter
     let isDryRun = write.options.isDryRun
+    let loop = exchange.loop
     exchange.write(write, in: scope, datacenter: "") { report in
+      guard isDryRun, report.problems.isEmpty, !report.changes.isEmpty else {
+        return send(report, isDryRun: isDryRun, exchange)
+      }
       var replica = ConfigApply()
       replica.options.isDryRun = true
       replica.options.isForced = true
-      replica.previewed = report.changes.filter { $0.entryID?.kind != .inlineCertificate }
-      guard isDryRun, report.datacenter != datacenter, report.problems.isEmpty, !replica.previewed.isEmpty else {
-        return send(report, isDryRun: isDryRun, exchange)
-      }
-      exchange.api.backend.write(replica, in: scope, datacenter: datacenter, token: exchange.token, on: exchange.loop) {
+      replica.previewed = report.changes
+      exchange.api.datacenterDirectory.datacenters(on: loop).flatMap { [replica] datacenters in
+        let previews = datacenters.filter { $0 != report.datacenter }.sorted().map { datacenter in
+          let preview = loop.makePromise(of: (String, ConfigReport?).self)
+          exchange.api.backend.write(replica, in: scope, datacenter: datacenter, token: exchange.token, on: loop) {
+            preview.succeed((datacenter, (try? $0.get()).flatMap { $0.problems.isEmpty ? $0 : nil }))
+          }
+          return preview.futureResult
+        }
+        return EventLoopFuture.whenAllSucceed(previews, on: loop)
+      }.whenComplete { previews in
         var report = report
-        switch $0 {
-        case .success(let local) where local.problems.isEmpty: report.addEffects(of: local)
-        default:
-          report.warnings.append("The effects shown apply to \(report.datacenter); \(datacenter) returned no preview.")
+        for (datacenter, preview) in (try? previews.get()) ?? [("another datacenter", nil)] {
+          report.add(preview, of: datacenter)
         }
         send(report, isDryRun: true, exchange)
       }

@@ -31,7 +31,7 @@ package struct ConfigListChanges: PageQuery {
   package func forPrimary(_ here: ForwardingContext) -> Self? { self }
 
   package func permission(_ reader: Reader) -> Permission? {
-    isOfPolicies ? .aclRead : selection.id(in: reader.scope).flatMap { $0.kind.readPermission($0.service.name) }
+    isOfPolicies ? .aclRead : selection.id(in: reader.scope)?.historyPermission
   }
 
   package func page(in state: StateSnapshot, for reader: Reader?) -> QueryResult<Reply> {
@@ -63,7 +63,8 @@ package struct ConfigListChanges: PageQuery {
       let change = row.value
       guard change.index < before, isSelected(change) else { continue }
       if let reader, !change.isVisible(to: reader) {
-        page.isFiltered = !reader.isAnonymous
+        // Unlike in Consul's lists, also for a request without a token: it must not seem that nothing has changed.
+        page.isFiltered = true
         continue
       }
       page.hasMore = room.isFull && change.index != page.changes.last?.index

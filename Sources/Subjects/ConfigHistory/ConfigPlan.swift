@@ -10,7 +10,7 @@ import ProconsulStore
 /// The options that applies and rollbacks have in common.
 package struct PlanOptions: Record {
   var isDryRun = false
-  /// Rejects the write if any entry that it would change was modified after this index.
+  /// Rejects the write if an entry that it depends on was modified after this index.
   var unchangedSince: UInt64?
   /// Turns the objections of `ConfigPlan.object` into warnings.
   var isForced = false
@@ -36,6 +36,9 @@ protocol PlannedWrite: DescribedWrite, NamespacedWrite where Reply == ConfigRepo
 }
 
 extension PlannedWrite {
+  /// Two plans for the same state could each leave out an entry that the other one changes.
+  package var waitsForItsTurn: Bool { !options.isDryRun }
+
   func planned(_ context: WriteContext) throws(ServerError) -> PreparedWrite<ConfigReport> {
     var plan = try ConfigPlan(options, context)
     try fill(&plan)
@@ -69,6 +72,8 @@ struct ConfigPlan {
   let set: String?
   var report = ConfigReport()
   private(set) var steps: [Step] = []
+  /// The entries whose content the request states, whether they change or not.
+  private(set) var listed: Set<ConfigEntryID> = []
 
   init(_ options: PlanOptions, _ context: WriteContext) throws(ServerError) {
     self.options = options
@@ -112,6 +117,7 @@ struct ConfigPlan {
 
   /// - Parameter new: the desired content; nil deletes the entry.
   mutating func want(_ id: ConfigEntryID, toBe new: ConfigEntry?, at position: Int? = nil) {
+    listed.insert(id)
     let old = stored(id)
     if let old, let new, old.hasSameContent(as: new) { return }
     if old == nil, new == nil { return }
@@ -127,6 +133,7 @@ struct ConfigPlan {
     if let refusal = report.refusal ?? concurrentChange { return .immediate(ConfigReport(refusal)) }
     steps.sort { $0.id < $1.id }
     report.changes = steps.map { ConfigChange($0.id, from: $0.old, to: $0.new) }
+    if options.isDryRun { report.harms = [] }
     if steps.isEmpty { return .immediate(report) }
     // A real write needs these permissions too, and a dry run's violations would reveal information about those
     // services.
@@ -134,10 +141,6 @@ struct ConfigPlan {
       try reader?.in(service.scope).require(.serviceRead(service.name))
     }
     checkReleases()
-    let rule = context.state.tables[ConfigChange.history].rules[0]
-    if rule.duration <= .zero || report.changes.reduce(0, { $0 + $1.size }) > rule.sizeLimit / 2 {
-      report.warnings.append("The history may not keep this change, so do not rely on a rollback. See config_history.")
-    }
     checkInvariant(steps.allSatisfy { $0.old != nil || $0.new != nil }, "each step writes or deletes an entry")
     let batch = ConfigEntryBatch(
       steps.map { .init($0.id, from: $0.old, to: $0.new) }, datacenter: context.datacenter,
@@ -149,24 +152,12 @@ struct ConfigPlan {
       addEffects(of: result)
       return .immediate(report)
     }
+    report.warnings += obstaclesToUndo
     return .command(batch.command) { [plan = self] (result) throws(ServerError) in
       var plan = plan
       plan.note(result)
       return plan.report
     }
-  }
-
-  private var concurrentChange: HistoryRefusal? {
-    guard let index = options.unchangedSince else { return nil }
-    if index > report.index { return .tooNew(index, than: report.index) }
-    for step in steps {
-      let state = context.state.in(step.id.home)
-      if state.mayHaveChanged(.entry(step.id), after: index, lastWrite: step.old?.modifyIndex ?? state.configEntryIndex)
-      {
-        return HistoryRefusal(.conflict, "\(step.id) has changed after index \(index), so nothing was written.")
-      }
-    }
-    return nil
   }
 
   private mutating func checkReleases() {

@@ -28,6 +28,7 @@ package struct ConfigReport: Record {
     }
   }
 
+  /// The limit on each list of effects.
   package static let callsMax = 1000
 
   /// The index of the write. Without a write, the index of the state that was read.
@@ -41,22 +42,53 @@ package struct ConfigReport: Record {
   package var omittedCalls = 0
   package var traffic: [StrandedTraffic] = []
   package var warnings: [String] = []
+  /// Nil without a preview, or if an older release has made it or passed it on.
+  package var harms: [Harm]?
   package var problems: [Problem] = []
   var refusal: HistoryRefusal?
 
   package init() {}
   init(_ refusal: HistoryRefusal) { self.refusal = refusal }
 
-  /// Adds the effects on the proxies and instances of a secondary datacenter.
-  mutating func addEffects(of replica: ConfigReport) {
-    traffic += replica.traffic
-    let added = replica.calls.filter { $0.isRegistered && !calls.contains($0) }
-    calls.removeAll { call in
+  /// Merges the effects in a datacenter with those so far. Calls in use come first, and among them the denied ones.
+  mutating func add(_ effects: MeshEffects) {
+    let all = effects.calls.union(calls)
+    let distinct = all.filter { call in
       var registered = call
       registered.isRegistered = true
-      return added.contains(registered)
+      var direct = registered
+      direct.upstream = nil
+      return call.isRegistered || !(all.contains(registered) || all.contains(direct))
     }
-    calls = added + calls
+    calls = distinct.map { (order: $0.order, call: $0) }.sorted { $0.order < $1.order }.prefix(Self.callsMax).map(
+      \.call)
+    omittedCalls += distinct.count - calls.count
+    traffic += effects.traffic.sorted { $0.key < $1.key }.prefix(Self.callsMax).map(\.value)
+    let added = effects.warnings.subtracting(warnings).sorted()
+    warnings += added.prefix(Self.callsMax)
+    if added.count > Self.callsMax { warnings.append("\(added.count - Self.callsMax) more warnings are not listed.") }
+    let known = effects.harms.union(harms ?? [])
+    harms = Harm.Kind.allCases.flatMap { kind in
+      known.filter { $0.kind == kind.rawValue }.sorted { $0.text < $1.text }.prefix(Self.callsMax)
+    }
+  }
+
+  /// Adds the preview of a secondary datacenter; nil if it has returned none.
+  mutating func add(_ replica: ConfigReport?, of datacenter: String) {
+    var effects = MeshEffects()
+    effects.calls = Set(replica?.calls ?? [])
+    for traffic in replica?.traffic ?? [] { effects.traffic[traffic.text] = traffic }
+    for harm in replica?.harms ?? [] where harms?.contains(harm) != true {
+      if replica?.warnings.contains(harm.text) == true {
+        effects.warn("In \(datacenter): \(harm.text)", as: Harm.Kind(rawValue: harm.kind))
+      } else {
+        effects.harms.insert(harm)
+      }
+    }
+    if replica?.harms == nil {
+      effects.warn("The effects shown apply to \(self.datacenter); \(datacenter) returned no preview.", as: .incomplete)
+    }
+    add(effects)
   }
 
   package static let schema = Schema<ConfigReport>("ConfigReport") {
@@ -67,7 +99,18 @@ package struct ConfigReport: Record {
     $0.field("OmittedCalls", \.omittedCalls, .omitEmpty)
     $0.field("Traffic", \.traffic)
     $0.field("Warnings", \.warnings)
+    $0.field("Harms", \.harms, .omitEmpty)
     $0.field("Problems", \.problems)
     $0.field("Refusal", \.refusal, .hiddenInJSON)
+  }
+}
+
+extension CallChange {
+  fileprivate var order: String {
+    let strictness = Access.allCases.firstIndex { $0.rawValue == after } ?? 0
+    let parts = [
+      isRegistered ? "0" : "1", "\(strictness)", destination.label, sourcePeer, source.label, upstream?.label ?? "",
+    ]
+    return parts.joined(separator: " ")
   }
 }

@@ -63,7 +63,10 @@ package struct ConfigRollback: PlannedWrite {
   }
 
   func fill(_ plan: inout ConfigPlan) throws(ServerError) {
-    if let id = selection.id(in: plan.context.state.scope) { try plan.requireRead(id) }
+    if let id = selection.id(in: plan.context.state.scope) {
+      try plan.requireRead(id)
+      try plan.reader?.in(id.home).require(id.historyPermission)
+    }
     let changes: [ConfigChange]
     do throws(HistoryRefusal) {
       changes = undoesOne ? try batch(in: plan.context.state) : try laterChanges(in: plan.context.state, set: plan.set)
@@ -175,7 +178,7 @@ package struct ConfigRollback: PlannedWrite {
 extension ConfigEntry {
   /// This earlier certificate, combined with the current entry's private key; nil if the key does not match, as after
   /// most renewals.
-  fileprivate func withPrivateKey(of current: ConfigEntry?) -> ConfigEntry? {
+  func withPrivateKey(of current: ConfigEntry?) -> ConfigEntry? {
     guard var certificate = self.as(InlineCertificate.self), let current = current?.as(InlineCertificate.self) else {
       return nil
     }

@@ -21,7 +21,7 @@ extension ConfigEntry {
   }
 
   /// Both our controller and consul-k8s mark their entries in this way.
-  var isFromKubernetes: Bool { record.meta["external-source"] == "kubernetes" }
+  package var isFromKubernetes: Bool { record.meta["external-source"] == "kubernetes" }
 }
 
 extension Scope {

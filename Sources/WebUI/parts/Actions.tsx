@@ -3,7 +3,7 @@ import { Call, reasonOf, write } from "../data/agent";
 import { Right, useMayWrite } from "../data/rights";
 import { CommandDetails } from "./Commands";
 import { Dialog } from "./Dialog";
-import { Effects, Preview, previewOf } from "./Effects";
+import { Effects, harmfulAction, Preview, previewOf } from "./Effects";
 import { Field, Problem, useAttempt, Warnings } from "./Form";
 
 /** Buttons for a token that has the right, and the name of the right for others. */
@@ -95,7 +95,7 @@ export function Removal({
                   disabled={attempt.isBusy || (asksForName && typed.trim() !== subject)}
                   onClick={() => attempt.run(() => remove(asked.call))}
                 >
-                  {asked.warnings?.length ? `${verb} anyway` : verb}
+                  {harmfulAction(verb, asked.preview) ?? (asked.warnings?.length ? `${verb} anyway` : verb)}
                 </button>
               </div>
             </>

@@ -7,7 +7,7 @@ import { IfAllowed, Removal } from "./Actions";
 import { CommandDetails, Commands } from "./Commands";
 import { Dialog } from "./Dialog";
 import { Diff } from "./Diff";
-import { Effects, Preview, previewOf } from "./Effects";
+import { Effects, harmfulAction, Preview, previewOf } from "./Effects";
 import { Problem, useAttempt, Warnings } from "./Form";
 import { Loaded, Notice } from "./Loaded";
 
@@ -125,6 +125,7 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
     restart((await send<Stored>(read)).value);
     setSaved(true);
   };
+  const harmful = harmfulAction("Save", reviewed?.preview);
   const save = (draft: Draft, goesOn: boolean) =>
     attempt.run(() => (read ? update(draft, read, goesOn) : create(draft))).then(() => setReviewed(undefined));
 
@@ -175,10 +176,14 @@ function Editor<Stored, Draft>({ kind, initial, current, read, close }: EditorPr
           <Diff before={textOf(base) ?? ""} after={kind.text(reviewed.draft)} />
           <CommandDetails call={reviewed.call} />
           <div className="bar">
-            <button className="primary" disabled={attempt.isBusy} onClick={() => save(reviewed.draft, false)}>
-              {reviewed.warnings.length ? "Save anyway" : "Save"}
+            <button
+              className={harmful ? "danger" : "primary"}
+              disabled={attempt.isBusy}
+              onClick={() => save(reviewed.draft, false)}
+            >
+              {harmful ?? (reviewed.warnings.length ? "Save anyway" : "Save")}
             </button>
-            {read && !reviewed.warnings.length && (
+            {read && !harmful && !reviewed.warnings.length && (
               <button disabled={attempt.isBusy} onClick={() => save(reviewed.draft, true)}>
                 Save and keep editing
               </button>

@@ -3,7 +3,7 @@ import { CallChange, ConfigReport, ServiceName } from "../data/schema";
 import { Problem, Warnings } from "./Form";
 import { Status } from "./Status";
 
-export type Preview = Pick<ConfigReport, "Calls" | "OmittedCalls" | "Traffic" | "Warnings" | "Problems">;
+export type Preview = Pick<ConfigReport, "Calls" | "OmittedCalls" | "Traffic" | "Warnings" | "Harms" | "Problems">;
 
 const callsShownMax = 10;
 
@@ -20,8 +20,20 @@ export async function previewOf(calls: Call[]): Promise<Preview | undefined> {
     return (await send<ConfigReport>({ method: "PUT", path, body })).value ?? undefined;
   } catch (error) {
     // Servers of an older release can save the change, although they cannot preview it.
-    return { Calls: [], Traffic: [], Problems: [], Warnings: [`The effects are unknown: ${reasonOf(error)}`] };
+    const Text = `The effects are unknown: ${reasonOf(error)}`;
+    return { Calls: [], Traffic: [], Problems: [], Warnings: [Text], Harms: [{ Kind: "incomplete", Text }] };
   }
+}
+
+/** The text of the button that confirms a harmful change, such as `Save and deny web → api`. */
+export function harmfulAction(verb: string, preview?: Preview): string | undefined {
+  const count = (kind: string) => preview?.Harms?.filter(({ Kind }) => Kind === kind).length ?? 0;
+  const denied = preview?.Calls.filter((call) => call.Registered && call.After !== "allow") ?? [];
+  const calls = denied.length === 1 ? `${label(denied[0].Source)} → ${label(denied[0].Destination)}` : "calls in use";
+  const cuts = [count("denied") && `deny ${calls}`, count("lost") && "cut off the traffic above"].filter(Boolean);
+  if (cuts.length) return `${verb} and ${cuts.join(" and ")}`;
+  if (count("irreversible")) return `${verb} without a way back`;
+  return count("incomplete") ? `${verb} with unknown effects` : undefined;
 }
 
 const label = ({ Name, Namespace, Partition }: ServiceName) => qualified(Name, Namespace, Partition);
@@ -46,10 +58,14 @@ export function Effects({ preview }: { preview?: Preview }): JSX.Element | null 
   if (!preview) return null;
   const { Calls, OmittedCalls = 0, Traffic, Warnings: warnings, Problems } = preview;
   const omitted = OmittedCalls + Math.max(Calls.length - callsShownMax, 0);
+  const cuts = (preview.Harms ?? [])
+    .filter(({ Kind }) => ["lost", "irreversible"].includes(Kind))
+    .map(({ Text }) => Text);
   return (
     <section className="stack" aria-label="Effects">
       <Problem text={Problems.map(({ Text }) => `The servers would refuse this: ${Text}`).join("\n")} />
-      <Warnings texts={[...Traffic.map(({ Text }) => Text), ...warnings]} />
+      <Problem text={cuts.join("\n")} />
+      <Warnings texts={[...Traffic.map(({ Text }) => Text), ...warnings].filter((text) => !cuts.includes(text))} />
       {omitted > 0 && (
         <strong>
           {Calls.length + OmittedCalls} calls change. The first {callsShownMax} are:
@@ -64,8 +80,8 @@ export function Effects({ preview }: { preview?: Preview }): JSX.Element | null 
       )}
       {!Calls.length && !Traffic.length && !warnings.length && !Problems.length && (
         <p className="muted">
-          The preview found no call that becomes allowed or denied, and no traffic without a healthy instance. It does
-          not check settings such as TLS, timeouts or extensions.
+          The preview found no call that becomes allowed or denied, and no traffic that is lost. It does not check
+          settings such as timeouts and limits.
         </p>
       )}
     </section>

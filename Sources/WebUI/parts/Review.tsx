@@ -3,7 +3,7 @@ import { Call, Failure, reasonOf, write } from "../data/agent";
 import { CommandDetails } from "./Commands";
 import { Dialog } from "./Dialog";
 import { Diff } from "./Diff";
-import { Effects, Preview, previewOf } from "./Effects";
+import { Effects, harmfulAction, Preview, previewOf } from "./Effects";
 import { Problem, useAttempt, Warnings } from "./Form";
 
 /** One of the writes that a change takes. */
@@ -73,6 +73,7 @@ export function PlannedForm({ title, plan, done, action, reset, children }: Plan
     if (!made.steps.length) throw new Error("This changes nothing.");
     setReviewed({ ...made, preview: made.preview ?? (await previewOf(made.steps.map(({ call }) => call))) });
   };
+  const harmful = harmfulAction("Save", reviewed?.preview);
   const save = (steps: Step[]) =>
     attempt.run(async () => done(await perform(steps))).then(() => setReviewed(undefined));
   return (
@@ -109,8 +110,12 @@ export function PlannedForm({ title, plan, done, action, reset, children }: Plan
             </div>
           ))}
           <div className="bar">
-            <button className="primary" disabled={attempt.isBusy} onClick={() => save(reviewed.steps)}>
-              {reviewed.warnings?.length ? "Save anyway" : "Save"}
+            <button
+              className={harmful ? "danger" : "primary"}
+              disabled={attempt.isBusy}
+              onClick={() => save(reviewed.steps)}
+            >
+              {harmful ?? (reviewed.warnings?.length ? "Save anyway" : "Save")}
             </button>
           </div>
         </Dialog>

@@ -10,6 +10,7 @@ import ProconsulCA
 import ProconsulEnrollment
 import ProconsulKernel
 import ProconsulPeering
+import ProconsulProxyConfiguration
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
@@ -59,6 +60,7 @@ enum ServerSetup {
     settings.authority = AuthoritySettings(configuration)
     settings.autoConfiguration = autoConfiguration
     settings.enrollment = enrollment
+    settings.previewer = MeshPreview.effects
     settings.allowsIntentionsByDefault = configuration.allowsIntentionsByDefault
     settings.virtualIPRanges.ipv4 = VirtualAddressRange(configuration.connect.virtualIPv4Range, isIPv4: true)
     settings.virtualIPRanges.ipv6 = VirtualAddressRange(configuration.connect.virtualIPv6Range, isIPv4: false)

@@ -12,7 +12,8 @@ extension ConfigCommands {
   private static let prune = Flag.bool("prune", "Delete the entries in -set that no longer have a file.")
   private static let datacenter = Flag.string(
     "datacenter", default: "dc1", "Datacenter that the entries are meant for. It affects how redirects are checked.")
-  private static let sharedFlags = ClientFlags.tenancy + [force.any, ReportFormat.flag.any, prune.any, set.any]
+  private static let sharedFlags =
+    ClientFlags.tenancy + [PlannedChange.failOnHarm.any, force.any, ReportFormat.flag.any, prune.any, set.any]
 
   static var validate: Command {
     Command(
@@ -49,12 +50,13 @@ extension ConfigCommands {
       usage: "Usage: consul config diff [options] PATH...",
       about: """
         Previews "consul config apply". The output shows which entries would change, which calls between services would
-        become denied or allowed, and which traffic would have no healthy instance to go to.
+        become denied or allowed, and which listeners, routes, certificates and healthy instances the proxies would
+        lose.
 
             $ consul config diff -set=mesh -prune mesh/
 
         The command needs only read permissions. The exit code is 0 if nothing would change, 2 if something would
-        change, and 1 on an error.
+        change, 3 if -fail-on-harm stops the change, and 1 on an error.
         """,
       clientFlags: ClientFlags.query, flags: sharedFlags
     ) { invocation in
@@ -79,7 +81,7 @@ extension ConfigCommands {
             $ consul config apply -set=mesh -prune mesh/
 
         The command first prints the same preview as "consul config diff". It fails if someone else changes one of the
-        entries between the preview and the write.
+        entries, or another entry about the same services, between the preview and the write.
         """,
       clientFlags: ClientFlags.query, flags: sharedFlags + [PlannedChange.dryRun.any, PlannedChange.unchangedSince.any]
     ) { invocation in

@@ -25,6 +25,11 @@ enum ChangeList {
       return CommandFailure("The agent runs an older release, which does not keep this history")
     }
     let changes = try [ConfigChange](from: try response.json(), DecodingContext(.api))
+    if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
+      let text = "the token is not allowed to read. They need the permission to read the entry, or else mesh:read."
+      if changes.isEmpty { throw CommandFailure("Error: the history has only changes that \(text)") }
+      invocation.console.err("The history has more changes, which \(text)")
+    }
     if isJSON {
       invocation.console.out(try response.json().prettyText)
     } else if changes.isEmpty {
@@ -103,7 +108,8 @@ extension ConfigCommands {
         """,
       clientFlags: ClientFlags.query,
       flags: ClientFlags.tenancy + [
-        PlannedChange.dryRun.any, forceRollback.any, ReportFormat.flag.any, kind.any, name.any, selectedSet.any,
+        PlannedChange.dryRun.any, PlannedChange.failOnHarm.any, forceRollback.any, ReportFormat.flag.any, kind.any,
+        name.any, selectedSet.any,
         skipKeys.any, ChangeList.target.any, PlannedChange.unchangedSince.any, undo.any,
       ]
     ) { invocation in

@@ -59,31 +59,24 @@ extension ConfigReport {
     if !calls.isEmpty {
       let more = omittedCalls > 0 ? ["  and \(omittedCalls) more"] : []
       sections.append(
-        ["Calls that change (* is any service without a more specific intention):"] + calls.map(\.line) + more)
+        ["Calls that change (* is any service without a more specific intention):"] + calls.map { "  " + $0.text }
+          + more)
     }
-    if !traffic.isEmpty { sections.append(["Traffic:"] + traffic.map { "  " + $0.text }) }
-    if !warnings.isEmpty { sections.append(["Warnings:"] + warnings.map { "  " + $0 }) }
+    let lost = Set(harms(.lost))
+    let lists = [
+      ("Traffic:", traffic.map(\.text) + warnings.filter(lost.contains)),
+      ("Warnings:", warnings.filter { !lost.contains($0) }),
+    ]
+    for (title, texts) in lists where !texts.isEmpty { sections.append([title] + texts.map { "  " + $0 }) }
     return sections.map(Lines.join).joined(separator: "\n\n")
   }
+
+  func harms(_ kind: Harm.Kind) -> [String] { (harms ?? []).filter { $0.kind == kind.rawValue }.map(\.text) }
 
   /// A summary of the changes, such as `2 to create, 1 to delete`.
   var counts: String {
     let byOperation = Dictionary(grouping: changes, by: \.operation)
     return ["create", "update", "delete"].compactMap { verb in byOperation[verb].map { "\($0.count) to \(verb)" } }
       .joined(separator: ", ")
-  }
-}
-
-extension CallChange {
-  private static let words = ["allow": "allowed", "deny": "denied", "conditional": "decided per request"]
-
-  fileprivate var line: String {
-    let caller = sourcePeer.isEmpty ? source.label : "\(source.label) of peer \(sourcePeer)"
-    let path = ([caller, upstream?.label, destination.label].compactMap(\.self)).joined(separator: " -> ")
-    let verdict =
-      before == after
-      ? "the set of allowed requests changes"
-      : "becomes \(Self.words[after] ?? after), was \(Self.words[before] ?? before)"
-    return "  \(path): \(verdict)" + (isRegistered ? " (in use)" : "")
   }
 }

@@ -1,12 +1,17 @@
 import ConsulClient
 import Model
+import ProconsulMeshRules
 import ProconsulSubjects
 
 /// An apply or a rollback. The command first requests a preview from the servers, and then the change itself.
 struct PlannedChange {
   static let dryRun = Flag.bool("dry-run", "Show what would change, but write nothing.")
   static let unchangedSince = Flag<UInt64?>.optionalUInt(
-    "unchanged-since", "Write nothing if any of the affected entries or policies has changed after this index.")
+    "unchanged-since", "Write nothing if an entry or policy that the change depends on has changed after this index.")
+  static let failOnHarm = Flag.bool(
+    "fail-on-harm",
+    "Write nothing and exit with 3 if traffic in use would be denied or lost, if the change cannot be undone, or if "
+      + "the preview is incomplete.")
 
   let invocation: Invocation
   var request: APIRequest
@@ -23,7 +28,7 @@ struct PlannedChange {
 
   /// Prints the changes and their effects.
   ///
-  /// - Throws: if the servers would reject the change.
+  /// - Throws: if the servers would reject the change, or if `-fail-on-harm` stops it.
   func preview() async throws -> ConfigReport {
     var request = request
     request.add("dry-run", "")
@@ -33,11 +38,17 @@ struct PlannedChange {
       invocation.console.out(report.text + "\n")
     }
     guard report.problems.isEmpty else { throw CommandFailure(undecodable: Lines.join(lines(report.problems))) }
-    return report
+    guard invocation.values.names.contains(Self.failOnHarm.name), invocation[Self.failOnHarm], !report.changes.isEmpty
+    else { return report }
+    let harms = report.harms?.map(\.text) ?? ["The agent or its servers run an older release, which reports no harm."]
+    if harms.isEmpty { return report }
+    if try ReportFormat.isJSON(invocation) { try finish(report, "") }
+    throw CommandFailure(
+      Lines.join(["Error: -fail-on-harm stops this change. Nothing was written."] + harms.map { "  " + $0 }), code: 3)
   }
 
-  /// Previews the change and, unless `-dry-run` is given, writes it. The write fails if an affected record has
-  /// changed since the preview.
+  /// Previews the change and, unless `-dry-run` is given, writes it. The write fails if a record that it
+  /// depends on has changed since the preview.
   ///
   /// - Parameter undo: returns the command line that reverts the written change.
   func run(undo: (ConfigReport) -> String) async throws {
@@ -60,7 +71,11 @@ struct PlannedChange {
     let flags = [("namespace", scope.namespace), ("partition", scope.partition)].compactMap { flag, name in
       name.flatMap { $0 == "*" ? nil : " -\(flag)=\($0)" }
     }
-    try finish(report, "Made \(count) at index \(written.index). To undo: \(undo(written))\(flags.joined())")
+    let needsForce = written.changes.contains { [$0.before, $0.after].contains { $0?.isFromKubernetes == true } }
+    let advice =
+      preview.harms(.irreversible).isEmpty
+      ? "To undo: \(undo(written))\(needsForce ? " -force" : "")\(flags.joined())" : "A rollback cannot undo it."
+    try finish(report, "Made \(count) at index \(written.index). \(advice)")
   }
 
   func finish(_ report: ConfigReport, _ summary: String) throws {

@@ -57,6 +57,11 @@ extension ConfigEntrySource {
   /// The service and all services whose discovery chains can lead to it.
   package func chains(leadingTo service: String) -> Set<String> { ChainReferences(source: self).leading(to: service) }
 
+  /// All services of the discovery chains that can lead to a service.
+  package func services(sharingChainsWith service: String) -> [String] {
+    chains(leadingTo: service).flatMap(ChainReferences(source: self).reached)
+  }
+
   /// Every service with its own router, splitter or resolver.
   package var servicesWithChains: Set<String> { ChainReferences(source: self).services }
 }

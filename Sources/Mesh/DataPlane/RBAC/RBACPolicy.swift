@@ -134,9 +134,7 @@ extension CallerPolicy {
     guard let service = peer.service else { return nil }
     return intentions.first { intention in
       let sourceDomain = intention.sourcePeer.isEmpty ? trustDomain : peers[intention.sourcePeer]
-      guard sourceDomain?.asciiLowercased == peer.trustDomain else { return false }
-      return source(of: intention).covers(service)
-        && (intention.sourceName == "*" || intention.sourceName.isExactly(service.name))
+      return sourceDomain?.asciiLowercased == peer.trustDomain && applies(intention, to: service)
     }
   }
 }

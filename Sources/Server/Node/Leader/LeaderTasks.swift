@@ -114,6 +114,7 @@ extension ServerNode.Settings {
     }
     components[AutoConfigService.self] = autoConfiguration
     components[(any EnrollmentHost).self] = enrollment
+    components[MeshPreviewer.self] = previewer
     components[PeeringSettings.self] = peering
     components[Tenancy.self] = Tenancy(isEnabled: hasTenancy)
     components[[ConfigEntry].self] = initialConfigEntries

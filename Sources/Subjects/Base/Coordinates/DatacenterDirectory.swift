@@ -1,6 +1,6 @@
 package import NIOCore
 import ProconsulKernel
-import ProconsulRoutes
+package import ProconsulRoutes
 
 /// The datacenters known from WAN gossip.
 package protocol DatacenterDirectory: Sendable {
@@ -11,5 +11,5 @@ package protocol DatacenterDirectory: Sendable {
 }
 
 extension API {
-  var datacenterDirectory: any DatacenterDirectory { components.required((any DatacenterDirectory).self) }
+  package var datacenterDirectory: any DatacenterDirectory { components.required((any DatacenterDirectory).self) }
 }

@@ -57,6 +57,22 @@ import Testing
     #expect(try catalog.applyAll([speaking("a", "grpc")]) { $0.options.unchangedSince = catalog.index }.refusal == nil)
   }
 
+  /// The reviewed change redirects `x` to `y`, and lists `same` without changing it.
+  @Test(arguments: [
+    (speaking("same", "grpc"), true), (admitting("y", [("web", "deny")]), true),
+    (admitting("*", [("web", "deny")]), true),
+    (redirecting("caller", to: "x"), true), (admitting("other", [("web", "deny")]), false),
+    (speaking("other", "grpc"), false),
+  ])
+  func anEntryThatTheReviewDependedOnIsAConflict(written: String, isConflict: Bool) throws {
+    let reviewed = try catalog.applyAll([speaking("same", "http")]).index
+    try catalog.applyAll([written])
+    let report = try catalog.applyAll([speaking("same", "http"), redirecting("x", to: "y")]) {
+      $0.options.unchangedSince = reviewed
+    }
+    #expect((report.refusal?.kind == .conflict) == isConflict)
+  }
+
   @Test func aNewStatusIsNeitherAChangeNorAConflict() throws {
     func gateway(_ port: Int) -> String {
       #"{"Kind": "api-gateway", "Name": "g", "Listeners": [{"Name": "l", "Port": \#(port), "Protocol": "http"}]}"#

@@ -1,5 +1,6 @@
 import Model
 import ProconsulMeshRules
+import ProconsulProxyConfiguration
 import Testing
 
 @testable import ProconsulBaseSubjects
@@ -14,7 +15,11 @@ extension Catalog {
     return catalog
   }
 
-  var context: WriteContext { WriteContext(state: state, datacenter: "dc1", components: Components()) }
+  var context: WriteContext {
+    var components = Components()
+    components[MeshPreviewer.self] = MeshPreview.effects
+    return WriteContext(state: state, datacenter: "dc1", components: components)
+  }
 
   /// Applies the command as other servers do: from its bytes in the log.
   func commit(_ prepared: PreparedWrite<ConfigReport>) throws -> ConfigReport {

@@ -9,7 +9,8 @@ import Testing
 @testable import ProconsulStore
 @testable import ProconsulSubjects
 
-/// The default denies. `api` and `db` have a healthy instance, and `web` and `gate` may call `api`.
+/// The default denies. `api` and `db` have a healthy instance, and `web` and the API gateway `gate` may call
+/// `api`. The ingress gateway `edge` routes to `db`. `shop` calls `mail`, which is behind the terminating gateway `out`.
 @Suite struct PreviewTests {
   private static let provider = #"{"Kind": "jwt-provider", "Name": "p", "JSONWebKeySet": {"Local": {"JWKS": "e30="}}}"#
   private static let gateway =
@@ -19,6 +20,14 @@ import Testing
 
   private static func route(to service: String) -> String {
     #"{"Kind": "http-route", "Name": "r", "Parents": [{"Kind": "api-gateway", "Name": "gate"}], "Rules": [{"Services": [{"Name": "\#(service)"}]}]}"#
+  }
+
+  private static func ingress(port: Int = 80, host: String = "a.example.com") -> String {
+    #"{"Kind": "ingress-gateway", "Name": "edge", "Listeners": [{"Port": \#(port), "Protocol": "http", "Services": [{"Name": "db", "Hosts": ["\#(host)"]}]}]}"#
+  }
+
+  private static func terminating(_ service: String) -> String {
+    #"{"Kind": "terminating-gateway", "Name": "out", "Services": [{"Name": "\#(service)"}]}"#
   }
 
   private static func resolver(_ fields: String) -> String {
@@ -34,9 +43,26 @@ import Testing
       instance.connect.value.native = true
       catalog.register("n", service: instance)
     }
+    for name in ["web", "mail"] { catalog.register("n", service: service(name)) }
+    let kinds = [
+      "gate": ServiceKind.apiGateway, "edge": ServiceKind.ingressGateway, "out": ServiceKind.terminatingGateway,
+    ]
+    for (name, kind) in kinds {
+      var gateway = service(name)
+      gateway.kind = kind
+      catalog.register("n", service: gateway)
+    }
+    var upstream = Upstream()
+    upstream.destinationName = "mail"
+    upstream.localBindPort = 9191
+    var sidecar = service("shop-proxy")
+    sidecar.kind = ServiceKind.connectProxy
+    sidecar.proxy.value.destinationServiceName = "shop"
+    sidecar.proxy.value.upstreams = [upstream]
+    catalog.register("n", service: sidecar)
     let report = try catalog.applyAll([
       speaking("api", "http"), speaking("db", "http"), admitting("api", [("web", "allow"), ("gate", "allow")]),
-      Self.provider, Self.gateway, Self.route(to: "api"), Self.export,
+      Self.provider, Self.gateway, Self.route(to: "api"), Self.export, Self.ingress(), Self.terminating("*"),
     ])
     try #require(report.problemText == "")
     var binding = APIGatewayBinding(datacenter: "dc1")
@@ -61,14 +87,20 @@ import Testing
     (admitting("api", [("web", "allow")]), ["gate api: deny in use"]),
     (
       resolver(emptySubset + #", "Failover": {"*": {"Service": "db"}}"#),
-      ["gate api db: deny in use", "web api db: deny", "The failover would send it to db in dc1"]
+      [
+        "gate db: deny in use", "web api db: deny", "through gate would go to subset v2",
+        "The failover would send it to db in dc1",
+      ]
     ),
     (resolver(#""Failover": {"*": {"Service": "db"}}"#), []),
-    (resolver(#""Redirect": {"Datacenter": "dc9"}"#), ["would go to api in dc9"]),
-    (route(to: "db"), ["gate would no longer route to api", "the intentions of db deny its calls"]),
-    (speaking("api", "tcp"), ["gate would no longer route to api", "The protocol changes for api"]),
     (
-      #"{"Kind": "service-intentions", "Name": "raw", "JWT": {"Providers": [{"Name": "p"}]}, "Sources": [{"Name": "web", "Action": "allow"}]}"#,
+      resolver(#""Redirect": {"Datacenter": "dc9"}"#),
+      ["through gate would go to api in dc9", "to api would go to api in dc9"]
+    ),
+    (route(to: "db"), ["gate db: deny in use"]),
+    (speaking("api", "tcp"), ["gate would lose the listener at port 80", "The protocol changes for api"]),
+    (
+      #"{"Kind": "service-intentions", "Name": "mail", "JWT": {"Providers": [{"Name": "p"}]}, "Sources": [{"Name": "web", "Action": "allow"}]}"#,
       []
     ),
     (
@@ -77,6 +109,14 @@ import Testing
     ),
     (provider.replacing(#""p","#, with: #""p", "Issuer": "b","#), ["every call that needs a JWT"]),
     (#"{"Kind": "mesh"}"#, ["applies to all proxies"]),
+    (ingress(port: 81), ["edge would lose the listener at port 80", "edge would route to db"]),
+    (ingress(host: "*.example.com"), ["Its requests would go to db", "edge would route to db"]),
+    (ingress(host: "b.example.com"), ["edge would lose the route for a.example.com", "edge would route to db"]),
+    (
+      terminating("web"),
+      ["traffic to mail would go to mail in dc1, which has no healthy instance", "out would lose the route to mail"]
+    ),
+    (admitting("db", [("chekout", "allow")]), ["chekout db: allow", "names chekout, but dc1 has no such service"]),
     (export.replacing("east", with: "west"), ["The export of db to peer east would end"]),
   ])
   func aChangeHasTheseEffects(entry: String, expected: [String]) throws {

@@ -53,9 +53,10 @@ import Testing
         proxy.kind = ServiceKind.connectProxy
         proxy.meta["version"] = version
         proxy.proxy.value.destinationServiceName = name
-        proxy.proxy.value.upstreams = Self.names.map {
+        proxy.proxy.value.upstreams = Self.names.enumerated().map { place, name in
           var upstream = Upstream()
-          upstream.destinationName = $0
+          upstream.destinationName = name
+          upstream.localBindPort = 9000 + place
           return upstream
         }
         let isHealthy = Bool.random(using: &random)

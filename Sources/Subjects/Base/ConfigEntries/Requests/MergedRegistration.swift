@@ -1,5 +1,6 @@
 package import Model
-import ProconsulStore
+import ProconsulMeshRules
+package import ProconsulStore
 
 // Merges config entries into the registration of a proxy or gateway. The registration's own values take precedence.
 
@@ -26,6 +27,44 @@ extension NodeService {
       merged.mergeUpstreams(central.upstreams) { [scope] in $0.destination(from: scope, hasTenancy: hasTenancy) }
     }
     proxy = Boxed(merged)
+  }
+
+  /// The registration with the config entries of a state.
+  package func merged(in state: StateSnapshot) -> NodeService {
+    var service = self
+    service.merge(configuration(in: state), hasTenancy: state.tables.hasNamespaces)
+    return service
+  }
+
+  /// The registration as its author wrote it. Agents merge a registration before they add it to the catalog, so a value
+  /// that equals the central one counts as inherited. The Kubernetes controller merges nothing.
+  package func defined(in state: StateSnapshot) -> NodeService {
+    if isPodSidecar { return self }
+    let central = configuration(in: state)
+    var own = proxy.value
+    own.config = own.config.subtracting(central.proxyConfig)
+    if own.mode == central.mode { own.mode = "" }
+    if own.mutualTLSMode == central.mutualTLSMode { own.mutualTLSMode = "" }
+    if own.meshGateway == central.meshGateway { own.meshGateway = MeshGatewayConfig() }
+    if own.envoyExtensions == central.envoyExtensions { own.envoyExtensions = [] }
+    if own.transparentProxy == central.transparentProxy { own.transparentProxy = TransparentProxyConfig() }
+    own.expose.paths.removeAll { $0.parsedFromCheck || central.expose.paths.contains($0) }
+    own.upstreams.removeAll(where: \.centrallyConfigured)
+    for (place, upstream) in own.upstreams.enumerated() {
+      let name = PeeredServiceName(
+        upstream.destination(from: scope, hasTenancy: state.tables.hasNamespaces), peer: upstream.destinationPeer)
+      guard let config = central.upstreams.first(where: { $0.upstream == name })?.config else { continue }
+      own.upstreams[place].config = upstream.config.subtracting(config)
+      if upstream.meshGateway.mode == config.meshGatewayMode { own.upstreams[place].meshGateway.mode = "" }
+    }
+    var service = self
+    service.proxy = Boxed(own)
+    return service
+  }
+
+  private func configuration(in state: StateSnapshot) -> ServiceConfiguration {
+    configurationQuery(hasTenancy: state.tables.hasNamespaces)?.configuration(in: WatchedEntries(state).in(scope))
+      ?? ServiceConfiguration()
   }
 }
 
@@ -107,6 +146,13 @@ extension DynamicMap {
     var merged = other
     for (name, value) in members where value != .null || other[name] == nil { merged[name] = value }
     return merged
+  }
+
+  /// Without the members that have the same value in another map.
+  fileprivate func subtracting(_ other: DynamicMap) -> DynamicMap {
+    var rest = self
+    for (name, value) in members where other[name] == value { rest[name] = nil }
+    return rest
   }
 
   fileprivate var meshGatewayMode: String { self["mesh_gateway"]?["Mode"]?.string ?? "" }

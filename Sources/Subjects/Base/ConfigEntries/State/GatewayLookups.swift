@@ -197,7 +197,7 @@ extension StateSnapshot {
 
   /// The services that have proxies, native instances or a terminating gateway, and the virtual services. External
   /// destinations are not among them.
-  func callableServices(includingVirtual: Bool = true) -> QueryResult<[String]> {
+  package func callableServices(includingVirtual: Bool = true) -> QueryResult<[String]> {
     let gateways = entries(TerminatingGateway.self) + tables.linkedEntries(TerminatingGateway.self)
     let linked = gateways.flatMap { tables.in($0.scope).services(behindGateway: $0.name) }.filter {
       $0.service.scope == scope
@@ -210,7 +210,7 @@ extension StateSnapshot {
   }
 
   /// The same among a few names, at a cost that does not depend on the others.
-  func callableServices(among wanted: [String]) -> QueryResult<[String]> {
+  package func callableServices(among wanted: [String]) -> QueryResult<[String]> {
     let names = wanted.filter { $0 != anyService }
     let inMesh = names.compactMap { tables.kindNames[.of(KindOf.connectEnabled, $0)]?.name }
     let others = names.filter { tables.kindNames[.of(KindOf.connectEnabled, $0)] == nil }

@@ -1,0 +1,198 @@
+import Model
+import NIOSSL
+import ProconsulKernel
+import ProconsulMeshRules
+import ProconsulProxySpec
+import TransportSecurity
+
+/// The listeners, certificates, routes and healthy endpoints that a proxy would lose.
+extension MeshPreview {
+  mutating func compare(_ proxy: Proxy) {
+    let before = old.snapshot(of: proxy.before)
+    let after = new.snapshot(of: proxy.after)
+    let was = old.entrances(of: before)
+    let now = new.entrances(of: after)
+    let listeners = Set(now.keys.map(\.listener))
+    if before.extensions != after.extensions { cannotPredict("Envoy extensions", of: proxy) }
+    if before.customJSON != after.customJSON { cannotPredict("custom Envoy configuration", of: proxy) }
+    if before.outsideTLS.contains(where: { name, tls in after.outsideTLS[name].map { $0 != tls } ?? false }) {
+      cannotPredict("TLS settings", of: proxy)
+    }
+    for (key, entrance) in was {
+      let next = now.taking(key)
+      if let next, entrance.routes.contains(where: \.works) {
+        compare(entrance, next, at: key, of: proxy, certificates: (before.certificates, after.certificates))
+      }
+      for route in entrance.routes where route.works {
+        let taker = next?.route(for: route)
+        if let next, let taker {
+          if now[key] != nil, taker.settings.match == route.settings.match { continue }
+          compare(route, taker, at: key, next, of: proxy)
+        }
+        let lost = listeners.contains(key.listener) ? "" : "\(proxy.listener(key, entrance)), and with it "
+        lose(route, to: taker, at: key, entrance, of: proxy, with: lost)
+      }
+    }
+    for (key, entrance) in now {
+      let former = was.taking(key)
+      for route in entrance.routes { compare(former?.route(for: route), route, at: key, entrance, of: proxy) }
+    }
+  }
+
+  private mutating func report(_ text: String, as kind: Harm.Kind?, of proxy: Proxy, _ ends: [Destination] = []) {
+    let identities = proxy.identity.name == anyService ? [] : [proxy.identity]
+    if mayShow(identities + ends.map(\.service)) { effects.warn(text, as: proxy.isRegistered ? kind : nil) }
+  }
+
+  private mutating func cannotPredict(_ settings: String, of proxy: Proxy) {
+    report(
+      "\(proxy.title) would get other \(settings), whose effects the preview cannot predict.", as: .incomplete,
+      of: proxy)
+  }
+
+  /// - Parameter taker: the route that would take the requests instead. It does no harm if it leads to the same services.
+  private mutating func lose(
+    _ route: Entrance.Route, to taker: Entrance.Route?, at key: EntranceKey, _ entrance: Entrance, of proxy: Proxy,
+    with listener: String
+  ) {
+    func names(_ route: Entrance.Route) -> String { Set(route.ends.map(\.name)).sorted().joined(separator: " and ") }
+    let isOfRouter = taker != nil && entrance.upstream != nil && proxy.before.proxyKind == .sidecar
+    let subject = isOfRouter ? "The service \(entrance.upstream?.label ?? "")" : proxy.title
+    let host = key.host == HostPattern.any ? "" : key.host
+    let path = route.path + (route.settings.match?.pathRegex ?? "")
+    let requests = host.isEmpty && path.isEmpty ? "" : " for \(host)\(path)"
+    let name = route.onlyPrefix == nil && path.isEmpty ? "route \(route.number)" : "the route"
+    let at = proxy.before.proxyKind == .sidecar ? proxy.listener(key, entrance) : key.listener
+    let place = isOfRouter || !listener.isEmpty ? "" : " at \(at)"
+    let via = entrance.upstream.map { isOfRouter || $0.label == names(route) ? "" : " through \($0.label)" } ?? ""
+    let rest = taker.map { " Its requests would go to \(names($0))." } ?? ""
+    report(
+      "\(subject) would lose \(listener)\(name)\(requests)\(via) to \(names(route))\(place).\(rest)",
+      as: taker.map(names) == names(route) ? nil : .lost, of: proxy, route.ends + (taker?.ends ?? []))
+  }
+
+  private mutating func compare(
+    _ was: Entrance, _ now: Entrance, at key: EntranceKey, of proxy: Proxy,
+    certificates: (old: [ProxyCertificate], new: [ProxyCertificate])
+  ) {
+    if was.chain.http?.protocol != now.chain.http?.protocol,
+      case let service = now.upstream ?? was.routes[0].ends.first?.service,
+      let service, mayShow([service])
+    {
+      switched[now.chain.http != nil, default: []].insert(service.label)
+    }
+    guard [.ingressGateway, .apiGateway].contains(proxy.before.proxyKind) else { return }
+    guard let former = was.chain.tls, let tls = now.chain.tls else {
+      if was.chain.tls == nil, now.chain.tls == nil { return }
+      let verb = now.chain.tls == nil ? "stop using" : "require"
+      return report("\(proxy.title) would \(verb) TLS at \(key.listener).", as: .lost, of: proxy)
+    }
+    if former.versions != tls.versions || former.secret != tls.secret { cannotPredict("TLS settings", of: proxy) }
+    let kept = certificates.new.filter { tls.certificates.contains($0.name) }
+    for lost in certificates.old where former.certificates.contains(lost.name) && !kept.contains(lost) {
+      let hosts = lost.names?.dnsNames ?? []
+      let uncovered = hosts.filter { host in !kept.contains { $0.names?.cover(host) == true } }
+      if hosts.isEmpty || kept.contains(where: { $0.names == nil }) {
+        cannotPredict("certificates", of: proxy)
+      } else if !uncovered.isEmpty {
+        let text =
+          "would lose the certificate \(lost.name) for \(uncovered.joined(separator: ", ")) at \(key.listener)."
+        report("\(proxy.title) \(text)", as: .lost, of: proxy)
+      }
+    }
+  }
+
+  /// - Parameter was: the route that has taken these requests so far.
+  private mutating func compare(
+    _ was: Entrance.Route?, _ now: Entrance.Route, at key: EntranceKey, _ entrance: Entrance, of proxy: Proxy
+  ) {
+    guard let was else {
+      guard [.ingressGateway, .apiGateway].contains(proxy.before.proxyKind) else { return }
+      for end in now.ends {
+        let start = "\(proxy.title) would route to \(end.label), but"
+        if end.health == .unhealthy { report("\(start) it has no healthy instance.", as: nil, of: proxy, [end]) }
+        guard end.hasLocalIntentions, denies(proxy.identity, end.service) else { continue }
+        report("\(start) the intentions of \(end.name) deny its calls.", as: nil, of: proxy, [end])
+      }
+      return
+    }
+    compareCalls(was, now, to: entrance.upstream, of: proxy)
+    if was.works, was.settings.tokens != now.settings.tokens, !now.settings.tokens.isEmpty {
+      report("\(proxy.title) would require other JWTs at \(key.listener).", as: .denied, of: proxy)
+    }
+    if was.shares == now.shares { return }
+    let service = entrance.upstream ?? (proxy.before.proxyKind == .terminatingGateway ? now.ends.first?.service : nil)
+    let subject = service.map { "to \($0.label)" } ?? "through \(proxy.identity.label)"
+    guard case let service = service ?? proxy.identity, mayShow([service] + now.ends.map(\.service)) else { return }
+    let route = now.settings.match == nil || now.onlyPrefix == "/" ? "" : " that matches route \(now.number)"
+    for share in now.shares {
+      if share.serving?.health == .hidden { noteHiddenEffects() }
+      if let end = share.serving, end.health == .remote, !was.ends.contains(end) {
+        let text = "Traffic \(subject) would go to \(end.label). The preview cannot see its instances."
+        effects.warn(text, as: .incomplete)
+      }
+      let isKnown = was.shares.contains {
+        $0.target == share.target && $0.percent + 0.001 >= share.percent && ($0.serving == nil || share.serving != nil)
+      }
+      guard share.target.health == .unhealthy, share.serving != share.target, !isKnown else { continue }
+      let traffic = StrandedTraffic(share, of: service, subject + route, new.context)
+      effects.traffic[traffic.text] = traffic
+      if share.serving == nil, proxy.isRegistered, now.failingPercent > was.failingPercent + 0.001 {
+        effects.harms.insert(Harm(.lost, traffic.text))
+      }
+    }
+  }
+}
+
+extension MeshPreview.Proxy {
+  /// The subject of a sentence.
+  fileprivate var title: String {
+    guard before.proxyKind == .sidecar else {
+      return "The \(before.kind.replacing("-", with: " ").replacing("api", with: "API")) \(identity.label)"
+    }
+    return identity.name == anyService ? "Callers without a listed upstream" : "The sidecar of \(identity.label)"
+  }
+
+  /// The instances of a sidecar differ in their ports.
+  fileprivate func listener(_ key: EntranceKey, _ entrance: Entrance) -> String {
+    if entrance.chain.label.hasPrefix("permissive_") { return "the port for connections without TLS" }
+    return before.proxyKind == .sidecar ? "the listener \(entrance.listenerName)" : "the listener at \(key.listener)"
+  }
+}
+
+extension ProxySnapshot {
+  fileprivate var customJSON: [String] {
+    (listeners.map(\.envoyJSON) + clusters.map(\.envoyJSON)).filter { !$0.isEmpty }
+  }
+
+  /// How a terminating gateway connects to the services behind it, by cluster.
+  fileprivate var outsideTLS: [String: ClusterTLS?] {
+    guard kind == ServiceKind.terminatingGateway else { return [:] }
+    return Dictionary(clusters.map { ($0.name, $0.tls) }) { first, _ in first }
+  }
+}
+
+extension ProxyCertificate {
+  /// Nil for a certificate in a file.
+  fileprivate var names: CertificateNames? {
+    (try? NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)))?.first.map { CertificateNames($0) }
+  }
+}
+
+extension StrandedTraffic {
+  /// - Parameter subject: such as `to api`.
+  fileprivate init(_ share: Entrance.Share, of service: ServiceName, _ subject: String, _ context: WriteContext) {
+    self.init()
+    self.service = service
+    target = share.target.service
+    subset = share.target.subset
+    datacenter = context.datacenter
+    percent = (share.percent * 100).rounded() / 100
+    failsOver = share.serving != nil
+    let shown = percent == percent.rounded() ? String(Int(percent)) : String(percent)
+    text =
+      "\(shown)% of the traffic \(subject) would go to "
+      + "\(share.target.label), which has no healthy instance. "
+      + (share.serving.map { "The failover would send it to \($0.label)." } ?? "Those calls would fail.")
+  }
+}

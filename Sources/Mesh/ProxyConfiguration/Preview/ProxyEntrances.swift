@@ -1,0 +1,121 @@
+import Model
+import ProconsulMeshRules
+import ProconsulProxySpec
+
+/// What a client addresses at a proxy: a listener, a filter chain and a host.
+struct EntranceKey: Hashable {
+  /// Such as `port 8080`.
+  let listener: String
+  /// An SNI, or an original destination.
+  var selector = ""
+  var host = HostPattern.any
+}
+
+/// What a proxy does with the traffic of one `EntranceKey`.
+struct Entrance {
+  /// The part of a route's traffic that goes to one cluster.
+  struct Share: Equatable {
+    var percent: Double
+    let target: Destination
+    /// The target if it can serve, or else the first of its failover targets that can.
+    let serving: Destination?
+  }
+
+  /// A TCP filter chain counts as one route for everything.
+  struct Route {
+    /// The position among the host's routes, from 1.
+    let number: Int
+    let settings: ProxyRoute
+    let shares: [Share]
+    /// The path prefix, if the route has no other condition.
+    let onlyPrefix: String?
+
+    var works: Bool { shares.contains { $0.serving != nil } }
+    var ends: [Destination] { shares.map { $0.serving ?? $0.target } }
+    var path: String { settings.match.map { $0.pathExact + $0.pathPrefix } ?? "" }
+    var failingPercent: Double { shares.reduce(0) { $1.serving == nil ? $0 + $1.percent : $0 } }
+  }
+
+  let listenerName: String
+  let chain: ListenerChain
+  /// The service that callers ask for, if one discovery chain handles all of the traffic.
+  let upstream: ServiceName?
+  var routes: [Route] = []
+
+  /// The first route that takes all requests of another one.
+  func route(for other: Route) -> Route? {
+    let path = other.path
+    return routes.first { route in
+      route.onlyPrefix.map { $0 == "/" || path.hasPrefix($0) } ?? (route.settings.match == other.settings.match)
+    }
+  }
+}
+
+extension [EntranceKey: Entrance] {
+  /// The entrance itself, or the wildcard host that takes its requests.
+  func taking(_ key: EntranceKey) -> Entrance? {
+    self[key]
+      ?? HostPattern.covering(key.host).lazy.compactMap {
+        self[EntranceKey(listener: key.listener, selector: key.selector, host: $0)]
+      }.first
+  }
+}
+
+extension MeshVersion {
+  func entrances(of snapshot: ProxySnapshot) -> [EntranceKey: Entrance] {
+    let clusters = Dictionary(snapshot.clusters.indices.map { (snapshot.clusters[$0].name, $0) }) { first, _ in first }
+    let tables = Dictionary(snapshot.routeTables.map { ($0.name, $0) }) { first, _ in first }
+    func shares(of route: ProxyRoute) -> [Entrance.Share] {
+      var shares: [Entrance.Share] = []
+      for part in route.clusters where route.clusters.count == 1 || part.weight > 0 {
+        guard let cluster = clusters[part.name].map({ snapshot.clusters[$0] }) else { continue }
+        let members = cluster.clusters.compactMap { clusters[$0].map { snapshot.clusters[$0] } }
+        let all = (members.isEmpty ? [cluster] : members).map { destination(of: $0, in: snapshot) }
+        let percent = route.clusters.count == 1 ? 100 : Double(part.weight) / 100
+        if let same = shares.firstIndex(where: { $0.target == all[0] }) {
+          shares[same].percent += percent
+        } else {
+          let serving = all.first { $0.health != .unhealthy || route.redirect != nil }
+          shares.append(Entrance.Share(percent: percent, target: all[0], serving: serving))
+        }
+      }
+      return shares
+    }
+
+    var entrances: [EntranceKey: Entrance] = [:]
+    let selectsByHost = [ServiceKind.ingressGateway, ServiceKind.apiGateway].contains(snapshot.kind)
+    for listener in snapshot.listeners {
+      let place = listener.socketPath.isEmpty ? "port \(listener.port)" : "the socket \(listener.socketPath)"
+      var labels: Set<String> = []
+      for chain in listener.allChains {
+        // The further chains of a linked service are those of its subsets, which their callers follow.
+        if snapshot.kind == ServiceKind.terminatingGateway, !labels.insert(chain.label).inserted { continue }
+        let match = chain.match
+        let selectors = selectsByHost ? [] : match.serverNames + match.destinations
+        let table =
+          chain.http.map { $0.routes ?? tables[$0.routeTable] } ?? chain.cluster.map { RouteTable("", to: $0) }
+        for host in table?.hosts ?? [] {
+          let upstream = listener.direction == .outbound ? upstreams[chain.label] ?? upstreams[host.name] : nil
+          var entrance = Entrance(listenerName: listener.name, chain: chain, upstream: upstream)
+          for (position, settings) in host.routes.enumerated() {
+            var rest = settings.match ?? ServiceRouteHTTPMatch()
+            rest.pathPrefix = ""
+            let route = Entrance.Route(
+              number: position + 1, settings: settings, shares: shares(of: settings),
+              onlyPrefix: rest == ServiceRouteHTTPMatch() ? settings.match?.pathPrefix ?? "" : nil)
+            if entrance.route(for: route) == nil { entrance.routes.append(route) }
+          }
+          for domain in host.domains
+          where !domain.contains(":") || !host.domains.contains(where: { domain.hasPrefix("\($0):") }) {
+            if selectsByHost, !match.serverNames.isEmpty, !match.serverNames.contains(domain) { continue }
+            for selector in selectors.isEmpty ? [""] : selectors {
+              let key = EntranceKey(listener: place, selector: "\(selector):\(match.destinationPort)", host: domain)
+              if entrances[key] == nil { entrances[key] = entrance }
+            }
+          }
+        }
+      }
+    }
+    return entrances
+  }
+}
