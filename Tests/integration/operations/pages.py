@@ -75,8 +75,12 @@ class Shell:
             for log in sorted(self._folder.glob("*.log")):
                 print(f"--- {log.name}\n{log.read_text(errors='replace')[-3000:]}")
 
-    def follow(self, page: str) -> None:
-        found = list(examples((PROJECT / page).read_text()))
+    def follow(self, page: str, since: str | None = None, until: str | None = None) -> None:
+        """`since` and `until` are the second-level headings at which to start and to stop."""
+        text = (PROJECT / page).read_text()
+        start = text.index(f"\n## {since}\n") if since else None
+        end = text.index(f"\n## {until}\n") if until else None
+        found = list(examples(text[start:end]))
         assert any(example.output for example in found), f"{page} shows no output"
         for example in found:
             self.check(example)

@@ -7,6 +7,7 @@ import sys
 import pytest
 from harness import PROJECT, Agent, envoy_program, program, wait_until
 
+from .default_deny import ALLOWING_EVERYTHING, NO_REQUEST_FAILED, RESTART
 from .pages import Example, Shell, examples
 from .tools import blocks
 
@@ -61,7 +62,14 @@ def test_the_guide_to_partitions_leads_to_an_agent_that_finds_an_exported_servic
 
 @pytest.mark.duration(40)
 def test_the_guide_to_default_deny_gets_there_without_a_failed_request(shell):
-    shell.follow("docs/guides/default-deny.md")
+    page = "docs/guides/default-deny.md"
+    after_the_restart = "4. Check the result"
+    for example in ALLOWING_EVERYTHING:
+        shell.check(example)
+    shell.follow(page, until=after_the_restart)
+    shell.check(Example(RESTART))
+    shell.follow(page, since=after_the_restart)
+    shell.check(NO_REQUEST_FAILED)
 
 
 @pytest.mark.duration(20)
