@@ -97,7 +97,7 @@ def conditions(status):
 
 
 def test_the_guide_joins_the_datacenter_and_a_plain_pod_finds_the_machine(kubernetes, shell):
-    shell.follow("docs/guides/kubernetes-fleet.md")
+    shell.follow("docs/guides/kubernetes.md", since="Servers outside the cluster")
     assert kubernetes.get("--namespace=consul statefulsets")["items"] == []
 
 

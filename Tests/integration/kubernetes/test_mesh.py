@@ -25,7 +25,7 @@ PROBES = {
 def servers(kubernetes):
     with Shell(kubernetes.folder, kubernetes.environment) as shell:
         try:
-            shell.follow("docs/guides/kubernetes.md")
+            shell.follow("docs/guides/kubernetes.md", until="Servers outside the cluster")
         except BaseException:
             print(kubernetes.describe())
             raise

@@ -1,4 +1,4 @@
-# Every value that the chart knows, its own and those of HashiCorp's chart: docs/reference/kubernetes-values.md.
+# Every value that the chart knows, its own and those of HashiCorp's chart: docs/reference/kubernetes.md.
 # templates/_rules.tpl applies this table. A map is a block of values, and a list holds the rule for its elements.
 # The key "*" stands for all other keys of a block. A rule has one of these forms:
 #

@@ -1,5 +1,5 @@
 # The values of HashiCorp's chart work too, such as server.affinity and ui.service. rules.yaml lists every value, and
-# docs/reference/kubernetes-values.md explains them. hashicorp-defaults.yaml has the defaults of that chart.
+# docs/reference/kubernetes.md explains them. hashicorp-defaults.yaml has the defaults of that chart.
 
 # The image for the servers, the controller and the sidecars. It is built from packaging/docker/Dockerfile.
 image: proconsul:0.5.0
@@ -56,7 +56,7 @@ server:
   # Additional agent configuration. See docs/reference/configuration.md.
   config: {}
 
-# Uses servers outside this cluster instead of installing servers. See docs/guides/kubernetes-fleet.md.
+# Uses servers outside this cluster instead of installing servers. See docs/guides/kubernetes.md.
 externalServers:
   enabled: false
   # The servers' IP addresses or DNS names, or a single cloud query that finds them.
