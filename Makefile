@@ -327,8 +327,13 @@ format:
 
 lint: lint-swift lint-python lint-ui lint-prose
 
+MANUAL_WORDS_MAX = 120000
+GENERATED_PAGES = commands configuration http-api metrics
+
 lint-prose: system
 	.ci/wrap_prose.py --check
+	@words=$$(git ls-files -co --exclude-standard '*.md' $(GENERATED_PAGES:%=':!docs/reference/%.md') | xargs cat | wc -w); \
+	  [ $$words -le $(MANUAL_WORDS_MAX) ] || { echo "The manual has $$words words, and may have $(MANUAL_WORDS_MAX)."; exit 1; }
 
 lint-swift: system
 	swift format lint --strict --parallel --recursive $(SWIFT_FILES)

@@ -30,7 +30,15 @@ export function harmfulAction(verb: string, preview?: Preview): string | undefin
   const count = (kind: string) => preview?.Harms?.filter(({ Kind }) => Kind === kind).length ?? 0;
   const denied = preview?.Calls.filter((call) => call.Registered && call.After !== "allow") ?? [];
   const calls = denied.length === 1 ? `${label(denied[0].Source)} → ${label(denied[0].Destination)}` : "calls in use";
-  const cuts = [count("denied") && `deny ${calls}`, count("lost") && "cut off the traffic above"].filter(Boolean);
+  const denies = denied.some(({ After }) => After === "deny");
+  const stranded = preview?.Traffic.filter(({ FailsOver }) => !FailsOver) ?? [];
+  const targets = [...new Set(stranded.map(({ Target }) => label(Target)))];
+  const traffic =
+    targets.length === 1 && stranded.length === count("lost") ? `traffic to ${targets[0]}` : "the traffic above";
+  const cuts = [
+    count("denied") && `${denies ? "deny" : "restrict"} ${calls}`,
+    count("lost") && `cut off ${traffic}`,
+  ].filter(Boolean);
   if (cuts.length) return `${verb} and ${cuts.join(" and ")}`;
   if (count("irreversible")) return `${verb} without a way back`;
   return count("incomplete") ? `${verb} with unknown effects` : undefined;

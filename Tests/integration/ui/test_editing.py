@@ -123,10 +123,10 @@ def test_intentions_are_created_changed_and_deleted(browser, dc):
     assert dc.find(path)["Action"] == "allow"
     browser.press("Edit")
     browser.choose("Action", "by request")
-    browser.press("GET")
-    browser.save()
+    browser.press("GET", "Review and save…", "Save and restrict web → search")
+    browser.misses("Review and save…")
     assert dc.find(path)["Permissions"][0]["HTTP"]["Methods"] == ["GET"]
-    browser.press("Delete…", "Delete")
+    browser.press("Delete…", "Delete and deny web → search")
     browser.misses("web → search")
     assert dc.find(path) is None
     older = dc.agent.call("POST", "/v1/connect/intentions", {"SourceName": "web", "DestinationName": "redis", "Action": "allow", "Meta": {"a": "b"}})

@@ -108,7 +108,7 @@ def test_a_canary_is_a_slider_that_warns_of_a_share_for_nobody(browser, dc):
     browser.sees("2 of 2 instances healthy")
     browser.fill("Share of 2-0", "5")
     browser.sees("5% of the requests go to 2-0, which has no healthy instance")
-    browser.press("Review and save…", "Save anyway")
+    browser.press("Review and save…", "Save and cut off traffic to accounts")
     browser.misses("not split yet")
     # The row and the slider are two more.
     assert browser.clicks == 4

@@ -34,7 +34,7 @@ def test_a_change_of_an_entry_shows_its_effects_and_can_be_taken_back(agent, bro
     browser.press("Review and save…")
     browser.sees("100% of the traffic to db would go to subset v2 of db in dc1, which has no healthy instance", "dialog")
     browser.pictures("preview")
-    browser.press("Save", "Versions")
+    browser.press("Save and cut off traffic to db", "Versions")
     browser.sees("service-resolver/db was changed")
     browser.pictures("versions")
     browser.control("Go back to before this…").first.click()
@@ -49,7 +49,7 @@ def test_a_deleted_intention_names_the_cut_call_and_returns_from_the_history(age
     for text in "web → db", "becomes denied", "in use":
         browser.sees(text, "dialog")
     browser.pictures("preview-intention")
-    browser.press("Delete")
+    browser.press("Delete and deny web → db")
     wait_until("it is deleted", lambda: not agent.get("/v1/connect/intentions"))
     browser.open("config")
     browser.press("History")

@@ -157,6 +157,9 @@ extension NodeService {
     shared.proxy.value.destinationServiceID = ""
     shared.proxy.value.localServiceAddress = ""
     shared.proxy.value.localServicePort = 0
+    // Nomad sets these for each allocation.
+    for name in ["bind_address", "bind_port", "envoy_stats_tags"] { shared.proxy.value.config[name] = nil }
+    for place in proxy.value.expose.paths.indices { shared.proxy.value.expose.paths[place].listenerPort = 0 }
     return shared
   }
 

@@ -42,7 +42,7 @@ enum APIReference {
     | [Tokens](../guides/access-control.md#tokens) | Send `X-Consul-Token` or `Authorization: Bearer`; `?token=` also works. Without a token, the agent's default token applies. A missing permission gives status 403. Lists leave out what the token may not read, and the response then has `X-Consul-Results-Filtered-By-ACLs` unless the request is anonymous. |
     | Datacenter | `?dc=NAME` forwards a request about replicated state to another datacenter. In catalog writes, the body takes precedence. Routes about the agent itself ignore it. |
     | [Blocking queries](../guides/watches.md#blocking-queries) | Pass a response's `X-Consul-Index` as `?index=` to wait for a change. `?wait=` limits the wait: by default 5 minutes, at most 10. |
-    | [Consistency](../guides/keys.md#consistency-modes) | The leader serves reads. `?stale` lets any server respond, `?max_stale=` bounds its lag, and `?consistent` makes the leader confirm its leadership first. |
+    | [Consistency](consistency.md) | The leader serves reads. `?stale` lets any server respond, `?max_stale=` bounds its lag, and `?consistent` makes the leader confirm its leadership first. |
     | [Caching](../guides/watches.md#sparing-the-servers) | On routes that list `cached`, that parameter lets the agent respond from its cache, subject to `Cache-Control`. |
     | [Filters](limits.md#filters-and-regular-expressions) | On routes that list `filter`, an expression such as `Service.Meta.env == "prod"` selects the elements. |
     | Nodes | `node-meta=KEY:VALUE` selects nodes by metadata and can be repeated. `near=NODE` sorts by estimated round-trip time; `_agent` means this agent's node. |
