@@ -12,8 +12,7 @@ enum InfoCommand {
         """,
       clientFlags: ClientFlags.connection
     ) { invocation in
-      let agent = try invocation.client().agent
-      let description = try await explaining("Error querying agent") { try await agent.describe() }
+      let description = try await invocation.withClient("Error querying agent") { try await $0.agent.describe() }
       invocation.console.out(report(description["Stats"] ?? .null))
       return 0
     }

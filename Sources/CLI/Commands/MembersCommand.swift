@@ -23,9 +23,8 @@ enum MembersCommand {
       flags: [ClientFlags.partition.any, detailed.any, filter.any, segment.any, status.any, wan.any]
     ) { invocation in
       let wanted = try Pattern(invocation[status], errorPrefix: "Failed to compile status regexp")
-      let agent = try invocation.client().agent
-      let members = try await explaining("Error retrieving members") {
-        try await agent.members(wan: invocation[wan], segment: invocation[segment], filter: invocation[filter])
+      let members = try await invocation.withClient("Error retrieving members") {
+        try await $0.agent.members(wan: invocation[wan], segment: invocation[segment], filter: invocation[filter])
       }.filter { wanted.matches($0.statusName) }
       guard !members.isEmpty else { return nothingFound }
       invocation.console.out(table(of: members, isDetailed: invocation[detailed]))

@@ -42,8 +42,7 @@ enum MembershipCommands {
         throw CommandFailure(
           "Error found unexpected args: [\(invocation.arguments.joined(separator: " "))]", helpOnOutput: true)
       }
-      let agent = try invocation.client().agent
-      try await explaining("Error leaving") { try await agent.leave() }
+      try await invocation.withClient("Error leaving") { try await $0.agent.leave() }
       invocation.console.out("Graceful leave complete")
       return 0
     }
@@ -62,9 +61,8 @@ enum MembershipCommands {
       guard invocation.arguments.count == 1 else {
         throw CommandFailure("Expected one argument: the name of the failed node", showsHelp: true)
       }
-      let agent = try invocation.client().agent
-      try await explaining("Error force leaving") {
-        try await agent.forceLeave(invocation.arguments[0], prune: invocation[prune], wan: invocation[leaveWAN])
+      try await invocation.withClient("Error force leaving") {
+        try await $0.agent.forceLeave(invocation.arguments[0], prune: invocation[prune], wan: invocation[leaveWAN])
       }
       return 0
     }
@@ -79,8 +77,7 @@ enum MembershipCommands {
         """,
       clientFlags: ClientFlags.connection
     ) { invocation in
-      let agent = try invocation.client().agent
-      try await explaining("Error reloading") { try await agent.reload() }
+      try await invocation.withClient("Error reloading") { try await $0.agent.reload() }
       invocation.console.out("Configuration reload triggered")
       return 0
     }

@@ -169,15 +169,13 @@ enum PeeringCommands {
   @discardableResult
   private static func call(_ request: APIRequest, _ invocation: Invocation, failure: String) async throws -> APIResponse
   {
-    let client = try invocation.client()
-    return try await explaining(failure) { try await client.perform(request) }
+    try await invocation.withClient(failure) { try await $0.perform(request) }
   }
 
   @discardableResult
   private static func fetch(_ peer: String, _ invocation: Invocation) async throws -> Dynamic {
-    let client = try invocation.client()
-    let response = try await explaining("Error reading peering \(peer)") {
-      try await client.perform(APIRequest("GET", "/v1/peering/\(peer)"), orStatus: 404)
+    let response = try await invocation.withClient("Error reading peering \(peer)") {
+      try await $0.perform(APIRequest("GET", "/v1/peering/\(peer)"), orStatus: 404)
     }
     if response.status == 404 { throw CommandFailure("No peering with name \(peer) found.") }
     return try response.json()

@@ -32,9 +32,6 @@ extension Flag where Value == GoDuration? {
 extension Invocation {
   /// Sends a request, and decodes a record from its response.
   func record<Value: Record>(_ type: Value.Type, _ request: APIRequest, orFail failure: String) async throws -> Value {
-    let client = try client()
-    return try await explaining(failure) {
-      try Value(from: await client.perform(request).json(), DecodingContext(.api))
-    }
+    try await withClient(failure) { try Value(from: await $0.perform(request).json(), DecodingContext(.api)) }
   }
 }

@@ -63,6 +63,15 @@ extension Invocation {
   /// A client for the agent given by flags and environment. It warns if ACLs hide results.
   func client() throws -> ConsulClient { try client(observer: hiddenResults.examine) }
 
+  /// Runs `work` with `client()`, and converts its errors as `explaining` does.
+  func withClient<Result>(
+    _ failure: String, _ work: (ConsulClient) async throws -> Result,
+    unless exception: (any Error) -> CommandFailure? = { _ in nil }
+  ) async throws -> Result {
+    let client = try client()
+    return try await explaining(failure, { try await work(client) }, unless: exception)
+  }
+
   /// For commands that report hidden results in their own words, or whose lists are not meant to be complete.
   func quietClient() throws -> ConsulClient { try client(observer: nil) }
 

@@ -132,9 +132,8 @@ enum ACLAuthMethodCommands {
       } else if method.type == "kubernetes" {
         method.config = try kubernetes(invocation)
       }
-      let client = try invocation.client()
-      let made = try await explaining("Failed to create new auth method") { [method] in
-        try await client.acl.create(method)
+      let made = try await invocation.withClient("Failed to create new auth method") { [method] in
+        try await $0.acl.create(method)
       }
       try show(made, invocation)
       return 0
@@ -154,8 +153,7 @@ enum ACLAuthMethodCommands {
   }
 
   private static func find(_ name: String, _ invocation: Invocation, _ failure: String) async throws -> ACLAuthMethod {
-    let client = try invocation.client()
-    let found = try await explaining(failure) { try await client.acl.authMethod(name, invocation.queryOptions) }
+    let found = try await invocation.withClient(failure) { try await $0.acl.authMethod(name, invocation.queryOptions) }
     guard let found else { throw CommandFailure("Auth method not found with name \(name.goQuoted)") }
     return found
   }
@@ -166,9 +164,8 @@ enum ACLAuthMethodCommands {
       clientFlags: ClientFlags.query, flags: output
     ) { invocation in
       let format = try ACLFormat(invocation)
-      let client = try invocation.client()
-      let methods = try await explaining("Failed to retrieve the auth method list") {
-        try await client.acl.authMethods(invocation.queryOptions)
+      let methods = try await invocation.withClient("Failed to retrieve the auth method list") {
+        try await $0.acl.authMethods(invocation.queryOptions)
       }
       if methods.isEmpty, format == .pretty { return 0 }
       format.print(
@@ -199,9 +196,8 @@ enum ACLAuthMethodCommands {
       } else if method.type == "kubernetes" {
         try changeKubernetes(&method, invocation)
       }
-      let client = try invocation.client()
-      let changed = try await explaining("Error updating auth method \(name.goQuoted)") { [method] in
-        try await client.acl.update(method)
+      let changed = try await invocation.withClient("Error updating auth method \(name.goQuoted)") { [method] in
+        try await $0.acl.update(method)
       }
       try show(changed, invocation)
       return 0

@@ -75,9 +75,8 @@ enum ACLBindingRuleCommands {
       rule.bindName = invocation[bindName]
       rule.bindVars = try variables(invocation)
       rule.selector = invocation[selector] ?? ""
-      let client = try invocation.client()
-      let made = try await explaining("Failed to create new binding rule") { [rule] in
-        try await client.acl.create(rule)
+      let made = try await invocation.withClient("Failed to create new binding rule") { [rule] in
+        try await $0.acl.create(rule)
       }
       try show(made, invocation)
       return 0
@@ -95,9 +94,8 @@ enum ACLBindingRuleCommands {
 
   private static func find(_ id: String, _ invocation: Invocation, _ failure: String) async throws -> ACLBindingRule {
     let id = try await explaining("Error determining binding rule ID") { try await fullID(id, invocation) }
-    let client = try invocation.client()
-    let found = try await explaining("\(failure) \(id.goQuoted)") {
-      try await client.acl.bindingRule(id, invocation.queryOptions)
+    let found = try await invocation.withClient("\(failure) \(id.goQuoted)") {
+      try await $0.acl.bindingRule(id, invocation.queryOptions)
     }
     guard let found else { throw CommandFailure("Binding rule not found with ID \(id.goQuoted)") }
     return found
@@ -121,9 +119,8 @@ enum ACLBindingRuleCommands {
       clientFlags: ClientFlags.query, flags: output + [method.any]
     ) { invocation in
       let format = try ACLFormat(invocation)
-      let client = try invocation.client()
-      let rules = try await explaining("Failed to retrieve the binding rule list") {
-        try await client.acl.bindingRules(authMethod: invocation[method], invocation.queryOptions)
+      let rules = try await invocation.withClient("Failed to retrieve the binding rule list") {
+        try await $0.acl.bindingRules(authMethod: invocation[method], invocation.queryOptions)
       }
       if rules.isEmpty, format == .pretty { return 0 }
       format.print(
@@ -158,9 +155,8 @@ enum ACLBindingRuleCommands {
       if let type = invocation[givenBindType], !type.isEmpty { rule.bindType = type }
       if !invocation[bindName].isEmpty { rule.bindName = invocation[bindName] }
       if let variables = try variables(invocation) { rule.bindVars = variables }
-      let client = try invocation.client()
-      let changed = try await explaining("Error updating binding rule \(rule.id.goQuoted)") { [rule] in
-        try await client.acl.update(rule)
+      let changed = try await invocation.withClient("Error updating binding rule \(rule.id.goQuoted)") { [rule] in
+        try await $0.acl.update(rule)
       }
       try show(changed, invocation)
       return 0
@@ -176,8 +172,9 @@ enum ACLBindingRuleCommands {
       let id = try await explaining("Error determining binding rule ID") {
         try await fullID(invocation[self.id], invocation)
       }
-      let client = try invocation.client()
-      try await explaining("Error deleting binding rule \(id.goQuoted)") { try await client.acl.deleteBindingRule(id) }
+      try await invocation.withClient("Error deleting binding rule \(id.goQuoted)") {
+        try await $0.acl.deleteBindingRule(id)
+      }
       invocation.console.out("Binding rule \(id.goQuoted) deleted successfully")
       return 0
     }

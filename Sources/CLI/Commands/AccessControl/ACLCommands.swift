@@ -55,8 +55,9 @@ enum ACLCommands {
           throw CommandFailure("Error reading bootstrap secret: \(error)")
         }
       }
-      let client = try invocation.client()
-      let token = try await explaining("Failed ACL bootstrapping") { try await client.acl.bootstrap(secret: secret) }
+      let token = try await invocation.withClient("Failed ACL bootstrapping") {
+        try await $0.acl.bootstrap(secret: secret)
+      }
       format.print(ACLFormat.json(token), ACLFormat.text(token, showsMeta: false), invocation.console)
       return 0
     }
@@ -84,9 +85,10 @@ enum ACLCommands {
       default: throw CommandFailure("Error! Too many arguments (expected 2, got \(words.count))")
       }
       guard kinds.contains(words[0]) else { throw CommandFailure("Unknown token type") }
-      let agent = try invocation.client().agent
       let name = words[0] == "recovery" ? "agent_recovery" : words[0]
-      try await explaining("Failed to set ACL token \"\(words[0])\"") { try await agent.setToken(name, to: words[1]) }
+      try await invocation.withClient("Failed to set ACL token \"\(words[0])\"") {
+        try await $0.agent.setToken(name, to: words[1])
+      }
       invocation.console.out("ACL token \"\(words[0])\" set successfully")
       return 0
     }

@@ -42,11 +42,8 @@ extension ACLCommands {
       } else {
         body["Request"] = .string(request)
       }
-      let client = try invocation.client()
-      let response = try await explaining("Failed to explain") { [body] in
-        try await client.perform(APIRequest("POST", "/v1/acl/explain", body: Array(Dynamic.object(body).json.utf8)))
-          .json()
-      }
+      let question = APIRequest("POST", "/v1/acl/explain", body: Array(Dynamic.object(body).json.utf8))
+      let response = try await invocation.perform(question, "Failed to explain")
       format.print(response, text(response), invocation.console)
       return response["Allow"]?.bool == true ? 0 : 2
     }

@@ -110,9 +110,8 @@ enum ACLPolicyCommands {
       clientFlags: ClientFlags.query, flags: output
     ) { invocation in
       let format = try ACLFormat(invocation)
-      let client = try invocation.client()
-      let policies = try await explaining("Failed to retrieve the policy list") {
-        try await client.acl.policies(invocation.queryOptions)
+      let policies = try await invocation.withClient("Failed to retrieve the policy list") {
+        try await $0.acl.policies(invocation.queryOptions)
       }
       format.print(
         ACLFormat.json(policies), ACLFormat.text(policies, showsMeta: invocation[ACLFormat.meta]), invocation.console)

@@ -65,8 +65,8 @@ enum ACLRoleCommands {
           "The role would grant nothing: add a policy (-policy-name, -policy-id), an identity "
             + "(-service-identity, -node-identity) or a template (-templated-policy, -templated-policy-file)")
       }
-      let client = try invocation.client()
-      let made = try await explaining("Failed to create new role") { [role] in try await client.acl.create(role) }
+      let made = try await invocation.withClient("Failed to create new role") { [role] in try await $0.acl.create(role)
+      }
       try show(made, invocation)
       return 0
     }
@@ -105,9 +105,8 @@ enum ACLRoleCommands {
       flags: output
     ) { invocation in
       let format = try ACLFormat(invocation)
-      let client = try invocation.client()
-      let roles = try await explaining("Failed to retrieve the role list") {
-        try await client.acl.roles(invocation.queryOptions)
+      let roles = try await invocation.withClient("Failed to retrieve the role list") {
+        try await $0.acl.roles(invocation.queryOptions)
       }
       format.print(
         ACLFormat.json(roles), ACLFormat.text(roles, showsMeta: invocation[ACLFormat.meta]), invocation.console)
@@ -128,8 +127,9 @@ enum ACLRoleCommands {
       let id = try await explaining("Error determining role ID") {
         try await ACLLookup.roleID(invocation[self.id], invocation)
       }
-      let client = try invocation.client()
-      let current = try await explaining("Error when retrieving current role") { try await client.acl.role(id: id) }
+      let current = try await invocation.withClient("Error when retrieving current role") {
+        try await $0.acl.role(id: id)
+      }
       guard let current else { throw CommandFailure("Role not found with ID \(id.goQuoted)") }
       let given = try await given(invocation)
       var role = invocation[noMerge] ? given : merged(current, given, invocation)

@@ -29,9 +29,8 @@ enum ACLTemplateCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [ACLFormat.flag.any]
     ) { invocation in
       let format = try ACLFormat(invocation)
-      let client = try invocation.client()
-      let all = try await explaining("Failed to retrieve the templated policies list") {
-        try await client.acl.templatedPolicies(invocation.queryOptions)
+      let all = try await invocation.withClient("Failed to retrieve the templated policies list") {
+        try await $0.acl.templatedPolicies(invocation.queryOptions)
       }
       let names = Lines.block((all.object ?? DynamicObject()).map(\.key))
       format.print(all, names, invocation.console)
@@ -48,9 +47,8 @@ enum ACLTemplateCommands {
       let format = try ACLFormat(invocation)
       let name = invocation[self.name]
       guard !name.isEmpty else { throw CommandFailure("Missing -name") }
-      let client = try invocation.client()
-      let template = try await explaining("Error reading templated policy \(name.goQuoted)") {
-        try await client.acl.templatedPolicy(name, invocation.queryOptions)
+      let template = try await invocation.withClient("Error reading templated policy \(name.goQuoted)") {
+        try await $0.acl.templatedPolicy(name, invocation.queryOptions)
       }
       format.print(template, text(template, showsMeta: invocation[ACLFormat.meta]), invocation.console)
       return 0
@@ -111,9 +109,8 @@ enum ACLTemplateCommands {
         }
         policy = found[0]
       }
-      let client = try invocation.client()
-      let made = try await explaining("Failed to generate the templated policy preview") { [policy] in
-        try await client.acl.preview(policy)
+      let made = try await invocation.withClient("Failed to generate the templated policy preview") { [policy] in
+        try await $0.acl.preview(policy)
       }
       try ACLFormat(invocation).print(
         ACLFormat.json(made), ACLFormat.text(made, showsMeta: invocation[ACLFormat.meta]), invocation.console)

@@ -98,8 +98,9 @@ enum ACLTokenCommands {
             + "-role-id), an identity (-service-identity, -node-identity) or a template (-templated-policy, "
             + "-templated-policy-file)")
       }
-      let client = try invocation.client()
-      let made = try await explaining("Failed to create new token") { [token] in try await client.acl.create(token) }
+      let made = try await invocation.withClient("Failed to create new token") { [token] in
+        try await $0.acl.create(token)
+      }
       try show(made, invocation)
       return 0
     }
@@ -117,10 +118,9 @@ enum ACLTokenCommands {
       clientFlags: ClientFlags.query, flags: output + [accessor.any, oldID.any, description.any]
     ) { invocation in
       let id = try await accessorID(invocation)
-      let client = try invocation.client()
       let text = invocation[description] ?? ""
-      let copy = try await explaining("Error cloning token") {
-        try await client.acl.clone(accessor: id, description: text)
+      let copy = try await invocation.withClient("Error cloning token") {
+        try await $0.acl.clone(accessor: id, description: text)
       }
       try show(copy, invocation)
       return 0
@@ -190,9 +190,8 @@ enum ACLTokenCommands {
         """, clientFlags: ClientFlags.query, flags: output + TokenUseTable.flags
     ) { invocation in
       let format = try ACLFormat(invocation)
-      let client = try invocation.client()
-      let tokens = try await explaining("Failed to retrieve the token list") {
-        try await client.acl.tokens(invocation.queryOptions)
+      let tokens = try await invocation.withClient("Failed to retrieve the token list") {
+        try await $0.acl.tokens(invocation.queryOptions)
       }
       if let table = try await TokenUseTable(of: tokens, invocation) {
         format.print(table.json, table.text, invocation.console)
@@ -228,9 +227,8 @@ enum ACLTokenCommands {
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let id = try await accessorID(invocation)
-      let client = try invocation.client()
-      var token = try await explaining("Error reading token \(id.goQuoted)") {
-        try await client.acl.token(accessor: id)
+      var token = try await invocation.withClient("Error reading token \(id.goQuoted)") {
+        try await $0.acl.token(accessor: id)
       }
       token.disabled = isDisabled
       let changed = try await LockoutFlag.change("Failed to \(verb) token \(id)", invocation) { [token] in
@@ -275,9 +273,8 @@ enum ACLTokenCommands {
     ) { invocation in
       try refuseReplacingWhileAppending(invocation)
       let id = try await accessorID(invocation)
-      let client = try invocation.client()
-      var token = try await explaining("Error when retrieving current token") {
-        try await client.acl.token(accessor: id)
+      var token = try await invocation.withClient("Error when retrieving current token") {
+        try await $0.acl.token(accessor: id)
       }
       if let description = invocation[description] { token.description = description }
       try await change(&token, invocation)

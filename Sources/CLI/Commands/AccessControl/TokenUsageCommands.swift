@@ -31,9 +31,8 @@ enum TokenUsageCommands {
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let id = try await ACLTokenCommands.accessorID(invocation)
-      let client = try invocation.client()
-      try await explaining("Error changing the recording") {
-        _ = try await client.perform(APIRequest(invocation[stop] ? "DELETE" : "PUT", "/v1/acl/recording/" + id))
+      try await invocation.withClient("Error changing the recording") {
+        _ = try await $0.perform(APIRequest(invocation[stop] ? "DELETE" : "PUT", "/v1/acl/recording/" + id))
       }
       invocation.console.out("Token \(id.goQuoted) is \(invocation[stop] ? "no longer" : "being") recorded")
       return 0

@@ -84,11 +84,10 @@ enum CatalogCommands {
       options.near = invocation[near]
       options.nodeMeta = invocation[nodeMeta]
       options.filter = invocation[filter]
-      let catalog = try invocation.client().catalog
       let service = invocation[service]
-      let nodes = try await explaining("Error listing nodes") {
+      let nodes = try await invocation.withClient("Error listing nodes") {
         service.isEmpty
-          ? try await catalog.nodes(options).value : try await catalog.nodes(ofService: service, options).value
+          ? try await $0.catalog.nodes(options).value : try await $0.catalog.nodes(ofService: service, options).value
       }
       guard !nodes.isEmpty else {
         invocation.console.err(MatchedPhrase.Output.noNodes)
@@ -141,11 +140,10 @@ enum CatalogCommands {
       try invocation.requireArguments(atMost: 0)
       var options = invocation.queryOptions
       options.nodeMeta = invocation[nodeMeta]
-      let catalog = try invocation.client().catalog
       let node = invocation[node]
-      let services = try await explaining("Error listing services") {
+      let services = try await invocation.withClient("Error listing services") {
         node.isEmpty
-          ? try await catalog.services(options).value : try await catalog.services(onNode: node, options).value
+          ? try await $0.catalog.services(options).value : try await $0.catalog.services(onNode: node, options).value
       }
       guard !services.isEmpty else {
         invocation.console.err("No services found. Check the filters, and that the token may read services.")

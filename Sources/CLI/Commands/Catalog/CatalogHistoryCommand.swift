@@ -30,9 +30,8 @@ enum CatalogHistoryCommand {
     ) { invocation in
       try invocation.requireArguments(atMost: 1)
       guard ["pretty", "json"].contains(invocation[format]) else { throw ReportFormat.unknown(invocation[format]) }
-      let catalog = try invocation.client().catalog
-      let page = try await explaining("Error reading the history") {
-        try await catalog.history(
+      let page = try await invocation.withClient("Error reading the history") {
+        try await $0.catalog.history(
           service: invocation.arguments.first, node: invocation[node].isEmpty ? nil : invocation[node],
           withConfigEntries: invocation[configEntries], before: invocation[before], limit: invocation[limit],
           invocation.queryOptions)

@@ -42,9 +42,8 @@ enum CatalogMaintCommand {
     guard enables || invocation[disable] else { return try await list(invocation) }
     guard !invocation[node].isEmpty else { throw CommandFailure("-node is missing: name the node") }
     let id = invocation[service].isEmpty ? nil : invocation[service]
-    let catalog = try invocation.client().catalog
-    try await explaining("Error changing the maintenance") {
-      try await catalog.setMaintenance(
+    try await invocation.withClient("Error changing the maintenance") {
+      try await $0.catalog.setMaintenance(
         enables, node: invocation[node], serviceID: id, reason: invocation[reason], invocation.queryOptions)
     }
     let subject = (id.map { "instance \($0) on " } ?? "") + "node \(invocation[node])"
@@ -57,9 +56,8 @@ enum CatalogMaintCommand {
     guard invocation[node].isEmpty, invocation[service].isEmpty else {
       throw CommandFailure("-node and -service need an action: add -enable or -disable")
     }
-    let health = try invocation.client().health
-    let checks = try await explaining("Error getting checks") {
-      try await health.checks(in: .critical, invocation.queryOptions)
+    let checks = try await invocation.withClient("Error getting checks") {
+      try await $0.health.checks(in: .critical, invocation.queryOptions)
     }
     let rows = checks.value.filter(\.isCentralMaintenance).map {
       [$0.node, $0.serviceID.isEmpty ? "-" : ServiceName($0.serviceID, in: $0.scope).label, $0.notes]

@@ -23,9 +23,8 @@ enum ServiceInstancesCommand {
       let (name, invocation) = try await given.placing(onlyService: label, .readsExports)
       var options = invocation.queryOptions
       options.filter = invocation[filter]
-      let health = try invocation.client().health
-      let instances = try await explaining("Error listing instances") { [options] in
-        try await health.instances(of: name, tags: invocation[tag], onlyPassing: false, options).value
+      let instances = try await invocation.withClient("Error listing instances") { [options] in
+        try await $0.health.instances(of: name, tags: invocation[tag], onlyPassing: false, options).value
       }
       guard !instances.isEmpty else {
         throw CommandFailure(

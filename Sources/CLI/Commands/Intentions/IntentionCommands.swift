@@ -57,9 +57,8 @@ enum IntentionCommands {
       about: "Lists the intentions in order of precedence.",
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy
     ) { invocation in
-      let client = try invocation.client()
-      let intentions = try await explaining("Failed to retrieve the intentions list") {
-        try await client.intentions.list(invocation.queryOptions)
+      let intentions = try await invocation.withClient("Failed to retrieve the intentions list") {
+        try await $0.intentions.list(invocation.queryOptions)
       }
       await invocation.noteOtherScopes()
       if intentions.isEmpty { throw CommandFailure("There are no intentions.", code: 2) }
@@ -103,8 +102,7 @@ enum IntentionCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy
     ) { invocation in
       let target = try Target(invocation)
-      let client = try invocation.client()
-      let found = try await explaining("Error reading the intention") {
+      let found = try await invocation.withClient("Error reading the intention") { client in
         switch target {
         case .id(let id): try await client.intentions.read(id: id, invocation.queryOptions)
         case .ends(let source, let destination):
@@ -139,8 +137,7 @@ enum IntentionCommands {
       clientFlags: ClientFlags.query, flags: ClientFlags.tenancy
     ) { invocation in
       let target = try Target(invocation)
-      let client = try invocation.client()
-      try await explaining("Error deleting the intention") {
+      try await invocation.withClient("Error deleting the intention") { client in
         switch target {
         case .id(let id): try await client.intentions.delete(id: id)
         case .ends(let source, let destination):

@@ -43,9 +43,8 @@ extension KVCommands {
       guard ["pretty", "json"].contains(invocation[format]) else {
         throw ReportFormat.unknown(invocation[format])
       }
-      let kv = try invocation.client().kv
-      let page = try await explaining("Error reading the history") {
-        try await kv.history(
+      let page = try await invocation.withClient("Error reading the history") {
+        try await $0.kv.history(
           key, recurse: invocation[recurse], before: invocation[before], limit: invocation[limit],
           invocation.queryOptions)
       }
@@ -149,9 +148,8 @@ extension KVCommands {
     ) { invocation in
       let key = try selectedKey(invocation)
       let index = try required(target, invocation)
-      let kv = try invocation.client().kv
-      let result = try await explaining("Error! Did not roll back \(key)") {
-        try await kv.rollBack(
+      let result = try await invocation.withClient("Error! Did not roll back \(key)") {
+        try await $0.kv.rollBack(
           key, recurse: invocation[recurse], to: index, unchangedSince: invocation[unchangedSince],
           dryRun: invocation[dryRun], skippingPurged: invocation[skipPurged])
       }

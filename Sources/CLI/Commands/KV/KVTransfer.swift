@@ -18,9 +18,8 @@ extension KVCommands {
     ) { invocation in
       try invocation.requireArguments(atMost: 1)
       let prefix = key(invocation.arguments.first)
-      let kv = try invocation.client().kv
-      let pairs = try await explaining("Error querying Consul agent") {
-        try await kv.list(prefix: prefix, invocation.queryOptions).value
+      let pairs = try await invocation.withClient("Error querying Consul agent") {
+        try await $0.kv.list(prefix: prefix, invocation.queryOptions).value
       }
       if pairs.isEmpty, invocation.hiddenResults.areKnown {
         throw CommandFailure("Error! Nothing was exported: the token may not read the keys under \(prefix.goQuoted)")

@@ -24,9 +24,8 @@ enum AutopilotCommands {
       about: "Shows autopilot's configuration.",
       clientFlags: ClientFlags.query
     ) { invocation in
-      let client = try invocation.client()
-      let configuration = try await explaining("Error querying Autopilot configuration") {
-        try await client.operator.autopilotConfiguration(invocation.queryOptions)
+      let configuration = try await invocation.withClient("Error querying Autopilot configuration") {
+        try await $0.operator.autopilotConfiguration(invocation.queryOptions)
       }
       invocation.console.out(text(of: configuration))
       return 0
@@ -116,9 +115,8 @@ enum AutopilotCommands {
     ) { invocation in
       let kind = invocation[format]
       guard kind == "pretty" || kind == "json" else { throw ReportFormat.unknown(kind) }
-      let client = try invocation.client()
-      let state = try await explaining("Error querying Autopilot state") {
-        try await client.operator.autopilotState(invocation.queryOptions)
+      let state = try await invocation.withClient("Error querying Autopilot state") {
+        try await $0.operator.autopilotState(invocation.queryOptions)
       }
       if kind == "pretty" {
         invocation.console.out(report(state))

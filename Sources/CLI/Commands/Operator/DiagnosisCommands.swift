@@ -63,8 +63,7 @@ enum DiagnosisCommands {
   ) async throws -> Report {
     try invocation.requireArguments(atMost: 0)
     let isJSON = try ReportFormat.isJSON(invocation)
-    let client = try invocation.client()
-    let json = try await explaining("Error querying the agent") {
+    let json = try await invocation.withClient("Error querying the agent") { client in
       do {
         return try await client.perform(APIRequest("GET", path)).json()
       } catch ClientError.unexpectedStatus(403, let body) {

@@ -60,7 +60,6 @@ extension Invocation {
   ///
   /// - Parameter failure: the prefix of the error message if the request fails.
   func perform(_ request: APIRequest, _ failure: String) async throws -> Dynamic {
-    let client = try client()
-    return try await explaining(failure) { try await client.perform(request).json() }
+    try await withClient(failure) { try await $0.perform(request).json() }
   }
 }

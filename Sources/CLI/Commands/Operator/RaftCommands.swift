@@ -18,10 +18,9 @@ enum RaftCommands {
       about: "Lists the Raft peers, with the number of commits by which each trails the leader.",
       clientFlags: ClientFlags.query
     ) { invocation in
-      let client = try invocation.client()
       let failure = "Error getting peers: Failed to retrieve raft configuration"
-      let servers = try await explaining(failure) {
-        try await client.operator.raftServers(invocation.queryOptions)
+      let servers = try await invocation.withClient(failure) {
+        try await $0.operator.raftServers(invocation.queryOptions)
       } unless: { error in
         FailureKind(error) == .noLeader
           ? CommandFailure("\(failure): \(describe(error))\n\(staleHint)").caused(by: error) : nil
@@ -77,8 +76,7 @@ enum RaftCommands {
         throw CommandFailure("\(failure): name the server with -id or -address")
       }
       if !id.isEmpty, !address.isEmpty { throw CommandFailure("\(failure): -id and -address conflict: pass only one") }
-      let client = try invocation.client()
-      try await explaining(failure) { try await client.operator.removePeer(id: id, address: address) }
+      try await invocation.withClient(failure) { try await $0.operator.removePeer(id: id, address: address) }
       invocation.console.out(
         address.isEmpty ? "Removed peer with id \"\(id)\"" : "Removed peer with address \"\(address)\"")
       return 0
@@ -95,9 +93,8 @@ enum RaftCommands {
       clientFlags: ClientFlags.query,
       flags: [targetID.any]
     ) { invocation in
-      let client = try invocation.client()
-      let done = try await explaining("Error transferring leadership") {
-        try await client.operator.transferLeadership(to: invocation[targetID])
+      let done = try await invocation.withClient("Error transferring leadership") {
+        try await $0.operator.transferLeadership(to: invocation[targetID])
       } unless: { error in
         CommandFailure("Error transferring leadership", because: error)
       }

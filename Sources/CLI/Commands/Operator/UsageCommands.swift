@@ -26,9 +26,8 @@ enum UsageCommands {
       if invocation[onlyBillable], invocation[onlyConnect] {
         throw CommandFailure("-billable and -connect conflict: pass one, or neither to see both")
       }
-      let client = try invocation.client()
-      let usage = try await explaining("Error fetching usage information") {
-        try await client.operator.usage(global: invocation[all], invocation.queryOptions)
+      let usage = try await invocation.withClient("Error fetching usage information") {
+        try await $0.operator.usage(global: invocation[all], invocation.queryOptions)
       }
       let report = UsageReport(usage, showsDatacenters: invocation[all])
       var sections: [String] = []

@@ -33,8 +33,7 @@ extension SnapshotCommands {
       flags: [newest.any, before.any] + SnapshotAgentFlags.reading
     ) { invocation in
       let archive = invocation[newest] ? try await newestArchive(invocation) : try await givenArchive(invocation)
-      let client = try invocation.client()
-      try await explaining("Error restoring snapshot") { try await client.snapshots.restore(archive) }
+      try await invocation.withClient("Error restoring snapshot") { try await $0.snapshots.restore(archive) }
       invocation.console.out("Restored snapshot")
       return 0
     }
