@@ -47,7 +47,6 @@ enum ACLAuthMethodCommands {
   private static let noMerge = Flag.bool(
     "no-merge", "Replace the existing auth method instead of merging the flags into it.")
 
-  private static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
   private static let contents = [
     name.any, description.any, displayName.any, maxTokenTTL.any, tokenLocality.any, tokenNameFormat.any, config.any,
     kubernetesHost.any,
@@ -119,7 +118,7 @@ enum ACLAuthMethodCommands {
             $ consul acl auth-method create -type kubernetes -name cluster-1 -kubernetes-host https://k8s.example.com:8443 \\
                 -kubernetes-ca-cert @ca.crt -kubernetes-service-account-jwt "$REVIEWER"
         """,
-      clientFlags: ClientFlags.query, flags: output + contents + [type.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [type.any]
     ) { invocation in
       if invocation[type].isEmpty { throw CommandFailure("Missing required '-type' flag", showsHelp: true) }
       if invocation[name].isEmpty { throw CommandFailure("Missing required '-name' flag", showsHelp: true) }
@@ -143,7 +142,7 @@ enum ACLAuthMethodCommands {
   static var read: Command {
     Command(
       usage: "Usage: consul acl auth-method read -name NAME [options]", about: "Shows an auth method.",
-      clientFlags: ClientFlags.query, flags: output + [name.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [name.any]
     ) { invocation in
       let name = invocation[self.name]
       if name.isEmpty { throw CommandFailure("Missing -name") }
@@ -161,7 +160,7 @@ enum ACLAuthMethodCommands {
   static var list: Command {
     Command(
       usage: "Usage: consul acl auth-method list [options]", about: "Lists the auth methods.",
-      clientFlags: ClientFlags.query, flags: output
+      clientFlags: ClientFlags.query, flags: ACLFlags.output
     ) { invocation in
       let format = try ACLFormat(invocation)
       let methods = try await invocation.withClient("Failed to retrieve the auth method list") {
@@ -179,7 +178,7 @@ enum ACLAuthMethodCommands {
     Command(
       usage: "Usage: consul acl auth-method update -name NAME [options]",
       about: "Updates an auth method. Fields that you pass no flag for keep their value, unless you pass -no-merge.",
-      clientFlags: ClientFlags.query, flags: output + contents + [noMerge.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [noMerge.any]
     ) { invocation in
       let name = invocation[self.name]
       if name.isEmpty { throw CommandFailure("Missing -name: pass the name of the auth method to update") }

@@ -37,7 +37,6 @@ enum ACLBindingRuleCommands {
   private static let noMerge = Flag.bool(
     "no-merge", "Replace the existing binding rule instead of merging the flags into it.")
 
-  private static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
   private static let contents = [description.any, bindName.any, bindVars.any, selector.any]
 
   private static func show(_ rule: ACLBindingRule, _ invocation: Invocation) throws {
@@ -63,7 +62,7 @@ enum ACLBindingRuleCommands {
 
             $ consul acl binding-rule create -method cluster-1 -bind-type service -bind-name '${serviceaccount.name}'
         """,
-      clientFlags: ClientFlags.query, flags: output + contents + [method.any, bindType.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [method.any, bindType.any]
     ) { invocation in
       if invocation[method].isEmpty { throw CommandFailure("Missing required '-method' flag", showsHelp: true) }
       if invocation[bindType].isEmpty { throw CommandFailure("Missing required '-bind-type' flag", showsHelp: true) }
@@ -83,17 +82,10 @@ enum ACLBindingRuleCommands {
     }
   }
 
-  /// Expands a unique prefix of an id.
-  private static func fullID(_ id: String, _ invocation: Invocation) async throws -> String {
-    if id.count == 36 { return id }
-    let found = try await invocation.client().acl.bindingRules().map(\.id).filter { $0.hasPrefix(id) }
-    guard let first = found.first else { throw CommandFailure("No such rule ID with prefix: \(id)") }
-    if found.count > 1 { throw CommandFailure("Rule ID prefix is not unique: \(id)") }
-    return first
-  }
-
   private static func find(_ id: String, _ invocation: Invocation, _ failure: String) async throws -> ACLBindingRule {
-    let id = try await explaining("Error determining binding rule ID") { try await fullID(id, invocation) }
+    let id = try await explaining("Error determining binding rule ID") {
+      try await ACLLookup.bindingRuleID(id, invocation)
+    }
     let found = try await invocation.withClient("\(failure) \(id.goQuoted)") {
       try await $0.acl.bindingRule(id, invocation.queryOptions)
     }
@@ -104,7 +96,7 @@ enum ACLBindingRuleCommands {
   static var read: Command {
     Command(
       usage: "Usage: consul acl binding-rule read -id ID [options]", about: "Shows a binding rule.",
-      clientFlags: ClientFlags.query, flags: output + [id.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [id.any]
     ) { invocation in
       if invocation[id].isEmpty { throw CommandFailure("Missing -id") }
       try show(try await find(invocation[id], invocation, "Error reading binding rule"), invocation)
@@ -116,7 +108,7 @@ enum ACLBindingRuleCommands {
     Command(
       usage: "Usage: consul acl binding-rule list [options]",
       about: "Lists all binding rules, or only the rules of one auth method.",
-      clientFlags: ClientFlags.query, flags: output + [method.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [method.any]
     ) { invocation in
       let format = try ACLFormat(invocation)
       let rules = try await invocation.withClient("Failed to retrieve the binding rule list") {
@@ -134,7 +126,7 @@ enum ACLBindingRuleCommands {
     Command(
       usage: "Usage: consul acl binding-rule update -id ID [options]",
       about: "Updates a binding rule. Fields that you pass no flag for keep their value, unless you pass -no-merge.",
-      clientFlags: ClientFlags.query, flags: output + contents + [id.any, givenBindType.any, noMerge.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [id.any, givenBindType.any, noMerge.any]
     ) { invocation in
       if invocation[id].isEmpty {
         throw CommandFailure("Missing -id: pass the id of the binding rule to update")
@@ -170,7 +162,7 @@ enum ACLBindingRuleCommands {
     ) { invocation in
       if invocation[id].isEmpty { throw CommandFailure("Missing -id") }
       let id = try await explaining("Error determining binding rule ID") {
-        try await fullID(invocation[self.id], invocation)
+        try await ACLLookup.bindingRuleID(invocation[self.id], invocation)
       }
       try await invocation.withClient("Error deleting binding rule \(id.goQuoted)") {
         try await $0.acl.deleteBindingRule(id)

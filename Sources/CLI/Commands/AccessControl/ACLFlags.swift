@@ -20,6 +20,9 @@ enum ACLFlags {
   static let variable = Flag.strings(
     "var", "Variable for -templated-policy, as VARIABLE:VALUE; may be given several times.")
 
+  /// The flags of every command that prints a record.
+  static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
+
   static let identities = [
     serviceIdentity.any, nodeIdentity.any, template.any, templateFile.any, variable.any,
   ]
@@ -151,6 +154,11 @@ enum ACLLookup {
   static func roleID(_ id: String, _ invocation: Invocation) async throws -> String {
     if id.count == length { return id }
     return try complete(id, try await invocation.client().acl.roles().map(\.id), "role")
+  }
+
+  static func bindingRuleID(_ id: String, _ invocation: Invocation) async throws -> String {
+    if id.count == length { return id }
+    return try complete(id, try await invocation.client().acl.bindingRules().map(\.id), "rule")
   }
 
   static func accessor(_ id: String, _ invocation: Invocation) async throws -> String {

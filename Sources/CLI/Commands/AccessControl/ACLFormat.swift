@@ -27,10 +27,6 @@ enum ACLFormat: Sendable {
     }
   }
 
-  static func hexadecimal(_ bytes: Bytes) -> String {
-    Hexadecimal.text(bytes.bytes)
-  }
-
   /// In Go's time format.
   static func time(_ time: Timestamp) -> String {
     let text = time.description.replacing("T", with: " ").replacing("Z", with: "")
@@ -66,7 +62,7 @@ enum ACLFormat: Sendable {
     return names.map { indent + $0 + String(repeating: " ", count: width - 10) + $1 }
   }
 
-  private static func datacenters(_ names: [String]) -> String { names.isEmpty ? "all" : names.joined(separator: ", ") }
+  static func datacenters(_ names: [String]) -> String { names.isEmpty ? "all" : names.joined(separator: ", ") }
 
   private static func links(_ title: String, _ links: [ACLLink], indent: String = "") -> [String] {
     links.isEmpty ? [] : ["\(indent)\(title):"] + links.map { "\(indent)   \($0.id) - \($0.name)" }
@@ -87,7 +83,7 @@ enum ACLFormat: Sendable {
 
   private static func meta(_ hash: Bytes, _ create: UInt64, _ modify: UInt64, indent: String = "") -> [String] {
     [
-      "\(indent)Hash:         \(hexadecimal(hash))", "\(indent)Create Index: \(create)",
+      "\(indent)Hash:         \(Hexadecimal.text(hash.bytes))", "\(indent)Create Index: \(create)",
       "\(indent)Modify Index: \(modify)",
     ]
   }
@@ -132,19 +128,13 @@ enum ACLFormat: Sendable {
   // MARK: tokens
 
   static func text(_ token: ACLToken, showsMeta: Bool) -> String {
-    var lines = head(token)
-    if showsMeta {
-      lines += [
-        "Hash:             \(hexadecimal(token.hash))", "Create Index:     \(token.createIndex)",
-        "Modify Index:     \(token.modifyIndex)",
-      ]
-    }
+    var lines = head(token, showsMeta: showsMeta)
     lines += links("Policies", token.policies) + links("Roles", token.roles)
     lines += identities(token.serviceIdentities, token.nodeIdentities, token.templatedPolicies)
     return Lines.block(lines)
   }
 
-  static func head(_ token: ACLToken) -> [String] {
+  static func head(_ token: ACLToken, showsMeta: Bool) -> [String] {
     var lines = [
       "AccessorID:       \(token.accessorID)", "SecretID:         \(token.secretID.revealed)",
       "Description:      \(token.description)", "Local:            \(token.local)",
@@ -158,6 +148,12 @@ enum ACLFormat: Sendable {
     if token.isDisabled { lines.append("Disabled:         true") }
     if let recording = token.recording { lines.append("Recorded Since:   \(time(recording.since))") }
     if let end = token.expirationTime { lines.append("Expiration Time:  \(time(end))") }
+    if showsMeta {
+      lines += [
+        "Hash:             \(Hexadecimal.text(token.hash.bytes))", "Create Index:     \(token.createIndex)",
+        "Modify Index:     \(token.modifyIndex)",
+      ]
+    }
     return lines
   }
 

@@ -49,8 +49,6 @@ enum ACLPolicyCommands {
       ACLFormat.json(policy), ACLFormat.text(policy, showsMeta: invocation[ACLFormat.meta]), invocation.console)
   }
 
-  private static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
-
   static var create: Command {
     Command(
       usage: "Usage: consul acl policy create -name NAME [options]",
@@ -60,7 +58,7 @@ enum ACLPolicyCommands {
             $ consul acl policy create -name web -description "the web service" -rules @web.hcl
         """,
       clientFlags: ClientFlags.query,
-      flags: output + [name.any, description.any, datacenter.any, rules.any, template.any]
+      flags: ACLFlags.output + [name.any, description.any, datacenter.any, rules.any, template.any]
     ) { invocation in
       guard !invocation[name].isEmpty else { throw CommandFailure("Missing required '-name' flag", showsHelp: true) }
       var policy = ACLPolicy()
@@ -80,7 +78,7 @@ enum ACLPolicyCommands {
   static var read: Command {
     Command(
       usage: "Usage: consul acl policy read [options] -id POLICY", about: "Shows a policy by id or name.",
-      clientFlags: ClientFlags.query, flags: output + [id.any, name.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [id.any, name.any]
     ) { invocation in
       let client = try invocation.client()
       if !invocation[id].isEmpty {
@@ -107,7 +105,7 @@ enum ACLPolicyCommands {
   static var list: Command {
     Command(
       usage: "Usage: consul acl policy list [options]", about: "Lists the policies, without their rules.",
-      clientFlags: ClientFlags.query, flags: output
+      clientFlags: ClientFlags.query, flags: ACLFlags.output
     ) { invocation in
       let format = try ACLFormat(invocation)
       let policies = try await invocation.withClient("Failed to retrieve the policy list") {
@@ -146,7 +144,9 @@ enum ACLPolicyCommands {
         with -id and pass the new name as -name.
         """,
       clientFlags: ClientFlags.query,
-      flags: output + [id.any, name.any, description.any, datacenter.any, rules.any, noMerge.any, LockoutFlag.flag.any]
+      flags: ACLFlags.output + [
+        id.any, name.any, description.any, datacenter.any, rules.any, noMerge.any, LockoutFlag.flag.any,
+      ]
     ) { invocation in
       let id = try await identify(invocation)
       let given = try invocation[rules].map { try load($0, invocation) }

@@ -24,7 +24,6 @@ enum ACLRoleCommands {
   private static let description = Flag.optional("description", placeholder: "string", "Description of the role.")
   private static let noMerge = Flag.bool(
     "no-merge", "Replace the existing role instead of merging the flags into it.")
-  private static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
   private static let contents =
     [description.any, ACLFlags.policyID.any, ACLFlags.policyName.any] + ACLFlags.identities
 
@@ -53,7 +52,7 @@ enum ACLRoleCommands {
 
             $ consul acl role create -name crawler -policy-name kv-read -service-identity "web:dc1,dc2"
         """,
-      clientFlags: ClientFlags.query, flags: output + contents + [name.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [name.any]
     ) { invocation in
       guard !invocation[name].isEmpty else { throw CommandFailure("Missing required '-name' flag", showsHelp: true) }
       var role = try await given(invocation)
@@ -75,7 +74,7 @@ enum ACLRoleCommands {
   static var read: Command {
     Command(
       usage: "Usage: consul acl role read [options] -id ROLE", about: "Shows a role by id or name.",
-      clientFlags: ClientFlags.query, flags: output + [id.any, name.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [id.any, name.any]
     ) { invocation in
       let id = invocation[self.id]
       let name = invocation[self.name]
@@ -102,7 +101,7 @@ enum ACLRoleCommands {
   static var list: Command {
     Command(
       usage: "Usage: consul acl role list [options]", about: "Lists the roles.", clientFlags: ClientFlags.query,
-      flags: output
+      flags: ACLFlags.output
     ) { invocation in
       let format = try ACLFormat(invocation)
       let roles = try await invocation.withClient("Failed to retrieve the role list") {
@@ -119,7 +118,7 @@ enum ACLRoleCommands {
       usage: "Usage: consul acl role update [options]",
       about: "Updates a role. Policies and identities are added to the existing ones, unless -no-merge is given.",
       clientFlags: ClientFlags.query,
-      flags: output + contents + TemplateChange.flags + [id.any, name.any, noMerge.any, LockoutFlag.flag.any]
+      flags: ACLFlags.output + contents + TemplateChange.flags + [id.any, name.any, noMerge.any, LockoutFlag.flag.any]
     ) { invocation in
       guard !invocation[id].isEmpty else {
         throw CommandFailure("Missing -id: pass the id of the role to update")

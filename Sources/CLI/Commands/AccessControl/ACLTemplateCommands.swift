@@ -42,7 +42,7 @@ enum ACLTemplateCommands {
     Command(
       usage: "Usage: consul acl templated-policy read [options] -name TEMPLATE",
       about: "Shows a templated policy with its variables.",
-      clientFlags: ClientFlags.query, flags: ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any, name.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [name.any]
     ) { invocation in
       let format = try ACLFormat(invocation)
       let name = invocation[self.name]
@@ -85,10 +85,7 @@ enum ACLTemplateCommands {
     Command(
       usage: "Usage: consul acl templated-policy preview [options]",
       about: "Shows the policy generated from a templated policy, with variables from flags or a file.",
-      clientFlags: ClientFlags.query,
-      flags: ClientFlags.tenancy + [
-        ACLFormat.flag.any, ACLFormat.meta.any, name.any, file.any, ACLFlags.variable.any,
-      ]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [name.any, file.any, ACLFlags.variable.any]
     ) { invocation in
       let name = invocation[self.name]
       let file = invocation[self.file]
@@ -98,10 +95,9 @@ enum ACLTemplateCommands {
       if !name.isEmpty, !file.isEmpty {
         throw CommandFailure("Cannot specify both -name and -file")
       }
-      var policy = ACLTemplatedPolicy()
+      let policy: ACLTemplatedPolicy
       if file.isEmpty {
-        policy.templateName = name
-        policy.templateVariables = try ACLFlags.variables(invocation[ACLFlags.variable])
+        policy = try ACLFlags.template(named: name, invocation)
       } else {
         let found = try ACLFlags.templates(inFile: file)
         guard found.count == 1 else {
@@ -109,7 +105,7 @@ enum ACLTemplateCommands {
         }
         policy = found[0]
       }
-      let made = try await invocation.withClient("Failed to generate the templated policy preview") { [policy] in
+      let made = try await invocation.withClient("Failed to generate the templated policy preview") {
         try await $0.acl.preview(policy)
       }
       try ACLFormat(invocation).print(

@@ -37,7 +37,6 @@ enum ACLTokenCommands {
   private static let expiresTTL = Flag.duration("expires-ttl", "Lifetime of the token.")
   private static let isSelf = Flag.bool("self", "Show the token that this command runs with.")
   private static let expanded = Flag.bool("expanded", "Show the full content of all policies and roles of the token.")
-  private static let output = ClientFlags.tenancy + [ACLFormat.flag.any, ACLFormat.meta.any]
   private static let contents =
     [
       description.any, ACLFlags.policyID.any, ACLFlags.policyName.any, ACLFlags.roleID.any, ACLFlags.roleName.any,
@@ -78,7 +77,7 @@ enum ACLTokenCommands {
             $ consul acl token create -service-identity web -expires-ttl 8h
         """,
       clientFlags: ClientFlags.query,
-      flags: output + contents + [ownAccessor.any, secret.any, local.any, expiresTTL.any]
+      flags: ACLFlags.output + contents + [ownAccessor.any, secret.any, local.any, expiresTTL.any]
     ) { invocation in
       var token = ACLToken()
       token.description = invocation[description] ?? ""
@@ -115,7 +114,7 @@ enum ACLTokenCommands {
     Command(
       usage: "Usage: consul acl token clone [options]",
       about: "Creates a copy of a token, with the same permissions and a new secret.",
-      clientFlags: ClientFlags.query, flags: output + [accessor.any, oldID.any, description.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [accessor.any, oldID.any, description.any]
     ) { invocation in
       let id = try await accessorID(invocation)
       let text = invocation[description] ?? ""
@@ -132,7 +131,7 @@ enum ACLTokenCommands {
   static var read: Command {
     Command(
       usage: "Usage: consul acl token read [options] -accessor-id TOKEN", about: "Shows a token.",
-      clientFlags: ClientFlags.query, flags: output + [accessor.any, oldID.any, isSelf.any, expanded.any]
+      clientFlags: ClientFlags.query, flags: ACLFlags.output + [accessor.any, oldID.any, isSelf.any, expanded.any]
     ) { invocation in
       let client = try invocation.client()
       if invocation[isSelf] {
@@ -187,7 +186,7 @@ enum ACLTokenCommands {
         when each token was last used, and through which agent.
 
             $ consul acl token list -unused-for=30d
-        """, clientFlags: ClientFlags.query, flags: output + TokenUseTable.flags
+        """, clientFlags: ClientFlags.query, flags: ACLFlags.output + TokenUseTable.flags
     ) { invocation in
       let format = try ACLFormat(invocation)
       let tokens = try await invocation.withClient("Failed to retrieve the token list") {
@@ -266,7 +265,7 @@ enum ACLTokenCommands {
         even if you pass none. To add to what the token already has, use the -append flags.
         """,
       clientFlags: ClientFlags.query,
-      flags: output + contents + noMerge.map(\.any) + TemplateChange.flags + [
+      flags: ACLFlags.output + contents + noMerge.map(\.any) + TemplateChange.flags + [
         accessor.any, oldID.any, appendPolicyID.any, appendPolicyName.any, appendRoleID.any, appendRoleName.any,
         appendService.any, appendNode.any, LockoutFlag.flag.any,
       ]

@@ -17,13 +17,7 @@ struct ExpandedTokenText {
   private func text(_ name: String) -> String { json[name]?.string ?? "" }
 
   func text(showsMeta: Bool) -> String {
-    var lines = ACLFormat.head(token)
-    if showsMeta {
-      lines += [
-        "Hash:             \(ACLFormat.hexadecimal(token.hash))", "Create Index:     \(token.createIndex)",
-        "Modify Index:     \(token.modifyIndex)",
-      ]
-    }
+    var lines = ACLFormat.head(token, showsMeta: showsMeta)
     lines += section("Policies", token.policies, indent: "")
     lines += identities(token.serviceIdentities, token.nodeIdentities, token.templatedPolicies, indent: "")
     if !roles.isEmpty { lines.append("Roles:") }
@@ -71,16 +65,15 @@ struct ExpandedTokenText {
     var lines: [String] = []
     if !services.isEmpty { lines.append("\(indent)Service Identities:") }
     for identity in services {
-      lines.append("\(indent)\tName: \(identity.serviceName) (Datacenters: \(Self.places(identity.datacenters)))")
+      lines.append(
+        "\(indent)\tName: \(identity.serviceName) (Datacenters: \(ACLFormat.datacenters(identity.datacenters)))")
     }
     if !nodes.isEmpty { lines.append("\(indent)Node Identities:") }
     for identity in nodes { lines.append("\(indent)\tName: \(identity.nodeName) (Datacenter: \(identity.datacenter))") }
     if !templates.isEmpty { lines.append("\(indent)Templated Policies:") }
     for template in templates {
-      lines.append("\(indent)\t\(template.templateName) (Datacenters: \(Self.places(template.datacenters)))")
+      lines.append("\(indent)\t\(template.templateName) (Datacenters: \(ACLFormat.datacenters(template.datacenters)))")
     }
     return lines
   }
-
-  private static func places(_ names: [String]) -> String { names.isEmpty ? "all" : names.joined(separator: ", ") }
 }
