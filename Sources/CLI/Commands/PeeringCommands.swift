@@ -45,7 +45,7 @@ enum PeeringCommands {
     ) { invocation in
       var request = PeeringGenerateToken()
       request.name = try required(name, invocation)
-      let isJSON = try wantsJSON(invocation)
+      let isJSON = try ReportFormat.isJSON(invocation)
       request.meta = StringMap(invocation[meta].map { (key: $0.key, value: $0.value) })
       request.externalAddresses = invocation[addresses].flatMap { $0.split(separator: ",") }.map { String($0).trimmed }
       let answer = try await call(
@@ -90,7 +90,7 @@ enum PeeringCommands {
   private static var list: Command {
     command("list [options]", "Lists the peerings, with their states and numbers of services.", [format.any]) {
       invocation in
-      let isJSON = try wantsJSON(invocation)
+      let isJSON = try ReportFormat.isJSON(invocation)
       let answer = try await call(APIRequest("GET", "/v1/peerings"), invocation, failure: "Error listing peerings")
         .json()
       if isJSON { return invocation.console.out(answer.json) }
@@ -112,7 +112,7 @@ enum PeeringCommands {
       [name.any, format.any]
     ) { invocation in
       let peer = try required(name, invocation)
-      let isJSON = try wantsJSON(invocation)
+      let isJSON = try ReportFormat.isJSON(invocation)
       let answer = try await fetch(peer, invocation)
       invocation.console.out(isJSON ? answer.json : description(of: try Peering(from: answer, DecodingContext())))
     }
@@ -123,7 +123,7 @@ enum PeeringCommands {
       "exported-services [options] -name <peer name>", "Lists the services exported to a peer.", [name.any, format.any]
     ) { invocation in
       let peer = try required(name, invocation)
-      let isJSON = try wantsJSON(invocation)
+      let isJSON = try ReportFormat.isJSON(invocation)
       try await fetch(peer, invocation)
       var request = APIRequest("GET", "/v1/internal/ui/exported-services")
       request.add("peer", peer)
@@ -157,13 +157,6 @@ enum PeeringCommands {
   private static func required(_ flag: Flag<String>, _ invocation: Invocation) throws(CommandFailure) -> String {
     if invocation[flag].isEmpty { throw CommandFailure("Missing the required -\(flag.name) flag") }
     return invocation[flag]
-  }
-
-  private static func wantsJSON(_ invocation: Invocation) throws(CommandFailure) -> Bool {
-    guard ["pretty", "json"].contains(invocation[format]) else {
-      throw CommandFailure("Unknown -format: choose pretty or json")
-    }
-    return invocation[format] == "json"
   }
 
   @discardableResult

@@ -54,11 +54,8 @@ enum VersionCommand {
       about: "Prints the version of this program and the protocols it supports.",
       flags: [format.any]
     ) { invocation in
-      switch invocation[format] {
-      case "pretty": invocation.console.out(VersionReport.pretty)
-      case "json": invocation.console.out(VersionReport.json)
-      default: throw ReportFormat.unknown(invocation[format])
-      }
+      let isJSON = try ReportFormat.isJSON(named: invocation[format])
+      invocation.console.out(isJSON ? VersionReport.json : VersionReport.pretty)
       return 0
     }
   }

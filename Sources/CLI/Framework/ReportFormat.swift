@@ -10,7 +10,9 @@ enum ReportFormat {
     return invocation[flag] == "json"
   }
 
-  static func unknown(_ name: String) -> CommandFailure {
-    CommandFailure("Unknown format: \(name)" + name.suggestion(among: names))
+  /// Like `isJSON(_:)`, but the failure repeats an unknown name and suggests a similar one.
+  static func isJSON(named name: String) throws -> Bool {
+    guard names.contains(name) else { throw CommandFailure("Unknown format: \(name)" + name.suggestion(among: names)) }
+    return name == "json"
   }
 }

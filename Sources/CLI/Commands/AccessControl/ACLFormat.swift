@@ -10,20 +10,14 @@ enum ACLFormat: Sendable {
   static let meta = Flag.bool("meta", "Also show the content hash and the create and modify indexes.")
 
   init(_ invocation: Invocation) throws {
-    switch invocation[Self.flag] {
-    case "pretty": self = .pretty
-    case "json": self = .json
-    case let other: throw ReportFormat.unknown(other)
-    }
+    self = try ReportFormat.isJSON(named: invocation[Self.flag]) ? .json : .pretty
   }
 
   /// Prints a value in the selected format.
   func print(_ json: @autoclosure () -> Dynamic, _ text: @autoclosure () -> String, _ console: Console) {
     switch self {
     case .pretty: console.out(text())
-    case .json:
-      let bytes = Array(json().json.utf8).withUnsafeBytes { prettyJSON($0) }
-      console.out(String(wire: bytes).trimmed)
+    case .json: console.out(json().prettyText)
     }
   }
 

@@ -29,14 +29,14 @@ enum CatalogHistoryCommand {
       flags: ClientFlags.tenancy + [before.any, configEntries.any, format.any, limit.any, node.any]
     ) { invocation in
       try invocation.requireArguments(atMost: 1)
-      guard ["pretty", "json"].contains(invocation[format]) else { throw ReportFormat.unknown(invocation[format]) }
+      let isJSON = try ReportFormat.isJSON(named: invocation[format])
       let page = try await invocation.withClient("Error reading the history") {
         try await $0.catalog.history(
           service: invocation.arguments.first, node: invocation[node].isEmpty ? nil : invocation[node],
           withConfigEntries: invocation[configEntries], before: invocation[before], limit: invocation[limit],
           invocation.queryOptions)
       }
-      if invocation[format] == "json" {
+      if isJSON {
         invocation.console.out(Dynamic.array(page.elements.map(\.json)).prettyText)
       } else if page.elements.isEmpty {
         invocation.console.err("The history has no matching changes.")

@@ -40,15 +40,13 @@ extension KVCommands {
       flags: ClientFlags.tenancy + [before.any, format.any, limit.any, recurse.any]
     ) { invocation in
       let key = try selectedKey(invocation)
-      guard ["pretty", "json"].contains(invocation[format]) else {
-        throw ReportFormat.unknown(invocation[format])
-      }
+      let isJSON = try ReportFormat.isJSON(named: invocation[format])
       let page = try await invocation.withClient("Error reading the history") {
         try await $0.kv.history(
           key, recurse: invocation[recurse], before: invocation[before], limit: invocation[limit],
           invocation.queryOptions)
       }
-      if invocation[format] == "json" {
+      if isJSON {
         invocation.console.out(Dynamic.array(page.elements.map(\.json)).prettyText)
       } else {
         guard !page.elements.isEmpty else { throw CommandFailure("Error! No history is kept of: \(key)") }

@@ -113,17 +113,11 @@ enum AutopilotCommands {
       clientFlags: ClientFlags.query,
       flags: [format.any]
     ) { invocation in
-      let kind = invocation[format]
-      guard kind == "pretty" || kind == "json" else { throw ReportFormat.unknown(kind) }
+      let isJSON = try ReportFormat.isJSON(named: invocation[format])
       let state = try await invocation.withClient("Error querying Autopilot state") {
         try await $0.operator.autopilotState(invocation.queryOptions)
       }
-      if kind == "pretty" {
-        invocation.console.out(report(state))
-      } else {
-        let bytes = Array(state.json.utf8).withUnsafeBytes { prettyJSON($0) }
-        invocation.console.out(String(wire: bytes).trimmed)
-      }
+      invocation.console.out(isJSON ? state.prettyText : report(state))
       return 0
     }
   }

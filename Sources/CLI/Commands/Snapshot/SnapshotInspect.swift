@@ -30,11 +30,8 @@ extension SnapshotCommands {
       } catch {
         throw SnapshotFile.failure(error)
       }
-      switch invocation[format] {
-      case "pretty": invocation.console.out(statistics.table)
-      case "json": invocation.console.out(statistics.json)
-      case let other: throw ReportFormat.unknown(other)
-      }
+      let isJSON = try ReportFormat.isJSON(named: invocation[format])
+      invocation.console.out(isJSON ? statistics.json : statistics.table)
       return 0
     }
   }
