@@ -32,7 +32,7 @@ enum AgentHealth {
     let permissions = exchange.permissions
     let isText = isText(request)
     guard let health = exchange.local.health(serviceID: id) else {
-      return notFound("ServiceId \(id) not found", isText: isText, exchange) { writer in
+      return send(.notFound, reason: "ServiceId \(id) not found", isText: isText, exchange) { writer in
         writer.beginObject()
         writer.member("AggregatedStatus")
         writer.string(CheckStatus.critical.rawValue)
@@ -55,7 +55,7 @@ enum AgentHealth {
     let isText = isText(request)
     let found = exchange.local.health(serviceName: name)
     guard let worst = found.map(\.status).max() else {
-      return notFound("ServiceName \(name) Not Found", isText: isText, exchange) {
+      return send(.notFound, reason: "ServiceName \(name) Not Found", isText: isText, exchange) {
         $0.beginArray()
         $0.endArray()
       }
@@ -78,12 +78,6 @@ enum AgentHealth {
       case .critical, .maintenance: .serviceUnavailable
       }
     send(code, reason: status.rawValue, isText: isText, exchange, write)
-  }
-
-  private static func notFound(
-    _ reason: String, isText: Bool, _ exchange: Exchange, _ write: (inout JSONWriter) -> Void
-  ) {
-    send(.notFound, reason: reason, isText: isText, exchange, write)
   }
 
   private static func send(

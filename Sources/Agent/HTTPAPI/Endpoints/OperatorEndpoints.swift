@@ -161,16 +161,12 @@ enum Operations {
 
   static func transferLeader(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
     let id = request.query["id"] ?? ""
-    api.control.transferLeadership(to: id, token: exchange.token, on: exchange.loop).whenComplete { result in
-      switch result {
-      case .failure(let error): exchange.fail(HTTPError(any: error))
-      case .success:
-        exchange.json { writer in
-          writer.beginObject()
-          writer.member("Success")
-          writer.bool(true)
-          writer.endObject()
-        }
+    exchange.respond(api.control.transferLeadership(to: id, token: exchange.token, on: exchange.loop)) { _ in
+      exchange.json { writer in
+        writer.beginObject()
+        writer.member("Success")
+        writer.bool(true)
+        writer.endObject()
       }
     }
   }

@@ -180,7 +180,7 @@ enum TenantCommands<Value: ManagedTenant> {
         throw CommandFailure("The agent has no \(kind)s: set tenancy.enabled")
       }
       let file = SnapshotFile(invocation.arguments[1], try AgeFlags.keys(invocation).decryptor())
-      let restore = try TenantRestore(from: file, invocation)
+      let restore = try await TenantRestore(from: file, invocation)
       try await restore.requireSameDatacenter()
       if Value.self == Partition.self {
         try await restore.add(partition: name)

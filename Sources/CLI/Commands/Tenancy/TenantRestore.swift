@@ -21,13 +21,9 @@ final class TenantRestore {
   /// The saved ids of the policies and roles whose names now belong to records with other permissions.
   var displaced: Set<String> = []
 
-  init(from file: SnapshotFile, _ invocation: Invocation) throws {
+  init(from file: SnapshotFile, _ invocation: Invocation) async throws {
     do {
-      var decoder: SnapshotDecoder? = SnapshotDecoder(Subjects.snapshotFormat)
-      _ = try file.read { try decoder?.consume($0) }
-      let state = try decoder.take()?.finish()
-      if let field = state?.unknownField { throw SnapshotError.unknownField(field) }
-      saved = state?.snapshot ?? StateSnapshot()
+      saved = try await RestoredSnapshot { sink in try file.read(sink) }.state.snapshot
     } catch {
       throw SnapshotFile.failure(error)
     }
