@@ -96,8 +96,6 @@ struct ArchivedToken: Record {
   /// The minutes since the token was last confirmed. Only minutes in which the servers responded count.
   var unconfirmedMinutes = 0
 
-  init() {}
-
   static let schema = Schema<ArchivedToken>("ArchivedToken") {
     $0.field("Name", \.name)
     $0.field("Expiration", \.expiration)

@@ -34,7 +34,6 @@ enum AgentCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     guard invocation.arguments.isEmpty else {
       // They may be the rest of a query for `-retry-join` that lacks its quotes.

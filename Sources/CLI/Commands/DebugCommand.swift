@@ -49,7 +49,6 @@ enum DebugCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     if let extra = invocation.arguments.first { throw CommandFailure("Too many arguments: \(extra)") }
     let duration = invocation[durationFlag] ?? .minutes(2)

@@ -21,7 +21,6 @@ enum EventCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     guard invocation.arguments.count <= 1 else {
       throw CommandFailure("Too many command line arguments.", showsHelp: true)

@@ -30,7 +30,6 @@ enum ExecCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     let job = try job(invocation)
     let target = try await EventTarget.target(invocation)

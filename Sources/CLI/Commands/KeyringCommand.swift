@@ -25,7 +25,6 @@ enum KeyringCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     try invocation.requireDefault(\.partition)
     let changes = [invocation[install], invocation[use], invocation[remove]].filter { !$0.isEmpty }

@@ -46,7 +46,6 @@ enum LockCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     guard invocation.arguments.count >= 2 else {
       throw CommandFailure("Expected a key prefix and the program to run under the lock")

@@ -29,7 +29,6 @@ enum MaintCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     let enables = invocation[enable]
     let changes = enables || invocation[disable]

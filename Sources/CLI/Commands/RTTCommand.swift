@@ -21,7 +21,6 @@ enum RTTCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     guard (1...2).contains(invocation.arguments.count) else {
       throw CommandFailure("Expected one node name, or two", showsHelp: true)

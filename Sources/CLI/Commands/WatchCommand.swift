@@ -77,7 +77,6 @@ enum WatchCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     if invocation[changes] { return try await Interrupts.cancelling { try await followChanges(invocation) } }
     guard invocation[index] == nil, invocation[history].isEmpty else {

@@ -6,8 +6,6 @@ struct DockerStream: Sendable {
   /// Remaining bytes of the current frame.
   private var remaining = 0
 
-  init() {}
-
   /// Returns the data in the next bytes of the stream, without the frame headers. Headers may be split between calls.
   mutating func feed(_ bytes: some Collection<UInt8>) -> [UInt8] {
     var rest = Array(bytes)[...]

@@ -9,11 +9,6 @@ struct ConfigurationFiles {
   private(set) var sources: [ConfigurationSource] = []
   private(set) var warnings: [String] = []
 
-  init(host: HostEnvironment, format: ConfigurationFormat?) {
-    self.host = host
-    self.format = format
-  }
-
   /// Reads a file, or the `.hcl` and `.json` files of a directory, sorted by name. Subdirectories are skipped.
   mutating func add(_ path: String) throws(ConfigurationError) {
     switch host.kind(path) {

@@ -152,8 +152,6 @@ struct CheckUpdate: Record {
   var status = ""
   var output = ""
 
-  init() {}
-
   static let schema = Schema<CheckUpdate>("agent.checkUpdate") {
     $0.field("Status", \.status)
     $0.field("Output", \.output)

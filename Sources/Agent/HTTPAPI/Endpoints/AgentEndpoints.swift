@@ -239,8 +239,6 @@ extension Request {
 struct AgentTokenUpdate: Record {
   var token = ""
 
-  init() {}
-
   static let schema = Schema<AgentTokenUpdate>("agent.AgentToken") {
     $0.field("Token", \.token)
   }

@@ -256,8 +256,6 @@ struct VirtualAddressRequest: Record {
   var service = ""
   var addresses: [String] = []
 
-  init() {}
-
   static let schema = Schema<VirtualAddressRequest>("agent.AssignServiceVirtualIPRequest") {
     $0.field("Service", \.service)
     $0.field("ManualVIPs", \.addresses)

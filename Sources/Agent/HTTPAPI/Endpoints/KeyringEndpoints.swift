@@ -80,7 +80,5 @@ enum KeyringEndpoints {
 struct KeyringKey: Record {
   var key = ""
 
-  init() {}
-
   static let schema = Schema<KeyringKey>("agent.keyringArgs") { $0.field("Key", \.key) }
 }

@@ -21,8 +21,6 @@ struct UIServiceSummary: Record {
   var peerName = ""
   var scope = Scope.default
 
-  init() {}
-
   static let schema = Schema<UIServiceSummary>("agent.ServiceSummary") {
     $0.field("Kind", \.kind, .omitEmpty)
     $0.field("Name", \.name)
@@ -166,8 +164,6 @@ struct UIServiceListing: Record {
   var connectedWithProxy = false
   var connectedWithGateway = false
 
-  init() {}
-
   static let schema = Schema<UIServiceListing>("agent.ServiceListingSummary") {
     $0.embed(\.summary)
     $0.field("ConnectedWithProxy", \.connectedWithProxy)
@@ -209,8 +205,6 @@ struct UIServiceListing: Record {
 struct UIGatewayConfig: Record {
   var associatedServiceCount = 0
   var addresses: [String] = []
-
-  init() {}
 
   static let schema = Schema<UIGatewayConfig>("agent.GatewayConfig") {
     $0.field("AssociatedServiceCount", \.associatedServiceCount, .omitEmpty)

@@ -40,11 +40,6 @@ struct RegistrationStore: Sendable {
     }
   }
 
-  init(directory: String, logger: Logger) {
-    self.directory = directory
-    self.logger = logger
-  }
-
   func save(_ service: PersistedService) throws(SystemError) {
     try save(service.document(Self.limits), .services, id: service.service.id)
   }

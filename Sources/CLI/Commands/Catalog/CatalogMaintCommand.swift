@@ -29,7 +29,6 @@ enum CatalogMaintCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     try invocation.requireArguments(atMost: 0)
     let enables = invocation[enable]

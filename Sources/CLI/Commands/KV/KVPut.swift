@@ -41,7 +41,6 @@ extension KVCommands {
       run: runPut)
   }
 
-  @Sendable
   private static func runPut(_ invocation: Invocation) async throws -> Int32 {
     guard let key = invocation.arguments.first else { throw CommandFailure("Error! Missing KEY argument") }
     guard invocation.arguments.count <= 2 else {

@@ -33,7 +33,6 @@ enum TLSAuthorityCommand {
       run: run)
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     try invocation.requireArguments(atMost: 0)
     let domain = invocation[domain]

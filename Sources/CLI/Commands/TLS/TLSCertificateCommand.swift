@@ -55,7 +55,6 @@ enum TLSCertificateCommand {
         the mesh's CA, so copy it only to the server that it is meant for.
     """
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     try invocation.requireArguments(atMost: 1)
     let holder = try holder(invocation)

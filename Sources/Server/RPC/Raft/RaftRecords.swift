@@ -145,8 +145,6 @@ struct RaftAppendAnswer: Record {
   var success = false
   var noRetryBackoff = false
 
-  init() {}
-
   static let schema = Schema<RaftAppendAnswer>("raft.AppendEntriesResponse") {
     $0.embed(\.header)
     $0.field("Term", \.term)
@@ -163,8 +161,6 @@ struct RaftVoteRecord: Record {
   var lastLogIndex: UInt64 = 0
   var lastLogTerm: UInt64 = 0
   var leadershipTransfer = false
-
-  init() {}
 
   static let schema = Schema<RaftVoteRecord>("raft.RequestVoteRequest") {
     $0.embed(\.header)
@@ -183,8 +179,6 @@ struct RaftVoteAnswer: Record {
   var peers = Bytes()
   var granted = false
 
-  init() {}
-
   static let schema = Schema<RaftVoteAnswer>("raft.RequestVoteResponse") {
     $0.embed(\.header)
     $0.field("Term", \.term)
@@ -199,8 +193,6 @@ struct RaftPreVoteRecord: Record {
   var lastLogIndex: UInt64 = 0
   var lastLogTerm: UInt64 = 0
 
-  init() {}
-
   static let schema = Schema<RaftPreVoteRecord>("raft.RequestPreVoteRequest") {
     $0.embed(\.header)
     $0.field("Term", \.term)
@@ -213,8 +205,6 @@ struct RaftPreVoteAnswer: Record {
   var header = RaftHeaderRecord()
   var term: UInt64 = 0
   var granted = false
-
-  init() {}
 
   static let schema = Schema<RaftPreVoteAnswer>("raft.RequestPreVoteResponse") {
     $0.embed(\.header)
@@ -261,8 +251,6 @@ struct RaftInstallAnswer: Record {
   var header = RaftHeaderRecord()
   var term: UInt64 = 0
   var success = false
-
-  init() {}
 
   static let schema = Schema<RaftInstallAnswer>("raft.InstallSnapshotResponse") {
     $0.embed(\.header)

@@ -100,8 +100,6 @@ struct AnyServerRequest: RPCReadRequest {
   var datacenter = ""
   var options = RPCQueryOptions()
 
-  init() {}
-
   static let schema = Schema<AnyServerRequest>("struct{}") {
     $0.field("Datacenter", \.datacenter)
     $0.embed(\.options)

@@ -245,8 +245,6 @@ package enum ACL {
 struct ACLBootstrapBody: Record {
   var bootstrapSecret = Secret()
 
-  init() {}
-
   static let schema = Schema<ACLBootstrapBody>("structs.ACLInitialTokenBootstrapRequest") {
     $0.field("BootstrapSecret", \.bootstrapSecret)
   }

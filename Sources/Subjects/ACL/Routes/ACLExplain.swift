@@ -129,8 +129,6 @@ private struct ExplainRequest: Record {
   var access = ""
   var segment = ""
 
-  init() {}
-
   static let schema = Schema<ExplainRequest>("api.ExplainRequest") {
     $0.field("AccessorID", \.accessorID)
     $0.field("SecretID", \.secretID)

@@ -51,8 +51,6 @@ struct ACLOIDCAuthURLBody: Record {
   var clientNonce = ""
   var meta = StringMap()
 
-  init() {}
-
   static let schema = Schema<ACLOIDCAuthURLBody>("structs.ACLOIDCAuthURLParams") {
     $0.field("AuthMethod", \.authMethod)
     $0.field("RedirectURI", \.redirectURI)
@@ -66,8 +64,6 @@ struct ACLOIDCCallbackBody: Record {
   var state = ""
   var code = Secret()
   var clientNonce = ""
-
-  init() {}
 
   static let schema = Schema<ACLOIDCCallbackBody>("structs.ACLOIDCCallbackParams") {
     $0.field("AuthMethod", \.authMethod)

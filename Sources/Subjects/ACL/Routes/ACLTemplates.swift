@@ -146,8 +146,6 @@ struct ACLQuestion: Record {
   var access = ""
   var namespace = ""
 
-  init() {}
-
   fileprivate func scope(in exchange: Exchange) -> Scope {
     namespace.isEmpty || !exchange.api.hasTenancy ? exchange.scope : exchange.scope.with(namespace: namespace)
   }

@@ -52,8 +52,6 @@ struct KVOperation: Record {
   var namespace = ""
   var partition = ""
 
-  init() {}
-
   static let schema = Schema<KVOperation>("api.KVTxnOp") {
     $0.field("Verb", \.verb)
     $0.field("Key", \.key)
@@ -84,8 +82,6 @@ struct NodeOperation: Record {
   var verb = ""
   var node = Node()
 
-  init() {}
-
   static let schema = Schema<NodeOperation>("api.NodeTxnOp") {
     $0.field("Verb", \.verb)
     $0.field("Node", \.node)
@@ -104,8 +100,6 @@ struct ServiceOperation: Record {
   var verb = ""
   var node = ""
   var service = ServiceInput()
-
-  init() {}
 
   static let schema = Schema<ServiceOperation>("api.ServiceTxnOp") {
     $0.field("Verb", \.verb)
@@ -133,8 +127,6 @@ struct ServiceInput: Record {
   var namespace = ""
   var partition = ""
 
-  init() {}
-
   static let schema = Schema<ServiceInput>("api.AgentService") {
     $0.embed(\.row, except: ["Namespace", "Partition"])
     $0.field("ContentHash", \.contentHash)
@@ -147,8 +139,6 @@ struct ServiceInput: Record {
 struct CheckOperation: Record {
   var verb = ""
   var check = CheckInput()
-
-  init() {}
 
   static let schema = Schema<CheckOperation>("api.CheckTxnOp") {
     $0.field("Verb", \.verb)
@@ -168,8 +158,6 @@ struct CheckInput: Record {
   var row = HealthCheck()
   var namespace = ""
   var partition = ""
-
-  init() {}
 
   static let schema = Schema<CheckInput>("api.HealthCheck") {
     $0.embed(\.row, except: ["Namespace", "Partition"])

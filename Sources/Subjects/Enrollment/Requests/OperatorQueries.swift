@@ -31,8 +31,6 @@ struct EnrollmentStatusGet: PlainQuery, IndexedQuery, SinglePermissionQuery {
 
   private var leader: EnrollmentLeader?
 
-  init() {}
-
   var requiredPermission: Permission { .operatorRead }
 
   func with(_ server: ServerContext) -> Self {
@@ -90,8 +88,6 @@ struct MachineList: PlainQuery, IndexedQuery, SinglePermissionQuery {
   static let method = "Enrollment.MachineList"
 
   private var host: (any EnrollmentHost)?
-
-  init() {}
 
   var requiredPermission: Permission { .operatorRead }
 

@@ -69,7 +69,6 @@ enum SnapshotAgentCommand {
     }
   }
 
-  @Sendable
   private static func run(_ invocation: Invocation) async throws -> Int32 {
     try invocation.requireArguments(atMost: 0)
     let (hangups, hangup) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
