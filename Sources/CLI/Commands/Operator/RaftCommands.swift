@@ -95,8 +95,6 @@ enum RaftCommands {
     ) { invocation in
       let done = try await invocation.withClient("Error transferring leadership") {
         try await $0.operator.transferLeadership(to: invocation[targetID])
-      } unless: { error in
-        CommandFailure("Error transferring leadership", because: error)
       }
       guard done else { throw CommandFailure("Error transferring leadership") }
       invocation.console.out("Success")

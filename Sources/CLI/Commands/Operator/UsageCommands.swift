@@ -50,7 +50,6 @@ struct UsageReport {
     var connect: [(kind: String, count: Int)]
   }
 
-  private static let gap = 6
   private let datacenters: [Datacenter]
   private let showsDatacenters: Bool
 
@@ -77,14 +76,14 @@ struct UsageReport {
       let services = datacenters.reduce(0) { $0 + $1.services }
       rows += [["", "", ""], ["Total", String(services), String(total)]]
     }
-    return Lines.join(lines + Self.table(rows, droppingFirst: !showsDatacenters)) + "\n\n"
+    return Lines.block(lines) + Self.table(rows, droppingFirst: !showsDatacenters) + "\n\n"
   }
 
   var nodes: String {
-    var rows = [["Datacenter", "Count".padded(to: 17)]]
+    var rows = [["Datacenter", "Count            "]]
     rows += datacenters.map { [$0.name, String($0.nodes)] }
     rows += [["", ""], ["Total", String(datacenters.reduce(0) { $0 + $1.nodes })]]
-    return Lines.join(["Nodes"] + Self.table(rows, droppingFirst: false)) + "\n\n"
+    return "Nodes\n" + Self.table(rows, droppingFirst: false) + "\n\n"
   }
 
   var connect: String {
@@ -96,20 +95,10 @@ struct UsageReport {
       let total = datacenters.reduce(0) { $0 + $1.connect.reduce(0) { $0 + $1.count } }
       rows += [["", "", ""], ["Total", "", String(total)]]
     }
-    return Lines.join(["Connect Services"] + Self.table(rows, droppingFirst: !showsDatacenters))
+    return "Connect Services\n" + Self.table(rows, droppingFirst: !showsDatacenters)
   }
 
-  /// Columns with a gap; the last one is not padded.
-  private static func table(_ rows: [[String]], droppingFirst: Bool) -> [String] {
-    let rows = droppingFirst ? rows.map { Array($0.dropFirst()) } : rows
-    let columns = rows.map(\.count).max() ?? 0
-    let widths = (0..<columns).map { column in (rows.map { $0[column].count }.max() ?? 0) + gap }
-    return rows.map { row in
-      row.enumerated().map { $0 == columns - 1 ? $1 : $1.padded(to: widths[$0]) }.joined()
-    }
+  private static func table(_ rows: [[String]], droppingFirst: Bool) -> String {
+    Columns.render(droppingFirst ? rows.map { Array($0.dropFirst()) } : rows, glue: "      ")
   }
-}
-
-extension String {
-  fileprivate func padded(to width: Int) -> String { self + String(repeating: " ", count: max(width - count, 0)) }
 }

@@ -29,11 +29,9 @@ enum SnapshotCommands {
       .command("save", "Saves a snapshot of the servers' state") { save },
     ])
 
-  static func file(_ invocation: Invocation) throws(CommandFailure) -> String {
+  static func file(_ invocation: Invocation) throws -> String {
     guard let file = invocation.arguments.first, !file.isEmpty else { throw CommandFailure("Missing FILE argument") }
-    guard invocation.arguments.count == 1 else {
-      throw CommandFailure("Too many arguments (expected 1, got \(invocation.arguments.count))")
-    }
+    try invocation.requireArguments(atMost: 1)
     return file
   }
 

@@ -146,11 +146,7 @@ struct EnvoyReport {
       let end = certificate["expiration_time"]?.string.flatMap { Timestamp($0) }
       return start.map { time < $0 } ?? false || end.map { $0 < time } ?? false
     }
-    var serials: [String] = []
-    for serial in invalid.map({ $0["serial_number"]?.string ?? "" }) where !serials.contains(serial) {
-      serials.append(serial)
-    }
-    return serials
+    return invalid.map { $0["serial_number"]?.string ?? "" }.withoutDuplicates
   }
 
   /// The sum of all counters whose names end with `suffix`.

@@ -5,7 +5,7 @@ import ProconsulMeshRules
 /// What the servers know about a proxy's upstreams, to compare with what the proxy has.
 struct ServerView {
   /// A service that an Envoy cluster leads to.
-  struct Target: Equatable {
+  struct Target: Hashable {
     /// `[NAMESPACE/]SERVICE`
     var service: String
     var datacenter: String
@@ -96,11 +96,7 @@ struct ServerView {
   }
 
   private static func targets(of upstreams: [EnvoyReport.Upstream]) -> [Target] {
-    var targets: [Target] = []
-    for target in upstreams.flatMap(\.clusters).compactMap(Target.init) where !targets.contains(target) {
-      targets.append(target)
-    }
-    return targets
+    upstreams.flatMap(\.clusters).compactMap(Target.init).withoutDuplicates
   }
 
   private func options(for target: Target) -> QueryOptions {

@@ -34,16 +34,11 @@ struct KnownFields {
         !(isScope && field.options.contains(.optInShown))
       {
         kept.append(name, keep(value, field.shape, path: "\(path)\(name)."))
-      } else if Self.hasValue(value), !unknown.contains(path + name) {
+      } else if !value.isBlank, !unknown.contains(path + name) {
         unknown.append(path + name)
       }
     }
     return kept
-  }
-
-  private static func hasValue(_ value: Dynamic) -> Bool {
-    if let members = value.object { return members.contains { hasValue($0.value) } }
-    return ![.null, false, 0, "", "0s", [], "0001-01-01T00:00:00Z"].contains(value)
   }
 
   /// One finding for each unknown field.
