@@ -128,6 +128,13 @@ extension Invocation {
     return options
   }
 
+  /// Rejects the first of these flags that is missing or empty.
+  func require(_ flags: Flag<String>...) throws {
+    for flag in flags where self[flag].isEmpty {
+      throw CommandFailure("Missing required '-\(flag.name)' flag", showsHelp: true)
+    }
+  }
+
   /// Rejects surplus arguments.
   func requireArguments(atMost limit: Int) throws {
     guard arguments.count <= limit else {

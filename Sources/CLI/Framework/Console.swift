@@ -37,7 +37,6 @@ struct Console: Sendable {
   private func writeText(_ text: String, to stream: Stream) {
     write(stream, (text.printable(lineBreaks: true, tabs: true) + "\n").wireBytes)
   }
-
 }
 
 /// A line of output whose interpolated values are escaped.
@@ -76,10 +75,10 @@ extension Dynamic {
 
 /// The environment variables at process start.
 struct Environment: Sendable {
-  private let variables: [String: String]
+  let all: [String: String]
 
   init(_ variables: [String: String]) {
-    self.variables = variables
+    all = variables
   }
 
   /// The environment of this process.
@@ -95,10 +94,6 @@ struct Environment: Sendable {
   }
 
   subscript(name: String) -> String? {
-    variables[name]
-  }
-
-  var all: [String: String] {
-    variables
+    all[name]
   }
 }

@@ -120,8 +120,7 @@ enum ACLAuthMethodCommands {
         """,
       clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [type.any]
     ) { invocation in
-      if invocation[type].isEmpty { throw CommandFailure("Missing required '-type' flag", showsHelp: true) }
-      if invocation[name].isEmpty { throw CommandFailure("Missing required '-name' flag", showsHelp: true) }
+      try invocation.require(type, name)
       var method = ACLAuthMethod()
       method.name = invocation[name]
       method.type = invocation[type]

@@ -64,9 +64,7 @@ enum ACLBindingRuleCommands {
         """,
       clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [method.any, bindType.any]
     ) { invocation in
-      if invocation[method].isEmpty { throw CommandFailure("Missing required '-method' flag", showsHelp: true) }
-      if invocation[bindType].isEmpty { throw CommandFailure("Missing required '-bind-type' flag", showsHelp: true) }
-      if invocation[bindName].isEmpty { throw CommandFailure("Missing required '-bind-name' flag", showsHelp: true) }
+      try invocation.require(method, bindType, bindName)
       var rule = ACLBindingRule()
       rule.authMethod = invocation[method]
       rule.description = invocation[description] ?? ""
@@ -135,7 +133,7 @@ enum ACLBindingRuleCommands {
       if invocation[noMerge] {
         let type = invocation[givenBindType] ?? "service"
         if type.isEmpty { throw CommandFailure("Missing required '-bind-type' flag", showsHelp: true) }
-        if invocation[bindName].isEmpty { throw CommandFailure("Missing required '-bind-name' flag", showsHelp: true) }
+        try invocation.require(bindName)
         var new = ACLBindingRule()
         new.id = rule.id
         new.authMethod = rule.authMethod

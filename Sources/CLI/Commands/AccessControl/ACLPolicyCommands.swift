@@ -60,7 +60,7 @@ enum ACLPolicyCommands {
       clientFlags: ClientFlags.query,
       flags: ACLFlags.output + [name.any, description.any, datacenter.any, rules.any, template.any]
     ) { invocation in
-      guard !invocation[name].isEmpty else { throw CommandFailure("Missing required '-name' flag", showsHelp: true) }
+      try invocation.require(name)
       var policy = ACLPolicy()
       policy.name = invocation[name]
       policy.isTemplate = invocation[template]

@@ -54,7 +54,7 @@ enum ACLRoleCommands {
         """,
       clientFlags: ClientFlags.query, flags: ACLFlags.output + contents + [name.any]
     ) { invocation in
-      guard !invocation[name].isEmpty else { throw CommandFailure("Missing required '-name' flag", showsHelp: true) }
+      try invocation.require(name)
       var role = try await given(invocation)
       role.name = invocation[name]
       if role.policies.isEmpty, role.serviceIdentities.isEmpty, role.nodeIdentities.isEmpty,
