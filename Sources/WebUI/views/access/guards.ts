@@ -3,7 +3,6 @@
 import { read, token } from "../../data/agent";
 import { ACLRole, ACLToken } from "../../data/schema";
 
-export const managementPolicy = { ID: "00000000-0000-0000-0000-000000000001", Name: "global-management" };
 /** The IDs of the built-in policies, and the anonymous token's accessor. */
 export const isBuiltIn = (id: string): boolean => /^00000000-0000-0000-0000-00000000000[12]$/.test(id);
 
