@@ -293,6 +293,7 @@ export interface ConfigReport {
   OmittedCalls?: number;
   Traffic: StrandedTraffic[];
   Warnings: string[];
+  Harms?: Harm[];
   Problems: Problem[];
 }
 
@@ -458,6 +459,11 @@ export interface HTTPHeaderModifiers {
   Add?: Record<string, string>;
   Set?: Record<string, string>;
   Remove?: string[];
+}
+
+export interface Harm {
+  Kind: string;
+  Text: string;
 }
 
 export interface HashPolicy {

@@ -67,6 +67,14 @@ extension MeshVersion {
     return found
   }
 
+  /// Whether the service has a healthy instance that needs no gateway.
+  func isInMesh(_ service: ServiceName) -> Bool {
+    var inputs = self
+    return inputs.answer(HealthServiceNodes(service: service.name, connect: true), of: service.scope)?.contains {
+      $0.service.value.proxyKind != .terminatingGateway && $0.receivesTraffic(onlyPassing: false)
+    } == true
+  }
+
   /// Whether an instance has the identity that a caller expects and, if it is a terminating gateway, a healthy instance
   /// behind it. The catalog ignores the case of names, but certificates do not.
   private func accepts(_ tls: ClusterTLS, _ instance: NodeService, _ caller: ProxySnapshot) -> Bool {

@@ -66,9 +66,11 @@ extension MeshPreview {
     let place = isOfRouter || !listener.isEmpty ? "" : " at \(at)"
     let via = entrance.upstream.map { isOfRouter || $0.label == names(route) ? "" : " through \($0.label)" } ?? ""
     let rest = taker.map { " Its requests would go to \(names($0))." } ?? ""
+    // The wildcard of a terminating gateway also covers services with sidecars, which callers go on reaching.
+    let isSpare = proxy.before.proxyKind == .terminatingGateway && route.ends.allSatisfy { new.isInMesh($0.service) }
     report(
       "\(subject) would lose \(listener)\(name)\(requests)\(via) to \(names(route))\(place).\(rest)",
-      as: taker.map(names) == names(route) ? nil : .lost, of: proxy, route.ends + (taker?.ends ?? []))
+      as: isSpare || taker.map(names) == names(route) ? nil : .lost, of: proxy, route.ends + (taker?.ends ?? []))
   }
 
   private mutating func compare(
