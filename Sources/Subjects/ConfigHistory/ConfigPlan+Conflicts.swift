@@ -55,8 +55,11 @@ extension ConfigEntry {
     }
   }
 
-  /// The targets, or both ends of the local intentions.
+  /// The targets, the exported services, or both ends of the local intentions.
   var namedServices: [ServiceName] {
+    if let entry = self.as(ExportedServices.self) {
+      return entry.services.filter(\.namespace.isEmpty).map { ServiceName($0.name, in: scope) }
+    }
     guard let entry = self.as(ServiceIntentions.self) else { return targets }
     return [entry.service] + entry.intentions.filter(\.sourcePeer.isEmpty).map(\.source)
   }

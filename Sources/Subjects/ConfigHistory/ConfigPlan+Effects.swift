@@ -11,7 +11,7 @@ extension ConfigPlan {
   mutating func addEffects(of result: StateSnapshot) {
     let after = binding(result)
     guard var effects = context.components[MeshPreviewer.self]?(context, after, steps.map(\.id), reader) else {
-      return report.harms = nil
+      return report.listsHarms = false
     }
     // The primary datacenter checks the entries themselves.
     if context.primaryDatacenter == nil {
@@ -44,10 +44,14 @@ extension ConfigPlan {
       guard service.name != anyService, state.allScopes.contains(service.scope), reader.map(service.isVisible) ?? true
       else { return nil }
       let home = state.in(service.scope)
-      guard home.healthServiceNodes(service.name, connect: false).value.isEmpty,
-        home.callableServices(among: [service.name]).value.isEmpty,
-        home.entry(ServiceDefaults.self, service.name)?.destination == nil
-      else { return nil }
+      // A terminating gateway makes any name callable. Certificates and routes tell upper from lower case.
+      var known = home.healthServiceNodes(service.name, connect: false).value.map(\.service.value.service)
+      if known.isEmpty, step.id.kind != .terminatingGateway {
+        known = home.callableServices(among: [service.name]).value
+      }
+      if known.contains(service.name) || home.entry(ServiceDefaults.self, service.name)?.destination != nil {
+        return nil
+      }
       return "\(step.id) names \(service.label), but \(context.datacenter) has no such service."
     }
   }

@@ -133,7 +133,7 @@ struct ConfigPlan {
     if let refusal = report.refusal ?? concurrentChange { return .immediate(ConfigReport(refusal)) }
     steps.sort { $0.id < $1.id }
     report.changes = steps.map { ConfigChange($0.id, from: $0.old, to: $0.new) }
-    if options.isDryRun { report.harms = [] }
+    report.listsHarms = options.isDryRun
     if steps.isEmpty { return .immediate(report) }
     // A real write needs these permissions too, and a dry run's violations would reveal information about those
     // services.

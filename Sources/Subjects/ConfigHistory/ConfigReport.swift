@@ -42,8 +42,9 @@ package struct ConfigReport: Record {
   package var omittedCalls = 0
   package var traffic: [StrandedTraffic] = []
   package var warnings: [String] = []
-  /// Nil without a preview, or if an older release has made it or passed it on.
-  package var harms: [Harm]?
+  package var harms: [Harm] = []
+  /// Whether `harms` is complete. False without a preview, or if an older release has made it or passed it on.
+  package var listsHarms = false
   package var problems: [Problem] = []
   var refusal: HistoryRefusal?
 
@@ -67,7 +68,7 @@ package struct ConfigReport: Record {
     let added = effects.warnings.subtracting(warnings).sorted()
     warnings += added.prefix(Self.callsMax)
     if added.count > Self.callsMax { warnings.append("\(added.count - Self.callsMax) more warnings are not listed.") }
-    let known = effects.harms.union(harms ?? [])
+    let known = effects.harms.union(harms)
     harms = Harm.Kind.allCases.flatMap { kind in
       known.filter { $0.kind == kind.rawValue }.sorted { $0.text < $1.text }.prefix(Self.callsMax)
     }
@@ -78,14 +79,14 @@ package struct ConfigReport: Record {
     var effects = MeshEffects()
     effects.calls = Set(replica?.calls ?? [])
     for traffic in replica?.traffic ?? [] { effects.traffic[traffic.text] = traffic }
-    for harm in replica?.harms ?? [] where harms?.contains(harm) != true {
+    for harm in replica?.harms ?? [] where !harms.contains(harm) {
       if replica?.warnings.contains(harm.text) == true {
         effects.warn("In \(datacenter): \(harm.text)", as: Harm.Kind(rawValue: harm.kind))
       } else {
         effects.harms.insert(harm)
       }
     }
-    if replica?.harms == nil {
+    if replica?.listsHarms != true {
       effects.warn("The effects shown apply to \(self.datacenter); \(datacenter) returned no preview.", as: .incomplete)
     }
     add(effects)
@@ -99,7 +100,8 @@ package struct ConfigReport: Record {
     $0.field("OmittedCalls", \.omittedCalls, .omitEmpty)
     $0.field("Traffic", \.traffic)
     $0.field("Warnings", \.warnings)
-    $0.field("Harms", \.harms, .omitEmpty)
+    $0.field("Harms", \.harms)
+    $0.field("ListsHarms", \.listsHarms, .omitEmpty)
     $0.field("Problems", \.problems)
     $0.field("Refusal", \.refusal, .hiddenInJSON)
   }

@@ -293,7 +293,8 @@ export interface ConfigReport {
   OmittedCalls?: number;
   Traffic: StrandedTraffic[];
   Warnings: string[];
-  Harms?: Harm[];
+  Harms: Harm[];
+  ListsHarms?: boolean;
   Problems: Problem[];
 }
 

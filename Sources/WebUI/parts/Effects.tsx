@@ -27,7 +27,7 @@ export async function previewOf(calls: Call[]): Promise<Preview | undefined> {
 
 /** The text of the button that confirms a harmful change, such as `Save and deny web → api`. */
 export function harmfulAction(verb: string, preview?: Preview): string | undefined {
-  const count = (kind: string) => preview?.Harms?.filter(({ Kind }) => Kind === kind).length ?? 0;
+  const count = (kind: string) => preview?.Harms.filter(({ Kind }) => Kind === kind).length ?? 0;
   const denied = preview?.Calls.filter((call) => call.Registered && call.After !== "allow") ?? [];
   const calls = denied.length === 1 ? `${label(denied[0].Source)} → ${label(denied[0].Destination)}` : "calls in use";
   const denies = denied.some(({ After }) => After === "deny");
@@ -66,9 +66,7 @@ export function Effects({ preview }: { preview?: Preview }): JSX.Element | null 
   if (!preview) return null;
   const { Calls, OmittedCalls = 0, Traffic, Warnings: warnings, Problems } = preview;
   const omitted = OmittedCalls + Math.max(Calls.length - callsShownMax, 0);
-  const cuts = (preview.Harms ?? [])
-    .filter(({ Kind }) => ["lost", "irreversible"].includes(Kind))
-    .map(({ Text }) => Text);
+  const cuts = preview.Harms.filter(({ Kind }) => ["lost", "irreversible"].includes(Kind)).map(({ Text }) => Text);
   return (
     <section className="stack" aria-label="Effects">
       <Problem text={Problems.map(({ Text }) => `The servers would refuse this: ${Text}`).join("\n")} />

@@ -99,6 +99,11 @@ def test_pruning_refuses_an_empty_folder_also_beside_a_full_one(alone, tmp_path)
 
 
 @pytest.mark.duration(15)
+def test_a_harmless_change_is_harmless_through_every_agent(cluster):
+    for agent in cluster.agents:
+        assert config(agent, "diff -fail-on-harm", [defaults("harmless")]).returncode == 2
+
+
 def test_a_reader_finds_drift_and_an_apply_is_undone_after_a_restart_but_not_across_a_restore(cluster):
     agent = cluster.clients[0]
     reader = create_token(agent, 'service_prefix "" { policy = "read" }')
@@ -217,6 +222,13 @@ def test_a_secondary_datacenter_previews_its_own_instances_and_copies_what_is_va
         resolver = {"Kind": "service-resolver", "Name": "api", "DefaultSubset": "v2", "Subsets": {"v2": {"Filter": "Service.Meta.version == v2"}}}
         preview = json.loads(config(two, "diff -format=json", [resolver]).stdout)
         assert [(it["Subset"], it["Datacenter"]) for it in preview["Traffic"]] == [("v2", "dc2")]
+
+        upstreams = [{"DestinationName": "api", "Datacenter": "dc1", "LocalBindPort": 9191}]
+        two.register("web", "web", two.ip, 80, Connect={"SidecarService": {"Proxy": {"Upstreams": upstreams}}})
+        denial = {"Kind": "service-intentions", "Name": "api", "Sources": [{"Name": "web", "Action": "deny"}]}
+        for agent in one, two:
+            assert config(agent, "diff -fail-on-harm", [defaults("harmless")]).returncode == 2
+            assert "web -> api: becomes denied" in config(agent, "diff -fail-on-harm", [denial]).stderr
 
 
 @pytest.mark.duration(15)

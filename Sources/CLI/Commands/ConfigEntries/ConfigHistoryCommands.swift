@@ -26,7 +26,8 @@ enum ChangeList {
     }
     let changes = try [ConfigChange](from: try response.json(), DecodingContext(.api))
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
-      let text = "the token is not allowed to read. They need the permission to read the entry, or else mesh:read."
+      let text =
+        "the token is not allowed to read. Each needs the permission to read its entry; proxy-defaults and mesh need mesh:read."
       if changes.isEmpty { throw CommandFailure("Error: the history has only changes that \(text)") }
       invocation.console.err("The history has more changes, which \(text)")
     }

@@ -71,7 +71,7 @@ extension ConfigReport {
     return sections.map(Lines.join).joined(separator: "\n\n")
   }
 
-  func harms(_ kind: Harm.Kind) -> [String] { (harms ?? []).filter { $0.kind == kind.rawValue }.map(\.text) }
+  func harms(_ kind: Harm.Kind) -> [String] { harms.filter { $0.kind == kind.rawValue }.map(\.text) }
 
   /// A summary of the changes, such as `2 to create, 1 to delete`.
   var counts: String {

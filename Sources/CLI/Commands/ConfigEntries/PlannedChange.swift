@@ -1,5 +1,6 @@
 import ConsulClient
 import Model
+import ProconsulKernel
 import ProconsulMeshRules
 import ProconsulSubjects
 
@@ -40,11 +41,15 @@ struct PlannedChange {
     guard report.problems.isEmpty else { throw CommandFailure(undecodable: Lines.join(lines(report.problems))) }
     guard invocation.values.names.contains(Self.failOnHarm.name), invocation[Self.failOnHarm], !report.changes.isEmpty
     else { return report }
-    let harms = report.harms?.map(\.text) ?? ["The agent or its servers run an older release, which reports no harm."]
+    let harms =
+      report.listsHarms
+      ? report.harms.map(\.text) : ["The agent or its servers run an older release, which reports no harm."]
     if harms.isEmpty { return report }
     if try ReportFormat.isJSON(invocation) { try finish(report, "") }
     throw CommandFailure(
-      Lines.join(["Error: -fail-on-harm stops this change. Nothing was written."] + harms.map { "  " + $0 }), code: 3)
+      Lines.join(
+        ["Error: -fail-on-harm stops this change. Nothing was written."]
+          + AgentReleases.abridged(harms).map { "  " + $0 }), code: 3)
   }
 
   /// Previews the change and, unless `-dry-run` is given, writes it. The write fails if a record that it

@@ -82,7 +82,7 @@ package struct ProxyRegistration: Sendable, Equatable {
   }
 
   /// The service whose identity the proxy presents.
-  var identity: ServiceName { ServiceName(service.representedService ?? service.service, in: service.scope) }
+  var identity: ServiceName { service.identity }
 
   /// The default bind address: the registration's IP address, or else all interfaces.
   var listeningAddress: String {

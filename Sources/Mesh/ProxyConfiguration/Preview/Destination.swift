@@ -20,8 +20,8 @@ struct Destination: Hashable {
   /// Such as `in dc1` or `at peer east`.
   var place = ""
   var health = Health.healthy
-  /// Whether the intentions of this datacenter decide on the calls.
-  var hasLocalIntentions = false
+  /// Whether our intentions decide on the calls, as they do in all datacenters, but not at a peer.
+  var followsIntentions = false
 
   var name: String { service.name.isEmpty ? "addresses outside of the mesh" : service.label }
   var label: String { (subset.isEmpty ? "" : "subset \(subset) of ") + "\(name) \(place)" }
@@ -47,8 +47,12 @@ extension MeshVersion {
     if !source.datacenter.isEmpty { found.place = "in \(source.datacenter)" }
     if !source.peer.isEmpty { found.place = "at peer \(source.peer)" }
     let isLocal = source.datacenter.isEmpty && source.peer.isEmpty
-    found.hasLocalIntentions = isLocal && source.query.isEmpty && cluster.role == .upstream
+    found.followsIntentions = source.peer.isEmpty && source.query.isEmpty && cluster.role == .upstream
     var inputs = self
+    if !source.query.isEmpty, let instance = try? source.execute(from: &inputs)?.get().instances.first?.service.value {
+      found.service = instance.identity
+      found.followsIntentions = true
+    }
     let instances = inputs.answer(
       HealthServiceNodes(service: source.service, connect: !source.isOutsideMesh), of: source.scope)
     if isLocal, let reader = reader?.in(source.scope), instances?.allSatisfy({ $0.isVisible(to: reader) }) == false {
@@ -59,7 +63,7 @@ extension MeshVersion {
       found.health = .unhealthy
     } else if !isLocal {
       found.health = .remote
-    } else if found.hasLocalIntentions, let tls = cluster.tls {
+    } else if found.followsIntentions, source.query.isEmpty, let tls = cluster.tls {
       let healthy = source.instances(from: &inputs)?.filter { $0.receivesTraffic(onlyPassing: source.onlyPassing) }
       if healthy?.contains(where: { accepts(tls, $0.service.value, snapshot) }) != true { found.health = .unhealthy }
     }
@@ -78,7 +82,7 @@ extension MeshVersion {
   /// Whether an instance has the identity that a caller expects and, if it is a terminating gateway, a healthy instance
   /// behind it. The catalog ignores the case of names, but certificates do not.
   private func accepts(_ tls: ClusterTLS, _ instance: NodeService, _ caller: ProxySnapshot) -> Bool {
-    let name = ServiceName(instance.representedService ?? instance.service, in: instance.scope)
+    let name = instance.identity
     guard instance.proxyKind == .terminatingGateway else {
       let identity = MeshNames(trustDomain: caller.trustDomain).identity(name, datacenter: caller.datacenter)
       return tls.identities.contains(identity.uri)
@@ -90,4 +94,9 @@ extension MeshVersion {
     }
     return servedNames[name]?.contains(tls.serverName) == true
   }
+}
+
+extension NodeService {
+  /// The service in the certificate of a proxy or a native instance.
+  var identity: ServiceName { ServiceName(representedService ?? service, in: scope) }
 }

@@ -13,6 +13,15 @@ private struct Verdict: Equatable {
 
   var rank: Int { CallChange.Access.allCases.firstIndex(of: access) ?? 0 }
 
+  /// Whether every request that another verdict allows is certain to be allowed.
+  func includes(_ other: Verdict) -> Bool {
+    guard rank == other.rank else { return rank > other.rank }
+    return jwt == other.jwt && !other.permissions.isEmpty && permissions.starts(with: other.permissions)
+      && permissions.dropFirst(other.permissions.count).allSatisfy {
+        $0.action == IntentionAction.allow.rawValue && $0.jwt == nil
+      }
+  }
+
   /// How the proxies of a destination decide on a caller.
   init(on source: PeeredServiceName, _ policy: CallerPolicy) {
     let intention = policy.intentions.first {
@@ -34,8 +43,8 @@ extension Intention {
 extension MeshPreview {
   /// Proxies enforce the intentions of the service that finally receives a call, not of the requested service.
   mutating func compareCalls(_ was: Entrance.Route, _ now: Entrance.Route, to upstream: ServiceName?, of proxy: Proxy) {
-    let former = was.ends.filter(\.hasLocalIntentions).map(\.service)
-    var ends = now.ends.filter(\.hasLocalIntentions).map { (former.contains($0.service) ? [] : former, $0.service) }
+    let former = was.ends.filter(\.followsIntentions).map(\.service)
+    var ends = now.ends.filter(\.followsIntentions).map { (former.contains($0.service) ? [] : former, $0.service) }
     guard proxy.before.proxyKind != .meshGateway else { return }
     guard proxy.identity.name == anyService else {
       for (former, end) in ends {
@@ -102,7 +111,7 @@ extension MeshPreview {
       else { continue }
       effects.calls.insert(call)
       // Whether a peer makes a call is known only there.
-      guard call.isRegistered || !source.peer.isEmpty, later.rank <= earlier.rank else { continue }
+      guard call.isRegistered || !source.peer.isEmpty, !later.includes(earlier) else { continue }
       effects.harms.insert(Harm(later.rank < earlier.rank ? .denied : .incomplete, call.text))
     }
   }

@@ -13,8 +13,8 @@ extension MeshPreview {
     let was = old.entrances(of: before)
     let now = new.entrances(of: after)
     let listeners = Set(now.keys.map(\.listener))
-    if before.extensions != after.extensions { cannotPredict("Envoy extensions", of: proxy) }
-    if before.customJSON != after.customJSON { cannotPredict("custom Envoy configuration", of: proxy) }
+    let settings = after.opaqueSettings
+    for (name, values) in before.opaqueSettings where values != settings[name] { cannotPredict(name, of: proxy) }
     if before.outsideTLS.contains(where: { name, tls in after.outsideTLS[name].map { $0 != tls } ?? false }) {
       cannotPredict("TLS settings", of: proxy)
     }
@@ -26,7 +26,7 @@ extension MeshPreview {
       for route in entrance.routes where route.works {
         let taker = next?.route(for: route)
         if let next, let taker {
-          if now[key] != nil, taker.settings.match == route.settings.match { continue }
+          if now[key] != nil || now[key.atAnyPort] != nil, taker.settings.match == route.settings.match { continue }
           compare(route, taker, at: key, next, of: proxy)
         }
         let lost = listeners.contains(key.listener) ? "" : "\(proxy.listener(key, entrance)), and with it "
@@ -34,20 +34,35 @@ extension MeshPreview {
       }
     }
     for (key, entrance) in now {
-      let former = was.taking(key)
+      var former = was.taking(key)
+      // A new host takes all of its requests from a wildcard host, even those for which it has no route.
+      if was[key] == nil, let former {
+        for route in former.routes where route.works && entrance.route(for: route) == nil {
+          lose(route, to: nil, at: key, former, of: proxy, with: "")
+        }
+      }
+      // A new destination takes connections that a transparent proxy has passed through.
+      if former == nil, now[key.atAnyPort] == nil { former = was[EntranceKey(listener: key.listener)] }
       for route in entrance.routes { compare(former?.route(for: route), route, at: key, entrance, of: proxy) }
     }
   }
 
-  private mutating func report(_ text: String, as kind: Harm.Kind?, of proxy: Proxy, _ ends: [Destination] = []) {
+  /// - Parameter text: a sentence without its subject, which is the proxy unless `subject` is given.
+  private mutating func report(
+    _ text: String, as kind: Harm.Kind?, of proxy: Proxy, _ ends: [Destination] = [], subject: String? = nil
+  ) {
     let identities = proxy.identity.name == anyService ? [] : [proxy.identity]
-    if mayShow(identities + ends.map(\.service)) { effects.warn(text, as: proxy.isRegistered ? kind : nil) }
+    guard mayShow(identities + ends.map(\.service)) else { return }
+    if subject == nil, proxy.before.proxyKind == .sidecar {
+      sidecars[Finding(text: text, kind: kind), default: []].insert(proxy.identity)
+    } else {
+      let type = proxy.before.kind.replacing("-", with: " ").replacing("api", with: "API")
+      effects.warn("\(subject ?? "The \(type) \(proxy.identity.label)") \(text)", as: proxy.isRegistered ? kind : nil)
+    }
   }
 
   private mutating func cannotPredict(_ settings: String, of proxy: Proxy) {
-    report(
-      "\(proxy.title) would get other \(settings), whose effects the preview cannot predict.", as: .incomplete,
-      of: proxy)
+    report("would get other \(settings), whose effects the preview cannot predict.", as: .incomplete, of: proxy)
   }
 
   /// - Parameter taker: the route that would take the requests instead. It does no harm if it leads to the same services.
@@ -55,9 +70,12 @@ extension MeshPreview {
     _ route: Entrance.Route, to taker: Entrance.Route?, at key: EntranceKey, _ entrance: Entrance, of proxy: Proxy,
     with listener: String
   ) {
-    func names(_ route: Entrance.Route) -> String { Set(route.ends.map(\.name)).sorted().joined(separator: " and ") }
+    func names(_ route: Entrance.Route) -> String {
+      Set(route.ends.map { $0.service == proxy.identity && entrance.upstream == nil ? "its own service" : $0.name })
+        .sorted().joined(separator: " and ")
+    }
     let isOfRouter = taker != nil && entrance.upstream != nil && proxy.before.proxyKind == .sidecar
-    let subject = isOfRouter ? "The service \(entrance.upstream?.label ?? "")" : proxy.title
+    let subject = isOfRouter ? "The service \(entrance.upstream?.label ?? "")" : nil
     let host = key.host == HostPattern.any ? "" : key.host
     let path = route.path + (route.settings.match?.pathRegex ?? "")
     let requests = host.isEmpty && path.isEmpty ? "" : " for \(host)\(path)"
@@ -69,8 +87,9 @@ extension MeshPreview {
     // The wildcard of a terminating gateway also covers services with sidecars, which callers go on reaching.
     let isSpare = proxy.before.proxyKind == .terminatingGateway && route.ends.allSatisfy { new.isInMesh($0.service) }
     report(
-      "\(subject) would lose \(listener)\(name)\(requests)\(via) to \(names(route))\(place).\(rest)",
-      as: isSpare || taker.map(names) == names(route) ? nil : .lost, of: proxy, route.ends + (taker?.ends ?? []))
+      "would lose \(listener)\(name)\(requests)\(via) to \(names(route))\(place).\(rest)",
+      as: isSpare || taker.map(names) == names(route) ? nil : .lost, of: proxy, route.ends + (taker?.ends ?? []),
+      subject: subject)
   }
 
   private mutating func compare(
@@ -83,14 +102,22 @@ extension MeshPreview {
     {
       switched[now.chain.http != nil, default: []].insert(service.label)
     }
+    if was.address != now.address { cannotPredict("listening addresses", of: proxy) }
     guard [.ingressGateway, .apiGateway].contains(proxy.before.proxyKind) else { return }
     guard let former = was.chain.tls, let tls = now.chain.tls else {
       if was.chain.tls == nil, now.chain.tls == nil { return }
       let verb = now.chain.tls == nil ? "stop using" : "require"
-      return report("\(proxy.title) would \(verb) TLS at \(key.listener).", as: .lost, of: proxy)
+      return report("would \(verb) TLS at \(key.listener).", as: .lost, of: proxy)
     }
     if former.versions != tls.versions || former.secret != tls.secret { cannotPredict("TLS settings", of: proxy) }
     let kept = certificates.new.filter { tls.certificates.contains($0.name) }
+    for added in kept where !(former.certificates.contains(added.name) && certificates.old.contains(added)) {
+      let validity = added.leaf.map { Int64($0.notValidBefore)...Int64(max($0.notValidBefore, $0.notValidAfter)) }
+      if validity == nil { cannotPredict("certificates", of: proxy) }
+      guard validity?.contains(new.context.now.unixSeconds) == false else { continue }
+      report(
+        "would present the certificate \(added.name) at \(key.listener), which is not valid now.", as: .lost, of: proxy)
+    }
     for lost in certificates.old where former.certificates.contains(lost.name) && !kept.contains(lost) {
       let hosts = lost.names?.dnsNames ?? []
       let uncovered = hosts.filter { host in !kept.contains { $0.names?.cover(host) == true } }
@@ -99,7 +126,7 @@ extension MeshPreview {
       } else if !uncovered.isEmpty {
         let text =
           "would lose the certificate \(lost.name) for \(uncovered.joined(separator: ", ")) at \(key.listener)."
-        report("\(proxy.title) \(text)", as: .lost, of: proxy)
+        report(text, as: .lost, of: proxy)
       }
     }
   }
@@ -111,25 +138,31 @@ extension MeshPreview {
     guard let was else {
       guard [.ingressGateway, .apiGateway].contains(proxy.before.proxyKind) else { return }
       for end in now.ends {
-        let start = "\(proxy.title) would route to \(end.label), but"
+        let start = "would route to \(end.label), but"
         if end.health == .unhealthy { report("\(start) it has no healthy instance.", as: nil, of: proxy, [end]) }
-        guard end.hasLocalIntentions, denies(proxy.identity, end.service) else { continue }
+        guard end.followsIntentions, denies(proxy.identity, end.service) else { continue }
         report("\(start) the intentions of \(end.name) deny its calls.", as: nil, of: proxy, [end])
       }
       return
     }
     compareCalls(was, now, to: entrance.upstream, of: proxy)
     if was.works, was.settings.tokens != now.settings.tokens, !now.settings.tokens.isEmpty {
-      report("\(proxy.title) would require other JWTs at \(key.listener).", as: .denied, of: proxy)
+      report("would require other JWTs at \(key.listener).", as: .denied, of: proxy)
     }
-    if was.shares == now.shares { return }
-    let service = entrance.upstream ?? (proxy.before.proxyKind == .terminatingGateway ? now.ends.first?.service : nil)
+    let hasKnownCallers = proxy.isRegistered && proxy.identity.name != anyService
+    guard was.shares != now.shares, was.works || hasKnownCallers else { return }
+    let isEntry = [.ingressGateway, .apiGateway, .meshGateway].contains(proxy.before.proxyKind)
+    let service = entrance.upstream ?? (isEntry ? nil : now.ends.first?.service)
     let subject = service.map { "to \($0.label)" } ?? "through \(proxy.identity.label)"
     guard case let service = service ?? proxy.identity, mayShow([service] + now.ends.map(\.service)) else { return }
-    let route = now.settings.match == nil || now.onlyPrefix == "/" ? "" : " that matches route \(now.number)"
+    var route = now.path.isEmpty ? " that matches route \(now.number)" : " for \(now.path)"
+    if now.settings.match == nil || now.onlyPrefix == "/" { route = "" }
     for share in now.shares {
       if share.serving?.health == .hidden { noteHiddenEffects() }
-      if let end = share.serving, end.health == .remote, !was.ends.contains(end) {
+      // The other datacenter previews the subsets of its own services.
+      if let end = share.serving, end.health == .remote,
+        !was.ends.contains(where: { $0.service == end.service && $0.place == end.place })
+      {
         let text = "Traffic \(subject) would go to \(end.label). The preview cannot see its instances."
         effects.warn(text, as: .incomplete)
       }
@@ -147,14 +180,6 @@ extension MeshPreview {
 }
 
 extension MeshPreview.Proxy {
-  /// The subject of a sentence.
-  fileprivate var title: String {
-    guard before.proxyKind == .sidecar else {
-      return "The \(before.kind.replacing("-", with: " ").replacing("api", with: "API")) \(identity.label)"
-    }
-    return identity.name == anyService ? "Callers without a listed upstream" : "The sidecar of \(identity.label)"
-  }
-
   /// The instances of a sidecar differ in their ports.
   fileprivate func listener(_ key: EntranceKey, _ entrance: Entrance) -> String {
     if entrance.chain.label.hasPrefix("permissive_") { return "the port for connections without TLS" }
@@ -163,8 +188,23 @@ extension MeshPreview.Proxy {
 }
 
 extension ProxySnapshot {
-  fileprivate var customJSON: [String] {
-    (listeners.map(\.envoyJSON) + clusters.map(\.envoyJSON)).filter { !$0.isEmpty }
+  /// The settings that only a running proxy can judge, by their names. Envoy rejects a listener or its routes if a
+  /// format has an unknown variable, if it cannot open a log, or if a change concerns the host or a pseudo-header.
+  fileprivate var opaqueSettings: [String: Set<String>] {
+    let hosts = (routeTables + listeners.flatMap(\.allChains).compactMap(\.http?.routes)).flatMap(\.hosts)
+    let routes = hosts.flatMap(\.routes)
+    var changes = hosts.flatMap { [$0.requestHeaders, $0.responseHeaders] }
+    changes += routes.flatMap { [$0.handling.requestHeaders, $0.handling.responseHeaders] }
+    changes += routes.flatMap(\.clusters).flatMap { [$0.requestHeaders, $0.responseHeaders] }
+    let headers = changes.compactMap(\.self).flatMap { change in
+      [change.add, change.set].joined().map { "\($0.key)=\($0.value)" } + change.remove.map { "\($0)=" }
+    }
+    return [
+      "Envoy extensions": Set(extensions.map(\.json)), "access logs": accessLogs.enabled ? [accessLogs.json] : [],
+      "custom Envoy configuration": Set(listeners.map(\.envoyJSON) + clusters.map(\.envoyJSON)).subtracting([""]),
+      "header changes": Set(
+        headers.filter { $0.contains("%") || $0.hasPrefix(":") || $0.lowercased().hasPrefix("host=") }),
+    ]
   }
 
   /// How a terminating gateway connects to the services behind it, by cluster.
@@ -176,9 +216,8 @@ extension ProxySnapshot {
 
 extension ProxyCertificate {
   /// Nil for a certificate in a file.
-  fileprivate var names: CertificateNames? {
-    (try? NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)))?.first.map { CertificateNames($0) }
-  }
+  fileprivate var leaf: NIOSSLCertificate? { (try? NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)))?.first }
+  fileprivate var names: CertificateNames? { leaf.map { CertificateNames($0) } }
 }
 
 extension StrandedTraffic {

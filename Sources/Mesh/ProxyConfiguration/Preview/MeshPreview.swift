@@ -17,7 +17,12 @@ package struct MeshPreview {
     /// False for a gateway that has a config entry but no instance.
     var isRegistered = true
 
-    var identity: ServiceName { ServiceName(before.representedService ?? "", in: before.scope) }
+    var identity: ServiceName { before.identity }
+  }
+
+  struct Finding: Hashable {
+    let text: String
+    let kind: Harm.Kind?
   }
 
   let old: MeshVersion
@@ -27,6 +32,9 @@ package struct MeshPreview {
   var policies: [ServiceName: (old: CallerPolicy, new: CallerPolicy, differ: Bool)] = [:]
   /// The callers and services for which the protocol changes, and whether the proxies go on to parse requests.
   var switched: [Bool: Set<String>] = [:]
+
+  /// The services whose sidecars have a finding in common, which is then reported once.
+  var sidecars: [Finding: Set<ServiceName>] = [:]
 
   /// See `MeshPreviewer`.
   @Sendable package static func effects(
@@ -38,6 +46,13 @@ package struct MeshPreview {
     for proxy in preview.proxies(changed) { preview.compare(proxy) }
     preview.compareIntentions(changed)
     preview.compareExports(changed)
+    for (finding, services) in preview.sidecars {
+      let named = services.filter { $0.name != anyService }.map(\.label).sorted()
+      let names =
+        AgentReleases.abridged(named) + (named.count < services.count ? ["callers without a listed upstream"] : [])
+      let noun = services.count == 1 && named.count == 1 ? "sidecar" : "sidecars"
+      preview.effects.warn("The \(noun) of \(names.joined(separator: ", ")) \(finding.text)", as: finding.kind)
+    }
     for (isParsed, names) in preview.switched {
       let text = "The protocol changes for \(AgentReleases.abridged(names.sorted()).joined(separator: ", "))."
       preview.effects.warn(
@@ -130,7 +145,7 @@ package struct MeshPreview {
       let remaining = new.state.in(scope).exports
       for export in old.state.in(scope).exports {
         let kept = remaining.filter { $0.service.covers(export.service) }.flatMap(consumers)
-        for consumer in consumers(export) where !kept.contains(consumer) {
+        for consumer in consumers(export) where !kept.contains(where: { $0.isSameName(as: consumer) }) {
           effects.warn(
             "The export of \(export.service.label) to \(consumer) would end, so calls from there would fail.", as: .lost
           )
@@ -158,7 +173,9 @@ extension NodeService {
     shared.proxy.value.localServiceAddress = ""
     shared.proxy.value.localServicePort = 0
     // Nomad sets these for each allocation.
-    for name in ["bind_address", "bind_port", "envoy_stats_tags"] { shared.proxy.value.config[name] = nil }
+    for name in ["bind_port", "envoy_stats_tags"] where proxy.value.config[name] != nil {
+      shared.proxy.value.config[name] = .null
+    }
     for place in proxy.value.expose.paths.indices { shared.proxy.value.expose.paths[place].listenerPort = 0 }
     return shared
   }

@@ -8,7 +8,11 @@ struct EntranceKey: Hashable {
   let listener: String
   /// An SNI, or an original destination.
   var selector = ""
+  /// The original destination's port; 0 for any.
+  var port = 0
   var host = HostPattern.any
+
+  var atAnyPort: EntranceKey { EntranceKey(listener: listener, selector: selector, host: host) }
 }
 
 /// What a proxy does with the traffic of one `EntranceKey`.
@@ -37,6 +41,7 @@ struct Entrance {
   }
 
   let listenerName: String
+  let address: String
   let chain: ListenerChain
   /// The service that callers ask for, if one discovery chain handles all of the traffic.
   let upstream: ServiceName?
@@ -52,12 +57,16 @@ struct Entrance {
 }
 
 extension [EntranceKey: Entrance] {
-  /// The entrance itself, or the wildcard host that takes its requests.
+  /// The entrance itself, or the one for any port or for a wildcard host that takes its traffic.
   func taking(_ key: EntranceKey) -> Entrance? {
-    self[key]
-      ?? HostPattern.covering(key.host).lazy.compactMap {
-        self[EntranceKey(listener: key.listener, selector: key.selector, host: $0)]
-      }.first
+    if let entrance = self[key] { return entrance }
+    for port in [key.port, 0] {
+      for host in [key.host] + HostPattern.covering(key.host) {
+        let wider = EntranceKey(listener: key.listener, selector: key.selector, port: port, host: host)
+        if let entrance = self[wider] { return entrance }
+      }
+    }
+    return nil
   }
 }
 
@@ -84,7 +93,8 @@ extension MeshVersion {
 
     var entrances: [EntranceKey: Entrance] = [:]
     let selectsByHost = [ServiceKind.ingressGateway, ServiceKind.apiGateway].contains(snapshot.kind)
-    for listener in snapshot.listeners {
+    // Nobody calls the caller `*`.
+    for listener in snapshot.listeners where snapshot.service != anyService || listener.direction == .outbound {
       let place = listener.socketPath.isEmpty ? "port \(listener.port)" : "the socket \(listener.socketPath)"
       var labels: Set<String> = []
       for chain in listener.allChains {
@@ -96,7 +106,8 @@ extension MeshVersion {
           chain.http.map { $0.routes ?? tables[$0.routeTable] } ?? chain.cluster.map { RouteTable("", to: $0) }
         for host in table?.hosts ?? [] {
           let upstream = listener.direction == .outbound ? upstreams[chain.label] ?? upstreams[host.name] : nil
-          var entrance = Entrance(listenerName: listener.name, chain: chain, upstream: upstream)
+          var entrance = Entrance(
+            listenerName: listener.name, address: listener.address, chain: chain, upstream: upstream)
           for (position, settings) in host.routes.enumerated() {
             var rest = settings.match ?? ServiceRouteHTTPMatch()
             rest.pathPrefix = ""
@@ -109,7 +120,7 @@ extension MeshVersion {
           where !domain.contains(":") || !host.domains.contains(where: { domain.hasPrefix("\($0):") }) {
             if selectsByHost, !match.serverNames.isEmpty, !match.serverNames.contains(domain) { continue }
             for selector in selectors.isEmpty ? [""] : selectors {
-              let key = EntranceKey(listener: place, selector: "\(selector):\(match.destinationPort)", host: domain)
+              let key = EntranceKey(listener: place, selector: selector, port: match.destinationPort, host: domain)
               if entrances[key] == nil { entrances[key] = entrance }
             }
           }

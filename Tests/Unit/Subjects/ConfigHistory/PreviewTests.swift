@@ -117,6 +117,21 @@ import Testing
       ["traffic to mail would go to mail in dc1, which has no healthy instance", "out would lose the route to mail"]
     ),
     (admitting("db", [("chekout", "allow")]), ["chekout db: allow", "names chekout, but dc1 has no such service"]),
+    (admitting("db", [("WEB", "allow")]), ["WEB db: allow", "names WEB"]),
+    (
+      #"{"Kind": "proxy-defaults", "Name": "global", "Config": {"bind_address": "eth0"}}"#,
+      ["The sidecar of shop would get other listening addresses"]
+    ),
+    (
+      route(to: "api").replacing(
+        #""Rules": [{"#, with: #""Rules": [{"Filters": {"Headers": [{"Set": {"a": "1%"}}]}, "#),
+      ["gate would get other header changes"]
+    ),
+    (
+      route(to: "api").replacing(#""r","#, with: #""new", "Hostnames": ["a.example.com"],"#)
+        .replacing(#""Rules": [{"#, with: #""Rules": [{"Matches": [{"Path": {"Match": "prefix", "Value": "/new"}}], "#),
+      ["gate would lose the route for a.example.com"]
+    ),
     (export.replacing("east", with: "west"), ["The export of db to peer east would end"]),
   ])
   func aChangeHasTheseEffects(entry: String, expected: [String]) throws {
