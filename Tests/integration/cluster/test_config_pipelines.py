@@ -68,3 +68,17 @@ def test_the_history_of_a_public_entry_needs_a_permission(agent):
     agent.token = ROOT_TOKEN
     agent.token = create_token(agent, 'mesh = "read"')
     assert "former" in config(agent, "history -diff", check=True).stdout
+
+
+def test_an_apply_gives_and_keeps_virtual_ips_as_single_writes_do(agent):
+    def gateway(service):
+        return {"Kind": "terminating-gateway", "Name": "out", "Services": [{"Name": service}]}
+
+    def addresses():
+        return [agent.get(f"/v1/discovery-chain/{name}")["Chain"]["AutoVirtualIPs"] for name in ("mail", "db")]
+
+    agent.put("/v1/catalog/register", {"Node": "legacy", "Address": "192.0.2.1", "Service": {"Service": "mail"}})
+    apply(agent, [gateway("mail"), intentions("db", "web", "allow")])
+    before = addresses()
+    apply(agent, [gateway("*")])
+    assert all(before) and addresses() == before

@@ -11,6 +11,9 @@ package import ProconsulStore
 package struct ConfigEntryBatch: Record, RecordCommand {
   package static let feature = LogFeature(
     name: "an atomic change of config entries", consul: nil, own: ReleaseNumber(0, 4, 3))
+  private static let currentRules = LogFeature(
+    name: "an atomic change of config entries that assigns virtual IPs as Consul does", consul: nil,
+    own: ReleaseNumber(0, 5))
   package static let commandType = CommandType(55, feature: feature)
   package static let operationsMax = 20_000
 
@@ -60,12 +63,17 @@ package struct ConfigEntryBatch: Record, RecordCommand {
 
   private var datacenter = ""
   private var token = ""
+  /// Whether `CommandOrigin.current` applies. The type byte has no mark for it, since 0.4.3 would not know that mark.
+  private var hasCurrentRules = false
   /// The operations, each on a different entry.
   private(set) var operations: [Operation] = []
 
   package init() {}
 
-  package init(_ operations: [Operation], datacenter: String, author: CommandAuthor) {
+  package init(
+    _ operations: [Operation], datacenter: String, author: CommandAuthor, allServersKnow: (LogFeature) -> Bool
+  ) {
+    hasCurrentRules = allServersKnow(Self.currentRules)
     self.operations = operations
     self.datacenter = datacenter
     token = author.logged
@@ -75,6 +83,7 @@ package struct ConfigEntryBatch: Record, RecordCommand {
   package var command: Command { Command(self).in(.default) }
 
   package func apply(to transaction: inout StateTransaction) -> CommandResult {
+    if hasCurrentRules { transaction.beginCommand(index: transaction.index, origin: .current) }
     transaction.attribute(to: token)
     let before = transaction.tables
     var steps: [(position: Int, change: ConfigEntryChange, old: ConfigEntry?)] = []
@@ -120,13 +129,14 @@ package struct ConfigEntryBatch: Record, RecordCommand {
 
   package var requiredFeatures: [LogFeature] {
     Array(Set(operations.flatMap(\.request.requiredFeatures))).sorted { $0.name < $1.name } + [Self.feature]
+      + (hasCurrentRules ? [Self.currentRules] : [])
   }
 
   package var replicatedFeatures: [LogFeature] {
     operations.filter(\.scope.isDefaultPartition).flatMap(\.request.replicatedFeatures)
   }
 
-  package static var contentFeatures: [LogFeature] { ConfigEntryRequest.contentFeatures }
+  package static var contentFeatures: [LogFeature] { ConfigEntryRequest.contentFeatures + [currentRules] }
   package var otherScopes: [Scope] { Set(operations.map(\.scope)).subtracting([.default]).sorted() }
   package var isReplicated: Bool { token == CommandAuthor(.replication).logged }
 
@@ -143,5 +153,6 @@ package struct ConfigEntryBatch: Record, RecordCommand {
     $0.field("Datacenter", \.datacenter)
     $0.field("Token", \.token)
     $0.field("Operations", \.operations)
+    $0.field("CurrentRules", \.hasCurrentRules, .omitEmptyOnWire)
   }
 }

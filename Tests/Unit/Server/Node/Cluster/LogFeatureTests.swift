@@ -122,6 +122,7 @@ import Testing
       "a namespace that is shared with a peer", "a prepared query across namespaces",
       "rotating the gossip key of a partition", "enrollment", "an atomic change of config entries",
       "an ephemeral join token or machine",
+      "an atomic change of config entries that assigns virtual IPs as Consul does",
     ]
     for (build, unknown) in [(Release.build, Set<String>()), ("2.1.0:abcdef01", own)] {
       let software = try #require(ServerSoftware(build: build))
