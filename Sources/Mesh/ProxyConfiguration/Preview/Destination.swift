@@ -49,8 +49,10 @@ extension MeshVersion {
     let isLocal = source.datacenter.isEmpty && source.peer.isEmpty
     found.followsIntentions = source.peer.isEmpty && source.query.isEmpty && cluster.role == .upstream
     var inputs = self
-    if !source.query.isEmpty, let instance = try? source.execute(from: &inputs)?.get().instances.first?.service.value {
-      found.service = instance.identity
+    if !source.query.isEmpty, case .success(let result)? = source.execute(from: &inputs),
+      let first = result.instances.first
+    {
+      found.service = ServiceName(result.query.service.service, in: first.service.value.scope)
       found.followsIntentions = true
     }
     let instances = inputs.answer(
