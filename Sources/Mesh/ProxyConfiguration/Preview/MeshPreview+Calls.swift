@@ -62,7 +62,7 @@ extension MeshPreview {
         guard was.works, source.peer.isEmpty else { return false }
         guard source.serviceName.name == anyService else { return proxy.members.contains(source.serviceName) }
         return proxy.members.contains {
-          source.serviceName.covers($0) && !sources.contains(PeeredServiceName($0, peer: ""))
+          $0 != end && source.serviceName.covers($0) && !sources.contains(PeeredServiceName($0, peer: ""))
         }
       }
     }
