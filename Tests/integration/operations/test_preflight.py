@@ -250,10 +250,11 @@ def test_a_downgrade_is_blocked_by_newer_records_and_log_entries_until_the_remed
         (tmp_path / "web.hcl").write_text('Kind = "service-defaults"\nName = "web"\n')
         client.cli("config", "apply", str(tmp_path / "web.hcl"))
         client.cli("intention", "create", "-deny", "-audit", "web", "db")
-        batch = {"log": ["an atomic change of config entries"]}
+        rules = "an atomic change of config entries that assigns virtual IPs as Consul does"
+        batch = {"log": ["an atomic change of config entries", rules]}
         assert downgrade(client, "-to=0.3.0") == (2, {"state": ["a denial in audit mode"]} | batch)
         assert downgrade(client) == (2, batch)
-        assert downgrade(client, "-to=0.4.3") == (0, {})
+        assert downgrade(client, "-to=0.4.3") == (2, {"log": [rules]})
 
         client.cli("intention", "delete", "web", "db")
         assert downgrade(client, "-to=0.3.0") == (2, {"log": ["a denial in audit mode", *batch["log"]]})
