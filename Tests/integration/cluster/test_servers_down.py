@@ -144,10 +144,18 @@ def test_a_certificate_is_kept_again_for_a_token_that_is_enabled_again_but_not_f
     wait_until("the server refuses the deleted token", lambda: client.request("GET", WEB, token=deleted).status == 403)
     client.cli("acl", "token", "disable", f"-accessor-id={accessor}")
     wait_until("the server refuses the token", lambda: client.request("GET", WEB, token=token).status == 403)
-    # The agent also stores the certificate of a disabled token for a moment, until the server has refused the token again.
-    without = min(gauge(client, "last_good.size") for _ in range(5))
+
+    def lasting_size():
+        """The agent also stores the certificate of a disabled token for a moment, until a refusal of the token arrives."""
+        sizes = []
+        for _ in range(5):
+            time.sleep(0.2)
+            sizes.append(gauge(client, "last_good.size"))
+        return min(sizes)
+
+    without = lasting_size()
     client.cli("acl", "token", "enable", f"-accessor-id={accessor}")
-    wait_until("the certificate is stored", lambda: gauge(client, "last_good.size") > without + size, seconds=150)
+    wait_until("the certificate is stored", lambda: lasting_size() > without + size, seconds=150)
     wait_until_confirmed(client, token)
 
     server.kill()
