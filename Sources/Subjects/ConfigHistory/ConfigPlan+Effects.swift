@@ -11,7 +11,8 @@ extension ConfigPlan {
   mutating func addEffects(of result: StateSnapshot) {
     let after = binding(result)
     guard var effects = context.components[MeshPreviewer.self]?(context, after, steps.map(\.id), reader) else {
-      return report.listsHarms = false
+      report.listsHarms = false
+      return
     }
     // The primary datacenter checks the entries themselves.
     if context.primaryDatacenter == nil {

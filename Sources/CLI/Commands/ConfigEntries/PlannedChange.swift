@@ -77,9 +77,8 @@ struct PlannedChange {
       name.flatMap { $0 == "*" ? nil : " -\(flag)=\($0)" }
     }
     let needsForce = written.changes.contains { [$0.before, $0.after].contains { $0?.isFromKubernetes == true } }
-    let advice =
-      preview.harms(.irreversible).isEmpty
-      ? "To undo: \(undo(written))\(needsForce ? " -force" : "")\(flags.joined())" : "A rollback cannot undo it."
+    let command = undo(written) + (needsForce ? " -force" : "") + flags.joined()
+    let advice = preview.harms(.irreversible).isEmpty ? "To undo: \(command)" : "A rollback cannot undo it."
     try finish(report, "Made \(count) at index \(written.index). \(advice)")
   }
 

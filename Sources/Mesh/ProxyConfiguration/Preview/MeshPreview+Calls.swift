@@ -42,7 +42,9 @@ extension Intention {
 /// The calls that the intentions would treat differently.
 extension MeshPreview {
   /// Proxies enforce the intentions of the service that finally receives a call, not of the requested service.
-  mutating func compareCalls(_ was: Entrance.Route, _ now: Entrance.Route, to upstream: ServiceName?, of proxy: Proxy) {
+  mutating func compareCalls(
+    _ was: HostRouting.Route, _ now: HostRouting.Route, to upstream: ServiceName?, of proxy: Proxy
+  ) {
     let former = was.ends.filter(\.followsIntentions).map(\.service)
     var ends = now.ends.filter(\.followsIntentions).map { (former.contains($0.service) ? [] : former, $0.service) }
     guard proxy.before.proxyKind != .meshGateway else { return }

@@ -10,40 +10,40 @@ extension MeshPreview {
   mutating func compare(_ proxy: Proxy) {
     let before = old.snapshot(of: proxy.before)
     let after = new.snapshot(of: proxy.after)
-    let was = old.entrances(of: before)
-    let now = new.entrances(of: after)
+    let was = old.routings(of: before)
+    let now = new.routings(of: after)
     let listeners = Set(now.keys.map(\.listener))
     let settings = after.opaqueSettings
     for (name, values) in before.opaqueSettings where values != settings[name] { cannotPredict(name, of: proxy) }
     if before.outsideTLS.contains(where: { name, tls in after.outsideTLS[name].map { $0 != tls } ?? false }) {
       cannotPredict("TLS settings", of: proxy)
     }
-    for (key, entrance) in was {
+    for (key, routing) in was {
       let next = now.taking(key)
-      if let next, entrance.routes.contains(where: \.works) {
-        compare(entrance, next, at: key, of: proxy, certificates: (before.certificates, after.certificates))
+      if let next, routing.routes.contains(where: \.works) {
+        compare(routing, next, at: key, of: proxy, certificates: (before.certificates, after.certificates))
       }
-      for route in entrance.routes where route.works {
+      for route in routing.routes where route.works {
         let taker = next?.route(for: route)
         if let next, let taker {
           if now[key] != nil || now[key.atAnyPort] != nil, taker.settings.match == route.settings.match { continue }
           compare(route, taker, at: key, next, of: proxy)
         }
-        let lost = listeners.contains(key.listener) ? "" : "\(proxy.listener(key, entrance)), and with it "
-        lose(route, to: taker, at: key, entrance, of: proxy, with: lost)
+        let lost = listeners.contains(key.listener) ? "" : "\(proxy.listener(key, routing)), and with it "
+        lose(route, to: taker, at: key, routing, of: proxy, with: lost)
       }
     }
-    for (key, entrance) in now {
+    for (key, routing) in now {
       var former = was.taking(key)
       // A new host takes all of its requests from a wildcard host, even those for which it has no route.
       if was[key] == nil, let former {
-        for route in former.routes where route.works && entrance.route(for: route) == nil {
+        for route in former.routes where route.works && routing.route(for: route) == nil {
           lose(route, to: nil, at: key, former, of: proxy, with: "")
         }
       }
       // A new destination takes connections that a transparent proxy has passed through.
-      if former == nil, now[key.atAnyPort] == nil { former = was[EntranceKey(listener: key.listener)] }
-      for route in entrance.routes { compare(former?.route(for: route), route, at: key, entrance, of: proxy) }
+      if former == nil, now[key.atAnyPort] == nil { former = was[RoutingKey(listener: key.listener)] }
+      for route in routing.routes { compare(former?.route(for: route), route, at: key, routing, of: proxy) }
     }
   }
 
@@ -67,22 +67,23 @@ extension MeshPreview {
 
   /// - Parameter taker: the route that would take the requests instead. It does no harm if it leads to the same services.
   private mutating func lose(
-    _ route: Entrance.Route, to taker: Entrance.Route?, at key: EntranceKey, _ entrance: Entrance, of proxy: Proxy,
+    _ route: HostRouting.Route, to taker: HostRouting.Route?, at key: RoutingKey, _ routing: HostRouting,
+    of proxy: Proxy,
     with listener: String
   ) {
-    func names(_ route: Entrance.Route) -> String {
-      Set(route.ends.map { $0.service == proxy.identity && entrance.upstream == nil ? "its own service" : $0.name })
+    func names(_ route: HostRouting.Route) -> String {
+      Set(route.ends.map { $0.service == proxy.identity && routing.upstream == nil ? "its own service" : $0.name })
         .sorted().joined(separator: " and ")
     }
-    let isOfRouter = taker != nil && entrance.upstream != nil && proxy.before.proxyKind == .sidecar
-    let subject = isOfRouter ? "The service \(entrance.upstream?.label ?? "")" : nil
+    let isOfRouter = taker != nil && routing.upstream != nil && proxy.before.proxyKind == .sidecar
+    let subject = isOfRouter ? "The service \(routing.upstream?.label ?? "")" : nil
     let host = key.host == HostPattern.any ? "" : key.host
     let path = route.path + (route.settings.match?.pathRegex ?? "")
     let requests = host.isEmpty && path.isEmpty ? "" : " for \(host)\(path)"
     let name = route.onlyPrefix == nil && path.isEmpty ? "route \(route.number)" : "the route"
-    let at = proxy.before.proxyKind == .sidecar ? proxy.listener(key, entrance) : key.listener
+    let at = proxy.before.proxyKind == .sidecar ? proxy.listener(key, routing) : key.listener
     let place = isOfRouter || !listener.isEmpty ? "" : " at \(at)"
-    let via = entrance.upstream.map { isOfRouter || $0.label == names(route) ? "" : " through \($0.label)" } ?? ""
+    let via = routing.upstream.map { isOfRouter || $0.label == names(route) ? "" : " through \($0.label)" } ?? ""
     let rest = taker.map { " Its requests would go to \(names($0))." } ?? ""
     // The wildcard of a terminating gateway also covers services with sidecars, which callers go on reaching.
     let isSpare = proxy.before.proxyKind == .terminatingGateway && route.ends.allSatisfy { new.isInMesh($0.service) }
@@ -93,7 +94,7 @@ extension MeshPreview {
   }
 
   private mutating func compare(
-    _ was: Entrance, _ now: Entrance, at key: EntranceKey, of proxy: Proxy,
+    _ was: HostRouting, _ now: HostRouting, at key: RoutingKey, of proxy: Proxy,
     certificates: (old: [ProxyCertificate], new: [ProxyCertificate])
   ) {
     if was.chain.http?.protocol != now.chain.http?.protocol,
@@ -133,7 +134,7 @@ extension MeshPreview {
 
   /// - Parameter was: the route that has taken these requests so far.
   private mutating func compare(
-    _ was: Entrance.Route?, _ now: Entrance.Route, at key: EntranceKey, _ entrance: Entrance, of proxy: Proxy
+    _ was: HostRouting.Route?, _ now: HostRouting.Route, at key: RoutingKey, _ routing: HostRouting, of proxy: Proxy
   ) {
     guard let was else {
       guard [.ingressGateway, .apiGateway].contains(proxy.before.proxyKind) else { return }
@@ -145,14 +146,14 @@ extension MeshPreview {
       }
       return
     }
-    compareCalls(was, now, to: entrance.upstream, of: proxy)
+    compareCalls(was, now, to: routing.upstream, of: proxy)
     if was.works, was.settings.tokens != now.settings.tokens, !now.settings.tokens.isEmpty {
       report("would require other JWTs at \(key.listener).", as: .denied, of: proxy)
     }
     let hasKnownCallers = proxy.isRegistered && proxy.identity.name != anyService
     guard was.shares != now.shares, was.works || hasKnownCallers else { return }
     let isEntry = [.ingressGateway, .apiGateway, .meshGateway].contains(proxy.before.proxyKind)
-    let service = entrance.upstream ?? (isEntry ? nil : now.ends.first?.service)
+    let service = routing.upstream ?? (isEntry ? nil : now.ends.first?.service)
     let subject = service.map { "to \($0.label)" } ?? "through \(proxy.identity.label)"
     guard case let service = service ?? proxy.identity, mayShow([service] + now.ends.map(\.service)) else { return }
     var route = now.path.isEmpty ? " that matches route \(now.number)" : " for \(now.path)"
@@ -181,9 +182,9 @@ extension MeshPreview {
 
 extension MeshPreview.Proxy {
   /// The instances of a sidecar differ in their ports.
-  fileprivate func listener(_ key: EntranceKey, _ entrance: Entrance) -> String {
-    if entrance.chain.label.hasPrefix("permissive_") { return "the port for connections without TLS" }
-    return before.proxyKind == .sidecar ? "the listener \(entrance.listenerName)" : "the listener at \(key.listener)"
+  fileprivate func listener(_ key: RoutingKey, _ routing: HostRouting) -> String {
+    if routing.chain.label.hasPrefix("permissive_") { return "the port for connections without TLS" }
+    return before.proxyKind == .sidecar ? "the listener \(routing.listenerName)" : "the listener at \(key.listener)"
   }
 }
 
@@ -222,7 +223,7 @@ extension ProxyCertificate {
 
 extension StrandedTraffic {
   /// - Parameter subject: such as `to api`.
-  fileprivate init(_ share: Entrance.Share, of service: ServiceName, _ subject: String, _ context: WriteContext) {
+  fileprivate init(_ share: HostRouting.Share, of service: ServiceName, _ subject: String, _ context: WriteContext) {
     self.init()
     self.service = service
     target = share.target.service

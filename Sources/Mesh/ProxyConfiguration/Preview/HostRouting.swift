@@ -3,7 +3,7 @@ import ProconsulMeshRules
 import ProconsulProxySpec
 
 /// What a client addresses at a proxy: a listener, a filter chain and a host.
-struct EntranceKey: Hashable {
+struct RoutingKey: Hashable {
   /// Such as `port 8080`.
   let listener: String
   /// An SNI, or an original destination.
@@ -12,11 +12,11 @@ struct EntranceKey: Hashable {
   var port = 0
   var host = HostPattern.any
 
-  var atAnyPort: EntranceKey { EntranceKey(listener: listener, selector: selector, host: host) }
+  var atAnyPort: RoutingKey { RoutingKey(listener: listener, selector: selector, host: host) }
 }
 
-/// What a proxy does with the traffic of one `EntranceKey`.
-struct Entrance {
+/// What a proxy does with the traffic of one `RoutingKey`.
+struct HostRouting {
   /// The part of a route's traffic that goes to one cluster.
   struct Share: Equatable {
     var percent: Double
@@ -56,14 +56,14 @@ struct Entrance {
   }
 }
 
-extension [EntranceKey: Entrance] {
-  /// The entrance itself, or the one for any port or for a wildcard host that takes its traffic.
-  func taking(_ key: EntranceKey) -> Entrance? {
-    if let entrance = self[key] { return entrance }
+extension [RoutingKey: HostRouting] {
+  /// The routing itself, or the one for any port or for a wildcard host that takes its traffic.
+  func taking(_ key: RoutingKey) -> HostRouting? {
+    if let routing = self[key] { return routing }
     for port in [key.port, 0] {
       for host in [key.host] + HostPattern.covering(key.host) {
-        let wider = EntranceKey(listener: key.listener, selector: key.selector, port: port, host: host)
-        if let entrance = self[wider] { return entrance }
+        let wider = RoutingKey(listener: key.listener, selector: key.selector, port: port, host: host)
+        if let routing = self[wider] { return routing }
       }
     }
     return nil
@@ -71,11 +71,11 @@ extension [EntranceKey: Entrance] {
 }
 
 extension MeshVersion {
-  func entrances(of snapshot: ProxySnapshot) -> [EntranceKey: Entrance] {
+  func routings(of snapshot: ProxySnapshot) -> [RoutingKey: HostRouting] {
     let clusters = Dictionary(snapshot.clusters.indices.map { (snapshot.clusters[$0].name, $0) }) { first, _ in first }
     let tables = Dictionary(snapshot.routeTables.map { ($0.name, $0) }) { first, _ in first }
-    func shares(of route: ProxyRoute) -> [Entrance.Share] {
-      var shares: [Entrance.Share] = []
+    func shares(of route: ProxyRoute) -> [HostRouting.Share] {
+      var shares: [HostRouting.Share] = []
       for part in route.clusters where route.clusters.count == 1 || part.weight > 0 {
         guard let cluster = clusters[part.name].map({ snapshot.clusters[$0] }) else { continue }
         let members = cluster.clusters.compactMap { clusters[$0].map { snapshot.clusters[$0] } }
@@ -85,13 +85,13 @@ extension MeshVersion {
           shares[same].percent += percent
         } else {
           let serving = all.first { $0.health != .unhealthy || route.redirect != nil }
-          shares.append(Entrance.Share(percent: percent, target: all[0], serving: serving))
+          shares.append(HostRouting.Share(percent: percent, target: all[0], serving: serving))
         }
       }
       return shares
     }
 
-    var entrances: [EntranceKey: Entrance] = [:]
+    var routings: [RoutingKey: HostRouting] = [:]
     let selectsByHost = [ServiceKind.ingressGateway, ServiceKind.apiGateway].contains(snapshot.kind)
     // Nobody calls the caller `*`.
     for listener in snapshot.listeners where snapshot.service != anyService || listener.direction == .outbound {
@@ -106,27 +106,27 @@ extension MeshVersion {
           chain.http.map { $0.routes ?? tables[$0.routeTable] } ?? chain.cluster.map { RouteTable("", to: $0) }
         for host in table?.hosts ?? [] {
           let upstream = listener.direction == .outbound ? upstreams[chain.label] ?? upstreams[host.name] : nil
-          var entrance = Entrance(
+          var routing = HostRouting(
             listenerName: listener.name, address: listener.address, chain: chain, upstream: upstream)
           for (position, settings) in host.routes.enumerated() {
             var rest = settings.match ?? ServiceRouteHTTPMatch()
             rest.pathPrefix = ""
-            let route = Entrance.Route(
+            let route = HostRouting.Route(
               number: position + 1, settings: settings, shares: shares(of: settings),
               onlyPrefix: rest == ServiceRouteHTTPMatch() ? settings.match?.pathPrefix ?? "" : nil)
-            if entrance.route(for: route) == nil { entrance.routes.append(route) }
+            if routing.route(for: route) == nil { routing.routes.append(route) }
           }
           for domain in host.domains
           where !domain.contains(":") || !host.domains.contains(where: { domain.hasPrefix("\($0):") }) {
             if selectsByHost, !match.serverNames.isEmpty, !match.serverNames.contains(domain) { continue }
             for selector in selectors.isEmpty ? [""] : selectors {
-              let key = EntranceKey(listener: place, selector: selector, port: match.destinationPort, host: domain)
-              if entrances[key] == nil { entrances[key] = entrance }
+              let key = RoutingKey(listener: place, selector: selector, port: match.destinationPort, host: domain)
+              if routings[key] == nil { routings[key] = routing }
             }
           }
         }
       }
     }
-    return entrances
+    return routings
   }
 }
