@@ -311,7 +311,8 @@ package-programs: programs
 # The figures of docs/reference/performance.md. BENCH_ARGUMENTS names measures or peers: Benchmarks/README.md.
 PREVIOUS ?= .build/former/proconsul
 bench: build fleet programs $(if $(filter .build/former/proconsul,$(PREVIOUS)),former)
-	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) --consul .build/consul/consul \
+	@WITH_ETCD=1 Tests/integration/download.sh
+	PYTHONPATH=Tests/integration $(PYTHON) -m Benchmarks --binary $(BINARY) --consul .build/consul/consul --etcd .build/etcd/etcd \
 	  $(PREVIOUS:%=--previous %) $(BENCH_ARGUMENTS)
 
 # The simulated agents of the benchmark `capacity`.

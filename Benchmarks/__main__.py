@@ -41,6 +41,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, help="how often each measure is taken (default: 2, and 1 for churn and capacity)")
     parser.add_argument("--seconds", type=int, help="how long each load lasts (default: 2 to 5, and 180 for churn)")
     parser.add_argument("--consul", type=executable, metavar="BINARY", help="a peer for only those measures that Consul 1.8 can take")
+    parser.add_argument("--etcd", type=executable, metavar="BINARY", help="the yardstick of the measure `etcd`")
     parser.add_argument("--previous", type=executable, metavar="BINARY", help="a peer against which all that got worse is listed")
     parser.add_argument("--fleet", type=executable, help="the simulated agents for `capacity` (default: `fleet` beside the binary)")
     parser.add_argument("--scale", type=float, help="multiplies the numbers of keys, instances, watchers and proxies")
@@ -99,7 +100,7 @@ def main() -> None:
     options = parse_arguments()
     prepare_process()
     fleet = options.fleet or os.path.join(os.path.dirname(options.binary), "fleet")
-    ours = Run(options.binary, options.scale or 1, options.seconds, options.quick, fleet)
+    ours = Run(options.binary, options.scale or 1, options.seconds, options.quick, fleet, options.etcd or "")
     runs = {OURS: ours} | {name: dataclasses.replace(ours, binary=binary) for name, binary in options.peer}
     if options.previous:
         runs[PREVIOUS] = dataclasses.replace(ours, binary=options.previous)

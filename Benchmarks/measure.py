@@ -19,6 +19,7 @@ class Run:
     is_quick: bool = False
     # The load generator of Benchmarks/Fleet.
     fleet: str = field(default="", compare=False)
+    etcd: str = field(default="", compare=False)
 
     def size(self, published: int) -> int:
         """A number of keys, instances, watchers or requests."""

@@ -19,6 +19,11 @@ def _watch_key(agent: Agent, watchers: int, changes: int, path: str = KEY) -> Pr
     return agent.spawn([compiled("fanout"), agent.ip, str(agent.port), path, KEY, str(watchers), str(changes)])
 
 
+def latencies(output: str) -> Figures:
+    """The medians of the rounds that fanout.c has printed."""
+    return medians([{"p50_ms": float(p50), "p99_ms": float(p99)} for p50, p99 in re.findall(r"p50_ms ([\d.]+) p99_ms ([\d.]+)", output)])
+
+
 def of_one_key(run: Run) -> Figures:
     return changes_of_one_key(run, run.size(5000), KEY)
 
@@ -33,9 +38,7 @@ def changes_of_one_key(run: Run, count: int, path: str) -> Figures:
             peak = max(peak, agent.process.memory())
             time.sleep(0.1)
         assert watchers.returncode == 0, watchers.output()
-        changes = [{"p50_ms": float(p50), "p99_ms": float(p99)}
-                   for p50, p99 in re.findall(r"p50_ms ([\d.]+) p99_ms ([\d.]+)", watchers.output())]
-        return medians(changes) | {
+        return latencies(watchers.output()) | {
             "kb_per_watcher": (peak - idle) * 1024 / count,
             "kb_per_watcher_afterwards": (agent.process.memory() - idle) * 1024 / count,
         }

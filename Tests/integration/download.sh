@@ -20,27 +20,33 @@ if [ ! -d "$suite" ]; then
   mv "$work/py_consul-$version" "$suite"
 fi
 
-# Consul 1.8.7, as Debian 11 has it. The package is unpacked, not installed: the system's own packages and lists stay as they are.
+# unpack RELEASE PACKAGE PROGRAM [HASH] puts a program of another release of Debian into .build/PROGRAM. The package is not installed: the
+# system's own packages and lists stay as they are.
+unpack() {
+  local folder=$project/.build/$3
+  [ ! -x "$folder/$3" ] || return 0
+  mkdir -p "$folder" "$work/$3"/{lists,cache/archives}/partial
+  cd "$work/$3"
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian $1 main" >sources.list
+  local options=(-qq -o Dir::Etc::SourceList="$PWD/sources.list" -o Dir::Etc::SourceParts=/dev/null
+    -o Dir::State::Lists="$PWD/lists" -o Dir::Cache="$PWD/cache" -o APT::Sandbox::User=root)
+  apt-get "${options[@]}" update >&2
+  apt-get "${options[@]}" download "$2" >&2
+  [ -z "${4:-}" ] || echo "$4 $(echo "$2"_*.deb)" | sha256sum --check --quiet >&2
+  dpkg-deb --extract "$2"_*.deb .
+  mv "usr/bin/$3" "$folder/$3"
+}
+
+# Consul 1.8.7, as Debian 11 has it.
 case $(dpkg --print-architecture) in
   amd64) hash=e4e888bba104daba1d9161f49bfc52649a7e4efd45b1a7ead5bc54f2cb9c89d9 ;;
   arm64) hash=7318cfa77a7ba6f71dd096e44353279de246ffc6561216ace42353685dcf8255 ;;
   *) echo "there is no known package of Consul for this architecture" >&2; exit 1 ;;
 esac
-folder=$project/.build/consul
-if [ ! -x "$folder/consul" ]; then
-  mkdir -p "$folder"
-  cd "$work"
-  mkdir -p lists/partial cache/archives/partial
-  keys=/usr/share/keyrings/debian-archive-keyring.gpg
-  echo "deb [signed-by=$keys] http://deb.debian.org/debian bullseye main" >sources.list
-  options=(-qq -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/dev/null
-    -o Dir::State::Lists="$work/lists" -o Dir::Cache="$work/cache" -o APT::Sandbox::User=root)
-  apt-get "${options[@]}" update >&2
-  apt-get "${options[@]}" download consul >&2
-  echo "$hash $(echo consul_*.deb)" | sha256sum --check --quiet >&2
-  dpkg-deb --extract consul_*.deb .
-  mv usr/bin/consul "$folder/consul"
-fi
+unpack bullseye consul consul $hash
+
+# etcd 3.5, which only the benchmarks need.
+[ -z "${WITH_ETCD:-}" ] || unpack trixie etcd-server etcd
 
 # Programs that Debian lacks. Its own Prometheus is built without service discovery through Consul.
 packages=(actionlint coredns etcd kubernetes-{client,node,server}=1.34 kubernetes-helm
