@@ -61,6 +61,8 @@ class Datacenter:
             figures["catalog_s"] = time.monotonic() - began
             self.fleet.do("await-watches")
             figures["watches_s"] = time.monotonic() - began
+        cpu_ms = self.figures[f"{name}_leader_cpu_percent"] / 100 * figures["watches_s"] * 1000
+        self.figures[f"{name}_leader_ms_per_agent"] = cpu_ms / self.agents
         self._check_catalog(version)
 
     def rest(self) -> None:

@@ -21,6 +21,11 @@ from .churn_loads import GRPC_PORT, KINDS, Cycle, Features, Kind, Programs
 from .measure import Figures, Run
 
 SAMPLES = 180
+# With their default limits these would take hours to fill, and their growth would hide a leak.
+SMALL = {"max_bytes": 256 << 10}
+SMALL_HISTORIES = {"kv_history": SMALL, "catalog_history": {"feed": SMALL, "timeline": SMALL}, "config_history": SMALL,
+                   "last_good_answers": SMALL}
+SMALL_LOG = {"raft_snapshot_threshold": 2048, "raft_trailing_logs": 1024}
 
 
 class Schedule:
@@ -112,7 +117,8 @@ def levels(samples: Sequence[Figures]) -> Figures:
 def datacenter(run: Run) -> Figures:
     seconds = run.seconds(180)
     features = Features.of(run.binary)
-    config = {**COMMON, "connect": {"enabled": True}, "ports": {"grpc_tls": GRPC_PORT} if features.xds else {}}
+    config = {**COMMON, **SMALL_LOG, **(SMALL_HISTORIES if features.histories else {}),
+              "connect": {"enabled": True}, "ports": {"grpc_tls": GRPC_PORT} if features.xds else {}}
     with (
         tempfile.TemporaryDirectory(prefix="certificates-") as folder,
         secured_cluster(run.binary, Path(folder), PREFIX, config, tuned=False) as cluster,

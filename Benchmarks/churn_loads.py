@@ -37,13 +37,16 @@ class Features(NamedTuple):
     intention_entries: bool
     # The delta protocol of xDS, on `ports.grpc_tls`.
     xds: bool
+    # Histories and last good answers, which only Proconsul has.
+    histories: bool
 
     @classmethod
     def of(cls, binary: str) -> Self:
-        found = re.search(r"Consul v(\d+)\.(\d+)", subprocess.check_output([binary, "version"], text=True))
+        text = subprocess.check_output([binary, "version"], text=True)
+        found = re.search(r"Consul v(\d+)\.(\d+)", text)
         assert found, f"{binary} does not print a version of Consul"
         version = int(found[1]), int(found[2])
-        return cls(intention_entries=version >= (1, 9), xds=version >= (1, 14))
+        return cls(intention_entries=version >= (1, 9), xds=version >= (1, 14), histories="Proconsul" in text)
 
 
 class Programs:

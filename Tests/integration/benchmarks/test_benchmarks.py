@@ -41,6 +41,15 @@ def test_churn_runs_every_kind_of_cycle_to_its_end(binary, tmp_path):
         assert figures[f"server_{gauge}_growth"] == figures[f"server_{gauge}_last"] - figures[f"server_{gauge}_second"]
 
 
+@pytest.mark.duration(20)
+def test_our_side_of_the_comparison_with_etcd_yields_figures(binary, tmp_path):
+    program("h2load", "Debian: nghttp2-client")
+    result = benchmark(binary, "--json", tmp_path / "figures.json", "etcd")
+    figures = json.loads((tmp_path / "figures.json").read_text())["etcd"]
+    for name in "fill_s", "resident_mb", "consistent_read_per_s", "write_per_s", "watchers_p99_ms", "failover_s":
+        assert figures[name]["ours"][0] > 0, result.stdout + result.stderr
+
+
 def test_what_got_worse_than_in_the_previous_release_is_listed(binary, tmp_path):
     slow = tmp_path / "slow"
     slow.write_text(f'#!/bin/sh\nsleep 5\nexec {binary} "$@"\n')
