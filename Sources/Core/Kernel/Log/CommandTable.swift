@@ -83,6 +83,6 @@ package struct LoggableCommand: Sendable {
     var encoded = command.encode()
     encoded[0] = origin.firstByte(ofType: encoded[0])
     bytes = encoded
-    if !type(of: command.body).alwaysDecodes { _ = try table.decode(bytes, depthLimit: Nesting.logged) }
+    if !command.body.alwaysDecodes { _ = try table.decode(bytes, depthLimit: Nesting.logged) }
   }
 }

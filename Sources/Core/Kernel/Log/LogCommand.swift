@@ -47,7 +47,7 @@ package protocol LogCommand: Sendable, Equatable {
   /// Which limit it exceeds, if any. Such a command is never logged.
   var exceededLimit: String? { get }
   /// Whether decoding cannot fail, so that it need not be tried before the command is logged.
-  static var alwaysDecodes: Bool { get }
+  var alwaysDecodes: Bool { get }
   /// Whether operators need it to end an overload, so that it is never refused.
   var isEssential: Bool { get }
   /// How the command counts against its namespace's write rate. `state` is the view from that namespace.
@@ -70,7 +70,7 @@ extension LogCommand {
   package static var contentFeatures: [LogFeature] { [] }
   package var exceededLimit: String? { nil }
   package var otherScopes: [Scope] { [] }
-  package static var alwaysDecodes: Bool { false }
+  package var alwaysDecodes: Bool { false }
   package var isEssential: Bool { false }
   package func rateClass(in state: StateSnapshot) -> RateClass { .ordinary }
   package var isReplicated: Bool { false }

@@ -20,7 +20,7 @@ extension KVSRequest: RecordCommand {
   package static var contentFeatures: [LogFeature] { [.expiringKeys] }
 
   /// The request has a fixed depth of three levels, and contains only strings, bytes and numbers.
-  package static var alwaysDecodes: Bool { true }
+  package var alwaysDecodes: Bool { true }
 
   package var applyMetric: MetricSample? { Self.metrics[op] }
   private static let metrics = OperationMetrics("fsm.kvs", KVOp.allCases.map(\.rawValue))

@@ -47,6 +47,13 @@ extension TxnRequest: RecordCommand {
       + NodeService.allFeatures
   }
 
+  /// Operations on keys have a fixed depth, and contain only strings, bytes and numbers.
+  package var alwaysDecodes: Bool {
+    ops.allSatisfy {
+      $0.node == nil && $0.service == nil && $0.check == nil && $0.session == nil && $0.intention == nil
+    }
+  }
+
   package var exceededLimit: String? {
     ops.lazy.compactMap { $0.service.flatMap { PartLimits.problem($0.value.service) } }.first
   }

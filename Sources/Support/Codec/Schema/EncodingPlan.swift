@@ -34,6 +34,8 @@ struct EncodingPlan {
     private let scalar: ScalarType?
     /// Whether a reader that does not find the field takes its zero value.
     private let isZeroWhenAbsent: Bool
+    /// Whether the field's default is null in MessagePack, so that a reader has nothing to do for a null.
+    private let isNullWhenUnset: Bool
 
     /// - Parameter unset: a record in which nothing is set.
     init(_ field: Field, key: [UInt8], unset: UnsafeRawPointer) {
@@ -43,6 +45,9 @@ struct EncodingPlan {
       operations = field.operations
       scalar = ScalarType(field.operations)
       isZeroWhenAbsent = scalar != nil && field.isEmpty(unset)
+      var writer = MessagePackWriter()
+      if scalar == nil, !options.contains(.notOnWire) { operations.encode(unset + offset, &writer) }
+      isNullWhenUnset = writer.bytes == [0xC0]
     }
 
     @inline(__always)
@@ -104,7 +109,9 @@ struct EncodingPlan {
       case .uint64: place.assumingMemoryBound(to: UInt64.self).pointee = try reader.integer()
       case .duration: place.assumingMemoryBound(to: GoDuration.self).pointee = try GoDuration(from: &reader)
       case .string: place.assumingMemoryBound(to: String.self).pointee = try reader.string()
-      case nil: try operations.decode(place, &reader)
+      case nil:
+        if isNullWhenUnset, try reader.skipNull() { return }
+        try operations.decode(place, &reader)
       }
     }
 

@@ -26,7 +26,7 @@ struct FieldTable: Sendable {
 
   /// The index of the field that `key` names in input, or nil.
   func index(of key: String, style: DecodingContext.KeyStyle) -> Int? {
-    let folded = key.lowercased()
+    let folded = key.folded
     if let found = byFoldedName[folded] { return found }
     guard style != .api else { return nil }
     return byPlainName[folded.filter { $0 != "_" }]

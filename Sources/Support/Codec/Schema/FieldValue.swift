@@ -223,7 +223,7 @@ extension Array: FieldValue where Element: FieldValue {
 }
 
 extension Optional: FieldValue where Wrapped: FieldValue {
-  public var isEmptyValue: Bool { self == nil }
+  public var isEmptyValue: Bool { if case .none = self { true } else { false } }
   public func encodeJSON(_ writer: inout JSONWriter, _ options: FieldOptions) {
     switch self {
     case .some(let value): value.encodeJSON(&writer, options)

@@ -87,41 +87,56 @@ public enum Base64 {
 
   /// Line breaks are skipped; anything else outside the alphabet is refused.
   public static func decode(_ text: String) -> Result<[UInt8], InvalidText> {
-    var out: [UInt8] = []
-    out.reserveCapacity(text.utf8.count / 4 * 3)
+    var text = text
+    var outcome: InvalidText?
+    let decoded = text.withUTF8 { text in
+      [UInt8](unsafeUninitializedCapacity: text.count / 4 * 3 + 2) { out, count in
+        outcome = values.withUnsafeBufferPointer { decode(text, by: $0, into: out, count: &count) }
+      }
+    }
+    return outcome.map { .failure($0) } ?? .success(decoded)
+  }
+
+  private static func decode(
+    _ text: UnsafeBufferPointer<UInt8>, by values: UnsafeBufferPointer<UInt8>,
+    into out: UnsafeMutableBufferPointer<UInt8>,
+    count: inout Int
+  ) -> InvalidText? {
+    func append(_ bits: UInt32) {
+      out[count] = UInt8(truncatingIfNeeded: bits)
+      count += 1
+    }
     var group: UInt32 = 0
     var digits = 0
     var padding = 0
-    var offset = 0
-    for byte in text.utf8 {
-      defer { offset += 1 }
+    for (offset, byte) in text.enumerated() {
       if byte == 0x0A || byte == 0x0D { continue }
       if byte == UInt8(ascii: "=") {
         guard digits % 4 + padding >= 2, digits % 4 != 0 || padding > 0, padding < 2 else {
-          return .failure(InvalidText(offset: offset))
+          return InvalidText(offset: offset)
         }
         padding += 1
         continue
       }
       let value = values[Int(byte)]
-      guard value != 0xFF, padding == 0 else { return .failure(InvalidText(offset: offset)) }
+      guard value != 0xFF, padding == 0 else { return InvalidText(offset: offset) }
       group = group << 6 | UInt32(value)
       digits += 1
       if digits % 4 == 0 {
-        out.append(UInt8(truncatingIfNeeded: group >> 16))
-        out.append(UInt8(truncatingIfNeeded: group >> 8))
-        out.append(UInt8(truncatingIfNeeded: group))
+        append(group >> 16)
+        append(group >> 8)
+        append(group)
         group = 0
       }
     }
-    guard (digits + padding) % 4 == 0 else { return .failure(InvalidText(offset: offset)) }
+    guard (digits + padding) % 4 == 0 else { return InvalidText(offset: text.count) }
     switch digits % 4 {
-    case 2: out.append(UInt8(truncatingIfNeeded: group >> 4))
+    case 2: append(group >> 4)
     case 3:
-      out.append(UInt8(truncatingIfNeeded: group >> 10))
-      out.append(UInt8(truncatingIfNeeded: group >> 2))
+      append(group >> 10)
+      append(group >> 2)
     default: break
     }
-    return .success(out)
+    return nil
   }
 }

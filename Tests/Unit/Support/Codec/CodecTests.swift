@@ -178,6 +178,9 @@ func malformedBase64IsRefused(text: String) {
   if case .success = Base64.decode(text) { Issue.record("accepted \(text)") }
 }
 
+@Test(arguments: ["", "web", "Web", "@AZ[`az{", "A-Name-Too-Long-To-Be-Inline", "ÄB", "İx"])
+func aFoldedNameIsItsLowercaseForm(name: String) { #expect(name.folded == name.lowercased()) }
+
 // The sanitizer makes each seed many times slower. `make test` runs them all.
 #if SANITIZED
   private let decoderSeeds = UInt64(1)...1
