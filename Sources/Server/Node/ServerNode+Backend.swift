@@ -252,12 +252,10 @@ extension ServerNode: Backend {
     let handle = DeferredQuery()
     let start = MetricClock.now
     ServerMetrics.verifyLeader.increment()
-    raft.verifyLeader { result in
+    confirmations.confirm(with: raft, on: loop) { result in
       ServerMetrics.consistentRead.record(since: start)
-      loop.execute {
-        if case .failure(let error) = result { return completion(.failure(ServerError(error))) }
-        handle.begin { self.read(query, options, on: loop, completion) }
-      }
+      if case .failure(let error) = result { return completion(.failure(ServerError(error))) }
+      handle.begin { self.read(query, options, on: loop, completion) }
     }
     return handle
   }
@@ -346,7 +344,7 @@ extension ServerNode: Backend {
       let admitted = overload?.admitWrite()
       if overload != nil, admitted == nil { return completion(.failure(.overloaded(elsewhere: false))) }
       let span = Tracer.shared.step("raft.apply", .internal)
-      propose(command, behind: request.fence) { result in
+      propose(command, behind: request.fence, on: loop) { result in
         if let admitted { overload?.writeFinished(admitted) }
         span?.end(["rpc.method": Request.method, "raft.index": String((try? result.get())?.index ?? 0)], with: result)
         Request.duration?.record(since: start)

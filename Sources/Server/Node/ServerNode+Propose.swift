@@ -1,3 +1,4 @@
+import NIOCore
 import ProconsulKernel
 import ProconsulRaft
 import ProconsulStore
@@ -7,17 +8,19 @@ import Synchronization
 
 extension ServerNode {
   /// - Parameter completion: must not propose another command before it returns.
-  func propose(_ command: Command, behind fence: WriteFence?, _ completion: @escaping ProposalCompletion) {
-    guard let fence else { return propose(command, completion) }
+  func propose(
+    _ command: Command, behind fence: WriteFence?, on loop: any EventLoop, _ completion: @escaping ProposalCompletion
+  ) {
+    guard let fence else { return propose(command, on: loop, completion) }
     fences.withLock { fences in
       guard let term = leadership.currentTerm else { return completion(.failure(.notLeader(leader: nil))) }
-      guard let stale = fences.refusal(of: fence, in: term) else { return propose(command, completion) }
+      guard let stale = fences.refusal(of: fence, in: term) else { return propose(command, on: loop, completion) }
       completion(.success(Applied(index: raft.appliedIndex, result: CommandResult.value(stale))))
     }
   }
 
   /// Proposes the command of a request; `completion` runs like that of `RaftNode.propose`.
-  func propose(_ command: Command, _ completion: @escaping ProposalCompletion) {
+  func propose(_ command: Command, on loop: (any EventLoop)? = nil, _ completion: @escaping ProposalCompletion) {
     // Followers that run Consul would give an unchanged entry a new index, and then disagree about the next check-and-set.
     if members.hasConsulServers, members.outdatedServers(for: command) == nil {
       let state = store.current.in(command.scope)
@@ -25,7 +28,7 @@ extension ServerNode {
         return completion(.success(Applied(index: state.appliedIndex, result: result)))
       }
     }
-    raft.propose(command, among: members, completion: completion)
+    raft.propose(command, among: members, on: loop, completion: completion)
   }
 }
 
@@ -33,8 +36,13 @@ extension RaftNode {
   /// Proposes a command. All commands pass through here. `completion` runs on a Raft thread, or immediately for a command that
   /// cannot be logged, or not yet.
   ///
-  /// - Parameter members: the servers that will have to apply the command, now and at every restart.
-  func propose(_ command: Command, among members: MemberTable, completion: @escaping ProposalCompletion) {
+  /// - Parameters:
+  ///   - members: the servers that will have to apply the command, now and at every restart.
+  ///   - loop: the caller's loop. The commands of one of its turns become one batch.
+  func propose(
+    _ command: Command, among members: MemberTable, on loop: (any EventLoop)? = nil,
+    completion: @escaping ProposalCompletion
+  ) {
     if let outdated = members.outdatedServers(for: command) {
       return completion(.failure(.entryTooNew(outdated.description)))
     }
@@ -44,7 +52,7 @@ extension RaftNode {
         return completion(.failure(.entryTooNew(outdated.description)))
       }
       ServerMetrics.apply.increment()
-      propose(loggable.bytes, completion: completion)
+      propose(loggable.bytes, waking: { if let loop { loop.execute($0) } else { $0() } }, completion: completion)
     } catch {
       completion(.failure(.unusableEntry(error.description)))
     }

@@ -100,6 +100,7 @@ package final class ServerNode: Sendable {
   package let blockedRegistrations = BlockedRegistrations()
   let watchTurns = LoopTurns.forWatches()
   let syncQueue = SyncQueue()
+  let confirmations = LeaderConfirmations()
   /// Runs the writes that set `WriteRequest.waitsForItsTurn`, one at a time.
   let turns = SyncQueue(runningMax: 1)
   /// Resolves tokens from this server's state; nil without ACLs.

@@ -9,8 +9,8 @@ import Synchronization
 /// has the current node info, its services and checks are not written: the node in the catalog may be another one. Runs on one
 /// event loop, which also receives the responses.
 final class SyncRound: Sendable {
-  /// Maximum number of concurrent writes.
-  static let parallelWrites = 8
+  /// Maximum number of concurrent writes. Those that are sent together share a packet, and a batch in the leader's log.
+  static let parallelWrites = 16
 
   private struct RoundState {
     var phases: [[SyncAction]]

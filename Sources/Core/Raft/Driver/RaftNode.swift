@@ -113,10 +113,14 @@ package final class RaftNode: Sendable {
 
   /// Appends a command to the log. The completion receives its index and the state machine's result, or an error. After
   /// `leadershipLost`, `shutDown` or `storage` the command may still be committed.
+  ///
+  /// - Parameter waking: is given the step that wakes the consensus thread, if it sleeps. A caller that may have more
+  ///   commands takes that step after the last one, so that they become one batch.
   package func propose(
-    _ command: [UInt8], extensions: [UInt8] = [], completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void
+    _ command: [UInt8], extensions: [UInt8] = [], waking: (@escaping @Sendable () -> Void) -> Void = { $0() },
+    completion: @escaping @Sendable (Result<Applied, RaftError>) -> Void
   ) {
-    submit(Proposal(kind: .command, data: command, extensions: extensions, completion: completion))
+    submit(Proposal(kind: .command, data: command, extensions: extensions, completion: completion), waking: waking)
   }
 
   /// Proposes an identity to the servers that have none (leader only).
@@ -132,15 +136,13 @@ package final class RaftNode: Sendable {
     submit(Proposal(kind: .barrier, data: [], extensions: [], completion: completion))
   }
 
-  private func submit(_ proposal: Proposal) {
-    var isClosed = false
-    inbox.withLockNotifying { inbox in
-      isClosed = inbox.isClosed
-      guard !isClosed else { return false }
-      inbox.proposals.append(proposal)
-      return inbox.isWaiting
+  private func submit(_ proposal: Proposal, waking: (@escaping @Sendable () -> Void) -> Void = { $0() }) {
+    let (isClosed, isWaiting) = inbox.withLock { inbox in
+      if !inbox.isClosed { inbox.proposals.append(proposal) }
+      return (inbox.isClosed, inbox.isWaiting)
     }
-    if isClosed { proposal.completion(.failure(.shutDown)) }
+    if isClosed { return proposal.completion(.failure(.shutDown)) }
+    if isWaiting { waking { [inbox] in inbox.withLockNotifying { $0.isWaiting && !$0.isEmpty } } }
   }
 
   /// - Returns: false if this server has been shut down.

@@ -8,7 +8,23 @@ extension Replica {
     emit(.call { completion(error.map { .failure($0) } ?? .success(())) })
   }
 
-  func propose(_ proposals: ArraySlice<Proposal>) {
+  /// Appends the waiting proposals as one batch, once the batch before is committed or they fill a message. Each batch costs
+  /// every server a sync and several thread switches, so a busy leader sends few and large ones. A single server does not
+  /// wait, because its log already syncs in groups.
+  func proposeIfDue() {
+    if let end = batchEnd,
+      inspect({ $0.commitIndex >= end || $0.proposalObstacle != nil || $0.membership.latest.quorum == 1 })
+    {
+      batchEnd = nil
+    }
+    guard !waitingProposals.isEmpty, batchEnd == nil || waitingProposals.count >= options.settings.appendEntriesMax
+    else { return }
+    let before = core.log.lastIndex
+    propose(exchange(&waitingProposals, with: []))
+    if core.log.lastIndex > before { batchEnd = core.log.lastIndex }
+  }
+
+  private func propose(_ proposals: [Proposal]) {
     if let obstacle = logObstacle { return emit(.fail(proposals.map(\.completion), obstacle)) }
     let appendedAt = options.wallClock()
     var entries: [LogEntry] = []

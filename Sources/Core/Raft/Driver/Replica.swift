@@ -56,6 +56,10 @@ final class Replica {
   var reportedLeader = false
 
   // Waiting clients
+  /// They form the next batch; see `proposeIfDue`.
+  var waitingProposals: [Proposal] = []
+  /// The last index of the latest batch of proposals, until that batch is committed or this server stops leading.
+  var batchEnd: LogIndex?
   /// Completions of the entries about to be appended.
   var completionsOfProposal: [ProposalCompletion?] = []
   /// Why the core rejected the current event.
@@ -157,7 +161,7 @@ final class Replica {
     guard failure == nil else { return refuse(input) }
     switch input {
     case .bootstrap(let configuration, let completion): bootstrap(configuration, completion)
-    case .propose(let proposal): propose([proposal])
+    case .propose(let proposal): waitingProposals.append(proposal)
     case .change(let change, let expected, let completion):
       waitingChanges.append((change, expected, completion))
     case .verifyLeader(let completion): verifyLeader(completion)
@@ -196,7 +200,7 @@ final class Replica {
       for proposal in proposals { refuse(.propose(proposal)) }
       return
     }
-    propose(proposals)
+    waitingProposals += proposals
     settle()
   }
 
@@ -297,6 +301,8 @@ final class Replica {
   /// Continues work that the last step may have unblocked.
   private func settle() {
     guard failure == nil else { return }
+    proposeIfDue()
+    guard failure == nil else { return }
     while !waitingChanges.isEmpty, core.isLeader, core.proposalObstacle != nil || core.mayChangeConfiguration {
       let (change, expected, completion) = waitingChanges.removeFirst()
       let event = RaftEvent.changeConfiguration(change, expectedIndex: expected, appendedAt: options.wallClock())
@@ -328,7 +334,8 @@ final class Replica {
   /// Fails all pending requests.
   func abandon(_ error: RaftError) {
     logQueue = LogQueue()
-    let completions = cache.takeCompletions(after: submittedIndex) + waitingChanges.map { $0.2 }
+    let unsent = waitingChanges.map { $0.2 } + take(&waitingProposals).map(\.completion)
+    let completions = cache.takeCompletions(after: submittedIndex) + unsent
     waitingChanges = []
     let waiting = Array(verifications.values) + confirmed.map { $0.completion } + [transferCompletion].compactMap { $0 }
     verifications = [:]
