@@ -1,5 +1,6 @@
 """HTTP that is not quite right passes both proxies, or neither."""
 import http.client
+import re
 import socketserver
 
 from harness import wait_until
@@ -83,7 +84,9 @@ def test_sloppy_messages_pass_or_are_refused_alike(mesh):
     assert b"x: \xe9\xff\xf4\x8f\xbf\xbf\n" in exchange(address, b"GET / HTTP/1.1\r\nX: \xe9\xff\xf4\x8f\xbf\xbf\r\n" + last)
     upgrade = b"GET /1 HTTP/1.1\r\nHost: api\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AA\r\n\r\n"
     answer = exchange(address, upgrade + b"GET /2 HTTP/1.1\r\n" + last)
-    assert answer.count(b"HTTP/1.1 200") == 2 and b"GET /2" in answer and b"h2c" not in answer, answer
+    assert answer.count(b"HTTP/1.1 200") == 2 and b"GET /2" in answer, answer
+    # The echoed headers include a certificate, in which any short word can occur.
+    assert not re.search(rb"(?im)^upgrade:", answer), answer
     for request in b"GET / HTTP/1.1\r\nHost: a/b?c@d\r\n\r\n", b"GET /a?b#c HTTP/1.1\r\n" + last:
         assert exchange(address, request).startswith(b"HTTP/1.1 400"), request
     if mesh.kind == "builtin":
