@@ -7,6 +7,8 @@ package struct AccessVersion: Sendable, Hashable {
 }
 
 /// One immutable version of the whole state, as seen from one namespace. A reference, so copies are cheap.
+///
+/// It keeps every row that was replaced or deleted since, so nothing may hold one while it waits for an event.
 package struct StateSnapshot: Sendable {
   private final class Version: Sendable {
     let tables: Tables

@@ -59,17 +59,16 @@ final class FederationTasks: LeaderTask {
     var failures = 0
     var known = store.current.federationState(of: datacenter).value?.value.meshGateways
     while !Task.isCancelled {
-      let current = store.current
-      let gateways = current.meshGateways()
-      let stored = current.federationState(of: datacenter)
+      let (changed, signal) = AsyncStream.makeStream(of: Never.self)
+      let (nodes, isStored, watch) = watchGateways { signal.finish() }
+      defer { if let watch { store.cancel(watch) } }
       // The primary forgets a datacenter that was away for long.
-      if stored.value == nil { known = nil }
+      if !isStored { known = nil }
       do throws(ServerError) {
-        let nodes = gateways.value.map { CheckServiceNode($0) }
         if known != nodes { try await publish(nodes) }
         known = nodes
         failures = 0
-        try await change(of: gateways.watch + stored.watch, since: current)
+        if watch != nil { for await _ in changed {} }
       } catch {
         if Task.isCancelled { return }
         failures += 1
@@ -93,15 +92,17 @@ final class FederationTasks: LeaderTask {
     }
   }
 
-  private func change(of points: [WatchPoint], since seen: StateSnapshot) async throws(ServerError) {
-    let call = CancellableCall<Void>()
-    try await call.result { completion in
-      guard let watch = self.store.register(points, seen: seen, { _ in completion(.success(())) }) else {
-        completion(.success(()))
-        return nil
-      }
-      return PendingWatch(watch: watch, store: self.store)
-    }
+  /// Not `async`, so that the task does not keep this version of the state while it waits, which may be forever.
+  ///
+  /// - Returns: no watch if something has changed already.
+  private func watchGateways(
+    _ changed: @escaping @Sendable () -> Void
+  ) -> (gateways: [CheckServiceNode], isStored: Bool, watch: StateWatch?) {
+    let current = store.current
+    let gateways = current.meshGateways()
+    let stored = current.federationState(of: datacenter)
+    let watch = store.register(gateways.watch + stored.watch, seen: current) { _ in changed() }
+    return (gateways.value.map { CheckServiceNode($0) }, stored.value != nil, watch)
   }
 
   // MARK: Replicating
@@ -133,18 +134,6 @@ final class FederationTasks: LeaderTask {
     request.datacenter = datacenter
     _ = try await proposals.commit(Command(request))
   }
-}
-
-private final class PendingWatch: PendingQuery {
-  let watch: StateWatch
-  let store: StateStore
-
-  init(watch: StateWatch, store: StateStore) {
-    self.watch = watch
-    self.store = store
-  }
-
-  func cancel() { store.cancel(watch) }
 }
 
 extension FederationState {
