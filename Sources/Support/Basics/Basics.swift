@@ -6,6 +6,7 @@
 //   Platform                          the C library of Linux or macOS, for the client library's modules
 //   Hexadecimal, PercentEncoding      encodings of bytes as strings
 //   Array.partitionPoint              binary search
+//   CompactReads                      keeps idle connections from holding large buffers
 //
 // It is the lowest module and depends on the standard library and the C library alone. What belongs here is used by at
 // least two modules that do not depend on each other, and knows nothing of Consul: whatever is part of a record or of a

@@ -1,3 +1,4 @@
+import Basics
 package import NIOCore
 package import NIOHPACK
 import NIOHTTP2
@@ -43,7 +44,7 @@ package final class GRPCConnection: Sendable {
       streamConfiguration: settings.stream
     ) { $0.eventLoop.makeFailedFuture(GRPCStatus(.internal, "servers cannot start calls")) }
     let pipeline = channel.pipeline.syncOperations
-    try pipeline.addHandlers([firstBytes, http2, GRPCKeepalive(settings, isServer: false)])
+    try pipeline.addHandlers([firstBytes, CompactReads(), http2, GRPCKeepalive(settings, isServer: false)])
     multiplexer = try http2.syncMultiplexer()
     try pipeline.addHandler(EndWatcher { [weak self] in self?.over.store(true, ordering: .releasing) })
   }

@@ -1,3 +1,4 @@
+import Basics
 package import NIOCore
 import NIOHTTP2
 
@@ -104,7 +105,7 @@ package struct GRPCServer: Sendable {
         try channel.pipeline.syncOperations.addHandler(GRPCServerCallHandler(self, shared.value))
       }
     }
-    return [http2, keepalive]
+    return [CompactReads(), http2, keepalive]
   }
 }
 

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 
@@ -107,7 +108,8 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
       if let header {
         self.header = nil
         scanner = MessagePackScanner(bytesMax: headerBytesMax)
-        return Message(header: header, body: Self.detached(value))
+        // A blocking query keeps its request for minutes.
+        return Message(header: header, body: value.compacted)
       }
       do throws(MessagePackError) {
         header = try Header(decoding: value)
@@ -117,11 +119,6 @@ package struct RPCMessageDecoder<Header: Record>: Sendable {
       scanner = MessagePackScanner(bytesMax: bodyBytesMax)
     }
     return nil
-  }
-
-  /// Copies a body that is a small part of its storage. TLS reads into 32 KiB, all of which a blocking query would retain.
-  private static func detached(_ body: ByteBuffer) -> ByteBuffer {
-    body.readableBytes < body.storageCapacity / 4 ? body.withUnsafeReadableBytes { ByteBuffer(bytes: $0) } : body
   }
 
   private mutating func nextValue() throws(MessageFramingError) -> ByteBuffer? {

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import NIOHTTP2
 
@@ -44,7 +45,7 @@ final class HTTP2Connection: ChannelInboundHandler, NIOHTTP2FrameDelegate {
     let codec = NIOHTTP2Handler(
       mode: .server, frameDelegate: self, connectionConfiguration: HTTP2Limits.connection(headSize: headLimit),
       streamConfiguration: HTTP2Limits.stream)
-    return [output, EarlyAcknowledgementHandler(), codec, self]
+    return [output, EarlyAcknowledgementHandler(), CompactReads(), codec, self]
   }
 
   // MARK: channel events
