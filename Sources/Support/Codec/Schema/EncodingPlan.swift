@@ -100,8 +100,11 @@ struct EncodingPlan {
       }
     }
 
+    /// - Parameter isUnset: whether the field is known to hold its default.
     @inline(__always)
-    func decode(_ record: UnsafeMutableRawPointer, _ reader: inout MessagePackReader) throws(MessagePackError) {
+    func decode(
+      _ record: UnsafeMutableRawPointer, isUnset: Bool, _ reader: inout MessagePackReader
+    ) throws(MessagePackError) {
       let place = record + offset
       switch scalar {
       case .bool: place.assumingMemoryBound(to: Bool.self).pointee = try reader.bool()
@@ -110,7 +113,7 @@ struct EncodingPlan {
       case .duration: place.assumingMemoryBound(to: GoDuration.self).pointee = try GoDuration(from: &reader)
       case .string: place.assumingMemoryBound(to: String.self).pointee = try reader.string()
       case nil:
-        if isNullWhenUnset, try reader.skipNull() { return }
+        if isUnset, isNullWhenUnset, try reader.skipNull() { return }
         try operations.decode(place, &reader)
       }
     }

@@ -299,7 +299,8 @@ extension Dictionary: FieldValue where Key == String, Value: FieldValue {
 }
 
 /// Go orders map keys by their bytes; Swift's `<` on strings is by Unicode canonical order.
-@inlinable
 public func bytewiseLess(_ a: String, _ b: String) -> Bool {
-  a.utf8.lexicographicallyPrecedes(b.utf8)
+  // The view `utf8` would decide for each byte again how the string is stored.
+  var (a, b) = (a, b)
+  return a.withUTF8 { a in b.withUTF8 { a.lexicographicallyPrecedes($0) } }
 }

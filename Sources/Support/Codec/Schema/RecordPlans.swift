@@ -42,14 +42,17 @@ struct RecordPlans {
     try reader.nested { (reader) throws(MessagePackError) in
       // Keys usually come in our own order, so the search starts where the last one was found.
       var next = 0
+      // While they do, none can be a repetition, of which the last value counts.
+      var isInOrder = true
       for _ in 0..<count {
         let key = try reader.rawString()
         guard let place = wire.place(ofWireName: key, from: next) else {
           try reader.skipField(key, of: table.pointee.name)
           continue
         }
+        if place < next { isInOrder = false }
         next = place + 1
-        try wire[place].decode(record, &reader)
+        try wire[place].decode(record, isUnset: isInOrder, &reader)
         if wire[place].options.contains(.optIn), !wire[place].isEmpty(record) {
           reader.noteOptInField(key, of: table.pointee.name)
         }

@@ -13,5 +13,15 @@ extension String {
   }
 
   /// Whether two names are the same without regard to case.
-  public func isSameName(as other: String) -> Bool { self == other || folded == other.folded }
+  public func isSameName(as other: String) -> Bool {
+    let isSameInASCII = withWireBytes { own in other.withWireBytes { Self.isSameInASCII(own, $0) } }
+    return isSameInASCII ?? (self == other || folded == other.folded)
+  }
+
+  /// Compares without building strings. Nil if a character outside ASCII could change the result.
+  private static func isSameInASCII(_ first: UnsafeRawBufferPointer, _ second: UnsafeRawBufferPointer) -> Bool? {
+    guard first.reduce(0, |) | second.reduce(0, |) < 0x80 else { return nil }
+    return first.count == second.count
+      && first.indices.allSatisfy { first[$0].asciiLowercased == second[$0].asciiLowercased }
+  }
 }

@@ -54,6 +54,16 @@ func messagePackUsesTheSmallestIntegerFormat(value: Int64, bytes: String) {
   #expect(weights == Weights(passing: 7, warning: 1))
 }
 
+@Test func aNullClearsAFieldThatTheMapHasSetBefore() throws {
+  var writer = MessagePackWriter()
+  writer.mapHeader(2)
+  writer.string("KV")
+  TxnKVOp(.get, KVEntry()).encode(&writer)
+  writer.string("KV")
+  writer.null()
+  #expect(try TxnOp(messagePack: writer.bytes) == TxnOp())
+}
+
 /// Maps as keys of maps, of which each level would double the text of the one inside.
 @Test func keysOfUntypedMapsAreNoMaps() throws {
   let deep = Array(repeatElement([0x81], count: 60).joined()) + [0xA1, 0x61] + [UInt8](repeating: 0x01, count: 60)
@@ -180,6 +190,20 @@ func malformedBase64IsRefused(text: String) {
 
 @Test(arguments: ["", "web", "Web", "@AZ[`az{", "A-Name-Too-Long-To-Be-Inline", "ÄB", "İx"])
 func aFoldedNameIsItsLowercaseForm(name: String) { #expect(name.folded == name.lowercased()) }
+
+@Test func namesAreComparedAsTheirLowercaseFormsAndOrderedByTheirBytes() {
+  // The Kelvin sign becomes an ASCII letter, and the last two are one character in two spellings.
+  let names = [
+    "", "k", "K", "\u{212A}", "@", "`", "[", "{", "web", "WEB", "web1", "A-Name-Too-Long-To-Be-Inline",
+    "a-name-too-long-to-be-inline", "Ä", "ä", "a\u{308}",
+  ]
+  for first in names {
+    for second in names {
+      #expect(first.isSameName(as: second) == (first.lowercased() == second.lowercased()), "\(first), \(second)")
+      #expect(bytewiseLess(first, second) == Array(first.utf8).lexicographicallyPrecedes(Array(second.utf8)))
+    }
+  }
+}
 
 // The sanitizer makes each seed many times slower. `make test` runs them all.
 #if SANITIZED
