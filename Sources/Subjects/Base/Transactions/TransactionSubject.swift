@@ -49,8 +49,10 @@ extension TxnRequest: RecordCommand {
 
   /// Operations on keys have a fixed depth, and contain only strings, bytes and numbers.
   package var alwaysDecodes: Bool {
-    ops.allSatisfy {
-      $0.node == nil && $0.service == nil && $0.check == nil && $0.session == nil && $0.intention == nil
+    ops.allSatisfy { operation in
+      var rest = operation
+      rest.kv = nil
+      return rest == TxnOp()
     }
   }
 
