@@ -10,9 +10,13 @@ final class LeaderConfirmations: Sendable {
 
   /// The reads of each loop for which no confirmation has been requested yet.
   private let waiting = Mutex<[ObjectIdentifier: [Completion]]>([:])
+  private let verify: @Sendable (@escaping Completion) -> Void
+
+  /// - Parameter verify: requests a confirmation from Raft.
+  init(verify: @escaping @Sendable (@escaping Completion) -> Void) { self.verify = verify }
 
   /// - Parameter completion: runs on `loop`.
-  func confirm(with raft: RaftNode, on loop: any EventLoop, _ completion: @escaping Completion) {
+  func confirm(on loop: any EventLoop, _ completion: @escaping Completion) {
     let count = waiting.withLock { waiting in
       waiting[ObjectIdentifier(loop), default: []].append(completion)
       return waiting[ObjectIdentifier(loop)]?.count
@@ -20,7 +24,7 @@ final class LeaderConfirmations: Sendable {
     guard count == 1 else { return }
     loop.execute {
       let reads = self.waiting.withLock { $0.removeValue(forKey: ObjectIdentifier(loop)) } ?? []
-      raft.verifyLeader { result in
+      self.verify { result in
         loop.execute { for read in reads { read(result) } }
       }
     }

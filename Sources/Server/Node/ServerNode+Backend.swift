@@ -252,7 +252,7 @@ extension ServerNode: Backend {
     let handle = DeferredQuery()
     let start = MetricClock.now
     ServerMetrics.verifyLeader.increment()
-    confirmations.confirm(with: raft, on: loop) { result in
+    confirmations.confirm(on: loop) { result in
       ServerMetrics.consistentRead.record(since: start)
       if case .failure(let error) = result { return completion(.failure(ServerError(error))) }
       handle.begin { self.read(query, options, on: loop, completion) }

@@ -100,7 +100,7 @@ package final class ServerNode: Sendable {
   package let blockedRegistrations = BlockedRegistrations()
   let watchTurns = LoopTurns.forWatches()
   let syncQueue = SyncQueue()
-  let confirmations = LeaderConfirmations()
+  let confirmations: LeaderConfirmations
   /// Runs the writes that set `WriteRequest.waitsForItsTurn`, one at a time.
   let turns = SyncQueue(runningMax: 1)
   /// Resolves tokens from this server's state; nil without ACLs.
@@ -204,6 +204,7 @@ package final class ServerNode: Sendable {
         case .lost: stopLeading()
         }
       })
+    confirmations = LeaderConfirmations { [raft] in raft.verifyLeader(completion: $0) }
     proposals.start(
       { [raft, members] in raft.propose($0, among: members, completion: $1) },
       resume: { [weak leaderTasks] in leaderTasks?.resume() })

@@ -13,6 +13,10 @@ struct Leadership: Sendable {
   var verifying: [UInt64] = []
   /// Requests that missed the current round and wait for the next.
   var verifyNext: [UInt64] = []
+  /// The followers that completed the latest round, and when they did.
+  var lastVerification: (followers: [ServerID], at: MonotonicInstant)?
+  /// The voters that have not been asked in the current round, and when they will be.
+  var unasked: (followers: [ServerID], at: MonotonicInstant)?
   var transfer: Transfer?
   /// Log position reserved for an operator's restore.
   var restore: (index: LogIndex, term: Term)?

@@ -1,4 +1,4 @@
-// The leader: proposals, commits, the lease, leadership verification and transfer, membership changes.
+// The leader: proposals, commits, the lease, leadership transfer, membership changes.
 
 extension RaftCore {
   mutating func becomeLeader(now: MonotonicInstant) {
@@ -85,6 +85,7 @@ extension RaftCore {
       leadership?.transfer = nil
       emit(.transferFinished(.failure(.leadershipTransferTimedOut)))
     }
+    widenVerificationIfDue(now: now)
     for position in 0..<(leadership?.progress.count ?? 0) {
       if let progress = leadership?.progress[position], progress.heartbeatAt <= now {
         sendHeartbeat(position, now: now, force: false)
@@ -115,41 +116,6 @@ extension RaftCore {
       return
     }
     self.leadership?.leaseCheckAt = now + max(timing.lease - largestAge, 10_000_000)
-  }
-
-  // MARK: Verifying leadership (the dissertation, section 6.4)
-
-  mutating func verifyLeader(id request: UInt64, now: MonotonicInstant) {
-    guard isLeader else {
-      emit(.verificationFailed(ids: [request]))
-      return
-    }
-    leadership?.verifyNext.append(request)
-    startVerificationRound(now: now)
-  }
-
-  /// One round of heartbeats answers all requests that were waiting when it began.
-  private mutating func startVerificationRound(now: MonotonicInstant) {
-    guard let state = leadership, state.verifying.isEmpty, !state.verifyNext.isEmpty else { return }
-    leadership?.round += 1
-    leadership?.verifying = state.verifyNext
-    leadership?.verifyNext = []
-    for (position, progress) in state.progress.enumerated() where progress.server.suffrage == .voter {
-      sendHeartbeat(position, now: now, force: true)
-    }
-    concludeVerification(now: now)
-  }
-
-  mutating func concludeVerification(now: MonotonicInstant) {
-    guard let leadership, !leadership.verifying.isEmpty else { return }
-    var confirmed = isVoter ? 1 : 0
-    for progress in leadership.progress where progress.server.suffrage == .voter {
-      if progress.ackedRound >= leadership.round { confirmed += 1 }
-    }
-    guard confirmed >= membership.latest.quorum else { return }
-    emit(.verified(ids: leadership.verifying))
-    self.leadership?.verifying = []
-    startVerificationRound(now: now)
   }
 
   // MARK: Leadership transfer (the dissertation, section 3.10)

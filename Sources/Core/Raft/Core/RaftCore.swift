@@ -151,6 +151,7 @@ struct RaftCore: Sendable {
     }
     if let leadership {
       consider(leadership.transfer?.deadline)
+      consider(leadership.unasked?.at)
       for progress in leadership.progress {
         consider(progress.heartbeatAt)
         consider(progress.retryAt)

@@ -37,8 +37,38 @@ import Testing
     #expect(harness.step(.verifyLeader(id: 3)).heartbeats.isEmpty)
     let effects = harness.accept(first.heartbeats[0])
     #expect(effects.verified == [1])
-    #expect(effects.heartbeats.count == 2)
-    #expect(harness.accept(effects.heartbeats[1]).verified == [2, 3])
+    #expect(harness.accept(first.heartbeats[1]).verified.isEmpty, "a response to the round before")
+    #expect(effects.heartbeats.flatMap { harness.accept($0).verified } == [2, 3])
+  }
+
+  /// A leader whose last followers have just completed a round.
+  private static func busyLeader(of voters: [ServerID]) -> CoreHarness {
+    var harness = CoreHarness(voters: voters)
+    for _ in 0..<6 where !harness.core.isLeader { harness.settle(harness.timeOut()) }
+    let fastest = harness.step(.verifyLeader(id: 1)).heartbeats.suffix(voters.count / 2)
+    #expect(fastest.flatMap { harness.accept($0).verified } == [1])
+    return harness
+  }
+
+  @Test(arguments: [["a", "b", "c"], ["a", "b", "c", "d", "e"]] as [[ServerID]])
+  func aBusyLeaderAsksOnlyTheFollowersThatCompletedTheLastRound(voters: [ServerID]) {
+    var harness = Self.busyLeader(of: voters)
+    let asked = harness.step(.verifyLeader(id: 2)).heartbeats
+    #expect(asked.map(\.to.id) == Array(voters.suffix(voters.count / 2)))
+    #expect(asked.flatMap { harness.accept($0).verified } == [2])
+    harness.wait(.milliseconds(2))
+    #expect(harness.step(.tick).heartbeats.isEmpty)
+    #expect(harness.step(.verifyLeader(id: 3)).heartbeats.count == voters.count - 1, "it is no longer busy")
+  }
+
+  @Test func aSilentFollowerDelaysOneVerificationByTwoMilliseconds() {
+    var harness = Self.busyLeader(of: ["a", "b", "c"])
+    let start = harness.now
+    #expect(harness.step(.verifyLeader(id: 2)).heartbeats.map(\.to.id) == ["c"])
+    let others = harness.timeOut().heartbeats
+    #expect(harness.now.since(start) == 2_000_000 && others.map(\.to.id) == ["b"])
+    #expect(others.flatMap { harness.accept($0).verified } == [2])
+    #expect(harness.step(.verifyLeader(id: 3)).heartbeats.map(\.to.id) == ["b"])
   }
 
   @Test func heartbeatsSentBeforeTheRequestDoNotVerifyLeadership() {
