@@ -112,7 +112,8 @@ def main() -> None:
     worse = []
     for group, measures in GROUPS.items():
         for measure in measures:
-            if options.names and not {group, measure.name} & set(options.names):
+            is_in_group = not options.names or group in options.names
+            if measure.name not in options.names and (measure.is_only_by_name or not is_in_group):
                 continue
             print(f"\n{measure.name}: {measure.title}", flush=True)
             results, failures = take(measure, runs | (consul if measure.is_beside_consul else {}), options.rounds or measure.rounds)

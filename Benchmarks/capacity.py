@@ -16,7 +16,7 @@ from harness import Cluster, NoAnswer, wait_until
 from harness.secured import secured_cluster
 
 from .agents import COMMON, FAST_RAFT, PREFIX
-from .fleet import Fleet
+from .fleet import Fleets, fleets
 from .measure import Figures, Run, milliseconds_since, percentile
 from .tenancy import ENABLED
 
@@ -36,7 +36,7 @@ CRITICAL_MEMBERS = "/v1/health/state/critical?filter=" + quote('CheckID == "serf
 
 
 class Datacenter:
-    def __init__(self, run: Run, cluster: Cluster, fleet: Fleet, agents: int, partitions: Sequence[str]) -> None:
+    def __init__(self, run: Run, cluster: Cluster, fleet: Fleets, agents: int, partitions: Sequence[str]) -> None:
         self.run = run
         self.cluster = cluster
         self.fleet = fleet
@@ -187,15 +187,16 @@ class Datacenter:
 
 @contextlib.contextmanager
 def _started(run: Run, agents: int, partitions: Sequence[str] = ("",), config: Mapping[str, object] | None = None,
-             fleet_settings: Mapping[str, object] | None = None) -> Iterator[Datacenter]:
+             fleet_settings: Mapping[str, object] | None = None, *, servers: int = 3, processes: int = 1) -> Iterator[Datacenter]:
     """After the scenarios `join`, `idle` and `steady`."""
     with (
         tempfile.TemporaryDirectory(prefix="certificates-") as folder,
-        secured_cluster(run.binary, Path(folder), PREFIX, {**COMMON, **FAST_RAFT, **(config or {})}, tuned=False) as cluster,
+        secured_cluster(run.binary, Path(folder), PREFIX, {**COMMON, **FAST_RAFT, **(config or {})}, servers=servers,
+                        tuned=False) as cluster,
     ):
         for name in filter(None, partitions):
             cluster.servers[0].put("/v1/partition", {"Name": name})
-        with Fleet(run.fleet, cluster, Path(folder), agents, partitions, fleet_settings) as fleet:
+        with fleets(run.fleet, cluster, Path(folder), agents, partitions, fleet_settings, processes) as fleet:
             measured = Datacenter(run, cluster, fleet, agents, partitions)
             measured.start("join", version=1)
             measured.rest()
@@ -210,6 +211,17 @@ def datacenter(run: Run) -> Figures:
         measured.lose_leader()
         measured.start("restart", version=2, at_a_time=measured.agents)
         return measured.figures | {"client_mb": measured.cluster.clients[0].process.memory(), "fleet_mb": measured.fleet.memory()}
+
+
+def largest(run: Run) -> Figures:
+    """Four times as many agents through a start and a failover, with at most 20,000 file descriptors in any process."""
+    partitions = ["", "team-1", "team-2", "team-3"]
+    agents = len(partitions) * max(FEWEST_AGENTS, run.size(5000))
+    # Two cores cannot simulate the second connections and the common services of so many agents.
+    settings = {"Standby": False, "ChangesCommonService": False, "Timeout": "10m"}
+    with _started(run, agents, partitions, ENABLED, settings, servers=5, processes=len(partitions)) as measured:
+        measured.lose_leader()
+        return measured.figures | {"fleet_mb": measured.fleet.memory()}
 
 
 def in_partitions(run: Run) -> Figures:

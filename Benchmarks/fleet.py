@@ -1,9 +1,10 @@
 """Runs the simulated agents of Benchmarks/Fleet."""
 import concurrent.futures
+import contextlib
 import json
 import os
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Self
 
@@ -25,7 +26,7 @@ class Fleet:
     """`with` starts the process, in which no agent runs yet. FleetProgram.swift lists its commands."""
 
     def __init__(self, program: str, cluster: Cluster, folder: Path, agents: int, partitions: Sequence[str] = ("",),
-                 settings: Mapping[str, object] | None = None) -> None:
+                 settings: Mapping[str, object] | None = None, prefix: str = PREFIX) -> None:
         """`cluster` is a `secured_cluster` whose certificates are in `folder`. The partitions share the agents equally.
 
         FleetSettings.swift lists the `settings`.
@@ -34,9 +35,9 @@ class Fleet:
             raise Missing(f"{program} is missing: build it with `make fleet`, or name it with --fleet")
         server = cluster.servers[0]
         files = client_files(folder)
-        file = folder / "fleet.json"
+        file = folder / f"fleet-{prefix}.json"
         file.write_text(json.dumps({
-            "Prefix": PREFIX, "Join": [f"{each.ip}:8301" for each in cluster.servers],
+            "Prefix": prefix, "Join": [f"{each.ip}:8301" for each in cluster.servers],
             "AuthorityFile": files.ca, "CertificateFile": files.certificate, "KeyFile": files.key,
             "Pools": [{"Partition": name, "GossipKey": server.config["encrypt"], "Tokens": _create_tokens(server, agents // len(partitions), name)}
                       for name in partitions],
@@ -45,7 +46,7 @@ class Fleet:
             **(settings or {}),
         }))
         self._command = [program, str(file)]
-        self._log = folder / "fleet.log"
+        self._log = folder / f"fleet-{prefix}.log"
 
     def __enter__(self) -> Self:
         with self._log.open("w") as log:
@@ -72,6 +73,44 @@ class Fleet:
 
     def memory(self) -> float:
         return memory(self._process.pid)
+
+
+class Fleets:
+    """Several processes that share the agents equally, because one can open too few files for all of them."""
+
+    def __init__(self, fleets: Sequence[Fleet]) -> None:
+        self._fleets = fleets
+
+    def do(self, command: str) -> Figures:
+        """Counts add up. A time is that of the slowest process."""
+        verb, _, count = command.partition(" ")
+        share = f"{verb} {int(count) // len(self._fleets)}" if count else verb
+        figures: Figures = {}
+        with concurrent.futures.ThreadPoolExecutor(len(self._fleets)) as pool:
+            for part in pool.map(lambda fleet: fleet.do(share), self._fleets):
+                for name, value in part.items():
+                    known = figures.get(name, 0)
+                    figures[name] = max(known, value) if name.endswith("_ms") else known + value
+        return figures
+
+    def cpu_seconds(self) -> float:
+        return sum(fleet.cpu_seconds() for fleet in self._fleets)
+
+    def memory(self) -> float:
+        return sum(fleet.memory() for fleet in self._fleets)
+
+
+@contextlib.contextmanager
+def fleets(program: str, cluster: Cluster, folder: Path, agents: int, partitions: Sequence[str],
+           settings: Mapping[str, object] | None, processes: int) -> Iterator[Fleets]:
+    """Each process has its own partitions, since the agents of a gossip pool share a member list, and its own addresses."""
+    first, second = PREFIX.split(".")
+    with contextlib.ExitStack() as stack:
+        yield Fleets([
+            stack.enter_context(Fleet(program, cluster, folder, agents // processes, partitions[number::processes], settings,
+                                      f"{first}.{int(second) + number}"))
+            for number in range(processes)
+        ])
 
 
 def _create_tokens(server: Agent, count: int, partition: str) -> list[str]:

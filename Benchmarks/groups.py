@@ -88,6 +88,8 @@ GROUPS = {
         Measure("capacity_fleet", "three servers with 5,000 simulated clients and 50,000 instances", capacity.datacenter,
                 rounds=1),
         Measure("capacity_partitions", "the same in 50 partitions of 100 clients, against one partition", capacity.in_partitions, rounds=1),
+        Measure("capacity_20000", "five servers with 20,000 simulated clients in four partitions", capacity.largest, rounds=1,
+                is_only_by_name=True),
     ],
     "peering": [
         Measure("peering_1000", "a peer imports 1,000 services of 10 instances", partial(peering.imports, services=1000)),

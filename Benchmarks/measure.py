@@ -55,6 +55,8 @@ class Measure(NamedTuple):
     rounds: int = 2
     # Whether the Consul of `--consul` takes turns. Release 1.8 lacks what some measures use.
     is_beside_consul: bool = False
+    # Whether it needs so much time and memory that it runs only if the command line names it.
+    is_only_by_name: bool = False
 
 
 def is_higher_better(figure: str) -> bool:
