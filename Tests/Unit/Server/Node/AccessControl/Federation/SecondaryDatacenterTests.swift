@@ -82,11 +82,14 @@ import Testing
       }
     }
     #expect(try await status("dc1") == ACLReplicationStatus())
-    let index = pair.first.node.store.current.aclPolicies().index
-    try await eventually { try await status("dc2").replicatedIndex == index }
+    // Policies and tokens are replicated in separate rounds.
+    try await eventually {
+      let (found, primary) = (try await status("dc2"), pair.first.node.store.current)
+      return found.replicatedIndex == primary.aclPolicies().index
+        && found.replicatedTokenIndex == primary.aclTokens().index
+    }
     let found = try await status("dc2")
     #expect(found.enabled && found.running && found.sourceDatacenter == "dc1" && found.replicationType == "tokens")
-    #expect(found.replicatedTokenIndex == pair.first.node.store.current.aclTokens().index)
     // There may have been failures before the datacenters knew each other.
     #expect(found.lastSuccess > found.lastError)
 
