@@ -1,6 +1,8 @@
 """Datacenters whose servers cannot reach each other, and are federated through their mesh gateways."""
 import base64
 import contextlib
+import gzip
+import os
 import socket
 import ssl
 
@@ -108,6 +110,19 @@ def test_consul_federates_with_us(federate, consul, place):
     first, second = federate(binaries=[consul if number == place else None for number in range(2)])
     wait_for_members(first, second)
     use_every_protocol(first, second)
+
+
+@builtin_only
+@pytest.mark.duration(25)
+def test_snapshots_of_consul_arrive_whole(federate, consul):
+    first, second = federate(binaries=[None, consul])
+    # More than the kernel sends at once, so that a reset of the connection would discard the rest.
+    for number in range(4):
+        second.agent.put(f"/v1/kv/large/{number}", os.urandom(500_000))
+    for number in range(80):
+        response = first.agent.request("GET", "/v1/snapshot?dc=dc2")
+        assert response.status == 200, f"save {number}: {response.text}"
+        assert len(gzip.decompress(response.body)) > 2_000_000
 
 
 @builtin_only

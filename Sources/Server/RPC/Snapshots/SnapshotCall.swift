@@ -23,6 +23,8 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
     var scanner = MessagePackScanner(bytesMax: 64 << 10)
     var received = ByteBuffer()
     var isEnded = false
+    /// Why the input ended, unless the server closed the connection properly.
+    var breakage: ServerError?
     var reader: (loop: any EventLoop, completion: Piece)?
 
     init(completion: Completion?) {
@@ -61,16 +63,15 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
     self.confined.channel = channel
     do {
       try channel.pipeline.syncOperations.addHandler(self)
+      // A server of Consul that forwards a save reads to the end of the input, but one that carries it out does not.
+      guard let archive else { return try channel.sendAndCloseOutput(argument.body) }
+      channel.writeAndFlush(argument.body, promise: nil)
+      sendNext(of: archive, on: channel)
     } catch {
       channel.close(promise: nil)
-      return complete(.failure(.connecting("\(error)")))
+      complete(.failure(.connecting("\(error)")))
     }
-    channel.writeAndFlush(argument.body, promise: nil)
-    if let archive { sendNext(of: archive, on: channel) } else { finishSending(on: channel) }
   }
-
-  /// The server reads to the end before it responds.
-  private func finishSending(on channel: any Channel) { channel.close(mode: .output, promise: nil) }
 
   /// Reads the next piece, off the event loop, after the previous one has been sent.
   private func sendNext(of archive: SpoolFile, on channel: any Channel) {
@@ -80,7 +81,7 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
       guard let count else { return loop.execute { self.complete(.failure(.broken("the archive cannot be read"))) } }
       let bytes = ByteBuffer(bytes: piece[..<count])
       loop.execute {
-        guard count > 0 else { return self.finishSending(on: channel) }
+        guard count > 0 else { return channel.close(mode: .output, promise: nil) }
         channel.writeAndFlush(bytes).whenComplete { _ in self.sendNext(of: archive, on: channel) }
       }
     }
@@ -123,7 +124,11 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
   }
 
   func channelInactive(context: ChannelHandlerContext) { ended() }
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { ended() }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    if !confined.isEnded { confined.breakage = .interrupted("the connection broke during the snapshot: \(error)") }
+    ended()
+  }
 
   private func ended() {
     confined.isEnded = true
@@ -150,6 +155,9 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
     let piece: [UInt8]? = confined.received.readableBytes > 0 ? Array(confined.received.readableBytesView) : nil
     confined.received.clear()
     if !confined.isEnded { confined.channel?.setOption(.autoRead, value: true).whenFailure { _ in } }
+    if piece == nil, let breakage = confined.breakage {
+      return reader.loop.execute { reader.completion(.failure(breakage)) }
+    }
     reader.loop.execute { reader.completion(.success(piece)) }
   }
 }
