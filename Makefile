@@ -36,7 +36,7 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist deb glibc-source dist-programs \
   dist-test test-dist systems systems-tests older-debian-tests package-tests package-programs format kubernetes kubernetes-tests \
   manifests lint lint-swift lint-python lint-ui sources bundle lint-prose programs python system clean speed speed-tests rig rig-tests \
-  planted former former-tests twin limits federation kubernetes-chart kubernetes-outages
+  planted former former-tests twin limits federation kubernetes-chart kubernetes-outages function-order
 
 # MARK: Building
 
@@ -223,6 +223,12 @@ speed: build
 
 speed-tests: programs
 	$(PYTHON) -m pytest -q -s $(PYTEST_ARGUMENTS) Tests/integration/speed
+
+# Records which functions the linker places together, and links the binary again: docs/internals/builds.md.
+function-order: build programs
+	PYTHONPATH=Tests/integration $(PYTHON) Tests/tools/function_order.py $(BINARY) .ci/function-order.gz
+	rm $(BINARY)
+	$(MAKE) build
 
 # The examples of the Swift library, built as a package that depends on this one.
 library: build

@@ -267,7 +267,9 @@ module(
   ["ConsulClient", "ProconsulCertificates", "ProconsulHTTPServer", "ProconsulMeshRules"], options: [.cold])
 module(
   "ProconsulCLI", at: "Sources/CLI", ["ProconsulAgent", "ProconsulKubernetes", "ProconsulTextDiff"], options: [.cold])
-program("proconsul", at: "Sources/proconsul", executableImports, linking: staticRuntime() + staticCLibrary())
+program(
+  "proconsul", at: "Sources/proconsul", executableImports, linking: staticRuntime() + staticCLibrary() + functionOrder()
+)
 
 // MARK: What tests share, the simulation and the load generator
 
@@ -556,4 +558,11 @@ func staticRuntime() -> [LinkerSetting] {
 func staticCLibrary() -> [LinkerSetting] {
   let flags = ["-Xclang-linker", "-static-pie", "-Xclang-linker", "-Qunused-arguments"]
   return BuildKind.current == .release ? [.unsafeFlags(flags, .when(platforms: [.linux]))] : []
+}
+
+/// Places the functions of everyday work together: docs/internals/builds.md. Names that no longer exist are ignored.
+func functionOrder() -> [LinkerSetting] {
+  let flags = ["--symbol-ordering-file=\(Context.packageDirectory)/.build/function-order", "--no-warn-symbol-ordering"]
+  guard BuildKind.current == .release else { return [] }
+  return [.unsafeFlags(flags.flatMap { ["-Xlinker", $0] }, .when(platforms: [.linux]))]
 }
