@@ -190,7 +190,8 @@ struct DatacenterSimulationTests {
 
   @Test func reusedIndexesAfterARestoreAreDetected() throws {
     var caught = 0
-    for seed in UInt64(0)..<20 {
+    // In most seeds, no client sees the fault, or the checker of queries reports it first.
+    for seed in UInt64(0)..<500 where caught == 0 {
       var plan = Scenario.restore.plan(seed: seed)
       plan.lie = .agelessArchives
       do {
