@@ -213,9 +213,12 @@ class Agent:
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def logs(self, characters: int = 3000) -> str:
-        """The end of every log in the folder."""
-        return "\n".join(f"--- {self.name}: {log.name}\n{log.read_text(errors='replace')[-characters:]}"
-                         for log in sorted(self.folder.glob("*.log")))
+        """The end of every log in the folder. Of a crash report, only the thread that crashed is included."""
+        def end(log: Path) -> str:
+            before, heading, report = log.read_text(errors="replace").rpartition("*** Program crashed")
+            return before[-characters:] + heading + "\n\n".join(report.split("\n\n")[:2]) if heading else report[-characters:]
+
+        return "\n".join(f"--- {self.name}: {log.name}\n{end(log)}" for log in sorted(self.folder.glob("*.log")))
 
     # Requests and commands
 
