@@ -163,7 +163,8 @@ package final class ServerNode: Sendable {
       holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters },
       comparer: comparer, scanner: featureScanner, releases: members.releases)
     let memberReconciler = MemberReconciler(
-      settings: settings, store: store, members: members, loop: loop, propose: { proposals.propose($0) })
+      settings: settings, lease: raftOptions.settings.leaderLeaseTimeout, store: store, members: members, loop: loop,
+      propose: { proposals.propose($0) })
     self.store = store
     self.leaderTasks = leaderTasks
     self.memberReconciler = memberReconciler

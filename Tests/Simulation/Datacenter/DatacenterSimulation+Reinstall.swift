@@ -3,9 +3,12 @@
 
 // Reinstalled machines: an empty disk and a new node id, but the same name. Some get a new address.
 extension DatacenterSimulation {
-  /// Reinstalls a server if the cluster has recovered from the last time: no cluster survives the loss of all disks.
+  /// Reinstalls a server if the cluster has recovered from the last time: no cluster survives the loss of all disks, nor
+  /// do two servers, which remain when the third leaves, survive the loss of one.
   func reinstallServer() throws {
-    guard isWhole, let position = cluster.servers.indices.randomElement(using: &random) else { return }
+    guard isWhole, judge.departing.isEmpty, let position = cluster.servers.indices.randomElement(using: &random) else {
+      return
+    }
     let server = cluster.servers[position]
     judge.returned(server.id)
     cluster.reinstall(server)

@@ -52,7 +52,7 @@ final class ElectorateJudge: @unchecked Sendable {
   private(set) var promoted = 0
   private(set) var removed = 0
   private(set) var demoted = 0
-  /// Servers that leave voluntarily: their removal is correct.
+  /// Servers that leave voluntarily.
   var departing: Set<ServerID> = []
   /// Requested changes without a result: they may still be carried out.
   private var removing: [ServerID: Set<ServerID>] = [:]
@@ -86,7 +86,7 @@ final class ElectorateJudge: @unchecked Sendable {
       return nil
     }
     if case .demoteVoter = change { demoted += 1 } else { removed += 1 }
-    guard voters.contains(id), !departing.contains(id) else { return nil }
+    guard voters.contains(id) else { return nil }
     let gone = removing[ownID, default: []].intersection(voters).union([id])
     removing[ownID] = gone
     let heard = Self.heard(status, ownID: ownID, lease: lease)

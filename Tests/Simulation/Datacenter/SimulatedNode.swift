@@ -126,7 +126,9 @@ final class SimulatedNode: SimulatedMachine, LocalReplica, @unchecked Sendable {
     if let member, let members {
       members.put(member)
       memberReconciler = MemberReconciler(
-        settings: settings, store: store, members: members, loop: loop,
+        settings: settings, lease: RaftSettings.scaled(multiplier: plan.raftMultiplier).leaderLeaseTimeout,
+        store: store,
+        members: members, loop: loop,
         now: { Timestamp(unixNanoseconds: Int64(clamping: now())) },
         newIdentity: { HistoryIdentity(createdAt: .unset, random: now()) }, propose: { log.propose($0) })
     } else {

@@ -46,6 +46,7 @@ final class MemberReconciler: Sendable {
   }
 
   private let settings: ServerNode.Settings
+  private let lease: Duration
   private let store: StateStore
   private let members: MemberTable
   private let loop: any EventLoop
@@ -56,13 +57,14 @@ final class MemberReconciler: Sendable {
 
   /// - Parameter now: a monotonic clock, since autopilot measures how long servers have been stable.
   init(
-    settings: ServerNode.Settings, store: StateStore, members: MemberTable, loop: any EventLoop,
+    settings: ServerNode.Settings, lease: Duration, store: StateStore, members: MemberTable, loop: any EventLoop,
     now: @escaping @Sendable () -> Timestamp = MonotonicWallClock.now,
     newIdentity: @escaping @Sendable () -> HistoryIdentity = HistoryIdentity.random,
     propose: @escaping @Sendable (Command) -> Void
   ) {
     self.newIdentity = newIdentity
     self.settings = settings
+    self.lease = lease
     self.store = store
     self.members = members
     self.loop = loop
@@ -223,8 +225,12 @@ final class MemberReconciler: Sendable {
 
   private var membership: RaftMembership? {
     state.withLock { $0.raft }.map { raft in
-      let heard = raft.currentStatus.peers.filter { $0.lastContact <= Self.heardWithin }
-      return RaftMembership(ownID: raft.ownID, configuration: raft.latestConfiguration, heard: Set(heard.map(\.id)))
+      let peers = raft.currentStatus.peers
+      return RaftMembership(
+        ownID: raft.ownID, configuration: raft.latestConfiguration,
+        heard: Set(peers.filter { $0.lastContact <= Self.heardWithin }.map(\.id)),
+        // A new leader counts the time since the last contact from its election, even for a peer that has never responded.
+        silent: Set(peers.filter { $0.lastContact > lease || $0.matchIndex == 0 }.map(\.id)))
     }
   }
 

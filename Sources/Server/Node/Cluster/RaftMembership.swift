@@ -8,6 +8,8 @@ struct RaftMembership: Sendable {
   let configuration: RaftConfiguration
   /// Servers that responded to the leader recently, whatever gossip says.
   var heard: Set<ServerID> = []
+  /// Servers that have not responded to this leader within its lease, and so do not count towards its quorum.
+  var silent: Set<ServerID> = []
 
   /// The next change that brings the configuration closer to the live servers and their addresses; nil if it matches.
   ///
@@ -20,11 +22,12 @@ struct RaftMembership: Sendable {
     return addressUpdate(present) ?? addition(present, among: servers)
   }
 
-  /// Whether a new server cannot be added yet, because its address belongs to another one.
+  /// Whether a change has to wait: the address of a new server belongs to another one, or the quorum needs a server that left.
   func isBlocked(among servers: [ServerMember]) -> Bool {
-    Self.present(servers).values.contains { server in
-      configuration.server(server.id) == nil && configuration.servers.contains { $0.address == server.rpcAddress }
-    }
+    servers.contains { $0.status == .left && isNeededForQuorum($0.id) }
+      || Self.present(servers).values.contains { server in
+        configuration.server(server.id) == nil && configuration.servers.contains { $0.address == server.rpcAddress }
+      }
   }
 
   /// The change after a server has left or was reaped.
@@ -40,7 +43,14 @@ struct RaftMembership: Sendable {
   /// A renamed server has not left.
   private func removal(of server: ServerMember, _ present: [ServerID: ServerMember]) -> ConfigurationChange? {
     guard server.id != ownID, present[server.id] == nil, configuration.server(server.id) != nil else { return nil }
-    return .removeServer(id: server.id)
+    return isNeededForQuorum(server.id) ? nil : .removeServer(id: server.id)
+  }
+
+  /// A server that leaves while another one is down keeps its vote, so that starting it again restores the quorum. Its removal
+  /// could not be committed, and only the server that is down could end the outage.
+  private func isNeededForQuorum(_ id: ServerID) -> Bool {
+    let others = configuration.servers.filter { $0.suffrage == .voter && $0.id != id }
+    return configuration.isVoter(id) && others.count { !silent.contains($0.id) } <= others.count / 2
   }
 
   /// Updates the addresses of all moved servers, including this one, at once: two of them may have swapped addresses.

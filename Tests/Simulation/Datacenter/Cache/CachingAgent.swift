@@ -52,7 +52,8 @@ final class CachingAgent: SimulatedClient, @unchecked Sendable {
   /// Lets the cache finish its work, including what waits in a `TurnQueue`, and sends the calls that it has made.
   func run() {
     loop.run()
-    loop.advanceTime(by: .microseconds(20))
+    // A turn can enqueue work for the next one.
+    for _ in 0..<4 { loop.advanceTime(by: .microseconds(20)) }
     connections.sendCalls()
   }
 

@@ -95,6 +95,14 @@ struct RaftMembershipTests {
     #expect(!membership.isBlocked(among: [try member("s4", "10.0.0.4"), try member("s3", "10.0.0.3")]))
   }
 
+  @Test(arguments: [("none", true), ("id-s2", true), ("id-s3", false)])
+  func aServerThatLeavesKeepsItsVoteWhileTheQuorumNeedsIt(silent: ServerID, isRemoved: Bool) throws {
+    let leaving = try #require(ServerMember(.server("s2", "10.0.0.2", status: .left)))
+    let membership = RaftMembership(ownID: "id-s1", configuration: Self.configuration, silent: [silent])
+    #expect(membership.nextChange(among: [leaving]) == (isRemoved ? .removeServer(id: "id-s2") : nil))
+    #expect(membership.isBlocked(among: [leaving]) != isRemoved)
+  }
+
   @Test func aServerThatCameBackUnderAnotherNameHasNotLeft() throws {
     let before = try #require(ServerMember(.server("pod-a", "10.0.0.2", status: .left, tags: ["id": "id-s2"])))
     let now = try member("pod-b", "10.0.0.2", ["id": "id-s2"])
