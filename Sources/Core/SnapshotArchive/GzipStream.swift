@@ -63,15 +63,15 @@ final class GzipCompressor {
 }
 
 /// Decompresses a stream with a single gzip member.
-final class GzipDecompressor {
+package final class GzipDecompressor {
   private let stream = ZlibStream { _ = inflateEnd($0) }
   private var buffer = [UInt8](repeating: 0, count: 64 << 10)
   private var hasBegun = false
   /// Whether the last byte of the stream was seen.
-  private(set) var isFinished = false
+  package private(set) var isFinished = false
 
   /// - Throws: `compression` if the library has no memory.
-  init() throws(SnapshotArchiveError) {
+  package init() throws(SnapshotArchiveError) {
     let status = gzip_inflate_init(stream.pointer)
     if status != Z_OK { throw .compression("cannot decompress: \(status)") }
   }
@@ -79,7 +79,7 @@ final class GzipDecompressor {
   /// Decompresses the next bytes and passes the output to `sink`, piece by piece.
   ///
   /// - Throws: `notCompressed`, `compression`, and what `sink` throws.
-  func decompress(
+  package func decompress(
     _ bytes: UnsafeRawBufferPointer, _ sink: (UnsafeRawBufferPointer) throws(SnapshotArchiveError) -> Void
   ) throws(SnapshotArchiveError) {
     var rest = bytes

@@ -3,12 +3,14 @@ import http.client
 import os
 
 import pytest
+from harness import Cluster
 from harness.secured import ROOT_TOKEN, secured_cluster
 
 
 @pytest.mark.duration(8)
-def test_a_download_fails_if_the_server_dies_during_it(binary, tmp_path):
-    with secured_cluster(binary, tmp_path, "127.1", {}, servers=1) as cluster:
+@pytest.mark.parametrize("tls", [True, False])
+def test_a_download_fails_if_the_server_dies_during_it(binary, tmp_path, tls):
+    with secured_cluster(binary, tmp_path, "127.1", {}, servers=1) if tls else Cluster(binary, "127.1", servers=1, clients=1) as cluster:
         [server], [client] = cluster.servers, cluster.clients
         # More than the buffers of two connections hold.
         for number in range(80):

@@ -30,7 +30,8 @@ extension ClusterBackend: SnapshotBackend {
         SnapshotCall.start(argument(request), archive: nil, to: address, client.settings, on: loop) { result in
           done(
             result.map { meta, call in
-              var answer = Answer<any SnapshotArchiveStream>(value: call, index: max(meta.index, 1))
+              var answer = Answer<any SnapshotArchiveStream>(
+                value: CheckedArchiveStream(call), index: max(meta.index, 1))
               answer.knownLeader = meta.knownLeader
               answer.lastContactMilliseconds = UInt64(clamping: meta.lastContact.nanoseconds / 1_000_000)
               return answer

@@ -7,7 +7,7 @@ import ProconsulSnapshotArchive
 
 /// Saves or restores the state through another server, with one connection per call.
 ///
-/// The archive of a save is read from the connection on demand.
+/// The archive of a save is read from the connection on demand, and ends with it; see `CheckedArchiveStream`.
 final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable {
   typealias InboundIn = ByteBuffer
   typealias Completion = @Sendable (Result<(RPCQueryMeta, SnapshotCall), RPCError>) -> Void
@@ -23,8 +23,6 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
     var scanner = MessagePackScanner(bytesMax: 64 << 10)
     var received = ByteBuffer()
     var isEnded = false
-    /// Why the input ended, unless the server closed the connection properly.
-    var breakage: ServerError?
     var reader: (loop: any EventLoop, completion: Piece)?
 
     init(completion: Completion?) {
@@ -125,10 +123,7 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
 
   func channelInactive(context: ChannelHandlerContext) { ended() }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    if !confined.isEnded { confined.breakage = .interrupted("the connection broke during the snapshot: \(error)") }
-    ended()
-  }
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { ended() }
 
   private func ended() {
     confined.isEnded = true
@@ -155,9 +150,6 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
     let piece: [UInt8]? = confined.received.readableBytes > 0 ? Array(confined.received.readableBytesView) : nil
     confined.received.clear()
     if !confined.isEnded { confined.channel?.setOption(.autoRead, value: true).whenFailure { _ in } }
-    if piece == nil, let breakage = confined.breakage {
-      return reader.loop.execute { reader.completion(.failure(breakage)) }
-    }
     reader.loop.execute { reader.completion(.success(piece)) }
   }
 }
