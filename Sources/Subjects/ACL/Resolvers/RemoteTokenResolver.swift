@@ -39,7 +39,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     let expiration: Timestamp?
     /// Ids and modify indexes of the policies: unchanged policies are not compiled again.
     let policies: [String]
-    var fetchedAt: NIODeadline
+    var freshUntil: NIODeadline
 
     var standing: EntryStanding { authorizer == nil ? .empty : .ordinary }
   }
@@ -53,6 +53,9 @@ package final class RemoteTokenResolver: AuthorizerResolver {
 
   /// Idle tokens are kept for the down policy. None becomes idle during a blocking query, which needs it again to answer.
   static let retention = Retention(countMax: 16_384, idleTime: .minutes(11), idleMax: 512)
+
+  /// A secret is often in use a moment before its token exists, as when a new cluster's first leader creates the management token.
+  private static let firstMissLifetime = TimeAmount.seconds(1)
 
   private let settings: Settings
   private let lifetime: TimeAmount
@@ -126,7 +129,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
   ///
   /// - Parameter kept: the token's last good answer, which is used unless a recent lookup is cached.
   package func recalls(_ token: String, kept: () -> TokenRead.Found?) -> Bool {
-    if let known = cache.withLock({ $0.known[Self.secret(token)] }), known.fetchedAt + lifetime > clock() {
+    if let known = cache.withLock({ $0.known[Self.secret(token)] }), known.freshUntil > clock() {
       return true
     }
     guard let found = kept(), found.isValid(in: datacenter), found.isExpanded else { return isCached(token) }
@@ -139,7 +142,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
     let (known, recovery) = cache.withLock { ($0.known.use(secret), $0.recovery) }
     if recovery?.secret == secret { return true }
     guard let known else { return false }
-    if known.fetchedAt + lifetime > clock() { return true }
+    if known.freshUntil > clock() { return true }
     // An unknown token may have been created meanwhile, so the request waits.
     guard settings.downPolicy == .asyncCache, known.authorizer != nil else { return false }
     find(token) {}
@@ -207,12 +210,14 @@ package final class RemoteTokenResolver: AuthorizerResolver {
       authorizer = PolicyAuthorizer(
         accessorID: ACLToken.anonymousAccessor, rules: CompiledRules([], fallback: settings.fallback))
     }
+    let now = clock()
     let known = CachedToken(
-      authorizer: authorizer, expiration: found?.token.expirationTime, policies: policies, fetchedAt: clock())
+      authorizer: authorizer, expiration: found?.token.expirationTime, policies: policies,
+      freshUntil: now + (found == nil && before == nil ? min(Self.firstMissLifetime, lifetime) : lifetime))
     finish(secret) { cache in
       cache.known.insert(known, for: secret, standing: \.standing)
       // Only here does the table grow, and no token is lost while the servers are unreachable.
-      if cache.known.isSweepDue(now: known.fetchedAt) { cache.known.sweep(now: known.fetchedAt, standing: \.standing) }
+      if cache.known.isSweepDue(now: now) { cache.known.sweep(now: now, standing: \.standing) }
     }
   }
 
@@ -223,7 +228,7 @@ package final class RemoteTokenResolver: AuthorizerResolver {
       case .extendCache, .asyncCache:
         guard var known = cache.known[secret] else { return }
         // Restart the TTL, so that not every request waits for the timeout.
-        known.fetchedAt = clock()
+        known.freshUntil = clock() + lifetime
         cache.known.insert(known, for: secret, standing: \.standing)
       case .allow, .deny: cache.known.remove(secret)
       }

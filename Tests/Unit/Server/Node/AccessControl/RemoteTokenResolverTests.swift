@@ -110,6 +110,17 @@ private struct KnownTokens {
     #expect(!resolver.isCached("unknown"))
   }
 
+  @Test(arguments: [(misses: 1, isKnown: true), (misses: 2, isKnown: false)])
+  func anUnknownSecretIsLookedUpOnceMoreAfterASecond(misses: Int, isKnown: Bool) {
+    let resolver = resolver()
+    for _ in 0..<misses {
+      #expect(allows(resolver, "t", .nodeRead("n")) != true)
+      time.advance(1)
+    }
+    answer(.success(found(#"node_prefix "" { policy = "read" }"#)))
+    #expect((allows(resolver, "t", .nodeRead("n")) == true) == isKnown)
+  }
+
   @Test func unknownSecretsDoNotDisplaceATokenThatAnOutageNeeds() {
     let resolver = resolver()
     answer(.success(found(#"node_prefix "" { policy = "read" }"#)))
