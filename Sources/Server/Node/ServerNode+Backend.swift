@@ -396,7 +396,7 @@ extension ServerNode: Backend {
     }
   }
 
-  private func writeContext(token: String, in scope: Scope) -> WriteContext {
+  package func writeContext(token: String, in scope: Scope) -> WriteContext {
     var context = WriteContext(
       state: store.current.in(scope), datacenter: settings.datacenter, components: leaderTasks.components(in: scope))
     context.access = requestAccess(token, in: scope)

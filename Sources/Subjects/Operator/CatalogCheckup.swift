@@ -86,7 +86,7 @@ package struct CatalogCheckup {
         "agent gone", .warning, "The agent of \(node.name) (\(node.address)) is gone.\(instances)",
         remedy: isServer(node)
           ? "It is a server, which `consul catalog doctor -clean` leaves alone: see `consul operator diagnose`."
-          : "Start it again, or remove the node with `consul catalog doctor -clean`.")
+          : "Start it again, or remove the node with `consul catalog doctor -clean`.", downNodes: [node.name])
     }
   }
 

@@ -14,14 +14,17 @@ package struct Diagnosis: Record {
     package var status = ""
     package var text = ""
     package var remedy = ""
+    /// The nodes, if the finding says no more than that they are down.
+    package var downNodes: [String] = []
 
     package init() {}
 
-    package init(_ check: String, _ status: Status, _ text: String, remedy: String = "") {
+    package init(_ check: String, _ status: Status, _ text: String, remedy: String = "", downNodes: [String] = []) {
       self.check = check
       self.status = status.rawValue
       self.text = text
       self.remedy = remedy
+      self.downNodes = downNodes
     }
 
     package static let schema = Schema<Finding>("Finding") {
@@ -29,6 +32,7 @@ package struct Diagnosis: Record {
       $0.field("Status", \.status)
       $0.field("Finding", \.text)
       $0.field("Remedy", \.remedy, .omitEmpty)
+      $0.field("DownNodes", \.downNodes, .omitEmpty)
     }
   }
 

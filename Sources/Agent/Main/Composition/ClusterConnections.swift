@@ -157,7 +157,7 @@ struct ClusterConnections: Sendable {
     var methods = RPCMethods.Settings()
     methods.audit = configuration.audit.rpcEnabled ? audit : nil
     methods.authorities = AutoEncryptSettings(security)
-    methods.vitals = { ServerStats(server, security, dataDirectory: dataDirectory ?? "", members, findings) }
+    methods.vitals = { ServerStats(server, security, dataDirectory: dataDirectory ?? "", members, findings, token: $0) }
     var protocols = ServerProtocols(
       methods: RPCMethods(backend, server: server, settings: methods), raft: connections, uncertified: uncertified,
       grpc: grpc)

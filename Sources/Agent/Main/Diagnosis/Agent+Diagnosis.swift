@@ -11,6 +11,7 @@ import ProconsulKernel
 import ProconsulLastGood
 package import ProconsulOperator
 import ProconsulPeering
+import ProconsulProxyConfiguration
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
@@ -36,7 +37,7 @@ extension Agent {
         return await group.reduce(into: []) { $0.append($1) }
       }
       var own = try await NIOThreadPool.singleton.runIfActive { [self] in
-        ServerStats(server, security, dataDirectory: configuration.dataDirectory, members, findings)
+        ServerStats(server, security, dataDirectory: configuration.dataDirectory, members, findings, token: token)
       }
       own.callers.refused = await refusedCallers()
       // Only the servers are in the gossip pools of all partitions.
@@ -113,7 +114,7 @@ extension ServerStats {
   /// The statistics of this process. Accesses the file system, so it must not run on an event loop.
   init(
     _ server: ServerNode?, _ security: TransportSecurity, dataDirectory: String, _ members: MemberTable,
-    _ board: FindingBoard
+    _ board: FindingBoard, token: String
   ) {
     self.init()
     findings = board.all
@@ -175,7 +176,19 @@ extension ServerStats {
     if let server, server.isLeader {
       let keys = server.store.current.kvEntries(prefix: KubernetesControllers.folder).value
       findings += KubernetesControllers.findings(keys.map(\.value))
+      findings += FailingTraffic(server.writeContext(token: token, in: .default)).findings
     }
     time = WallClock.now()
+  }
+}
+
+extension FailingTraffic {
+  fileprivate var findings: [Diagnosis.Finding] {
+    let remedy = "Start healthy instances there, or change the service's router, splitter or resolver."
+    let problems = sentences.map { Diagnosis.Finding("traffic", .warning, $0, remedy: remedy) }
+    guard problems.isEmpty, routedCount > 0 else { return problems }
+    let text =
+      "No route leads to a target without healthy instances (\(examinedCount) of \(routedCount) routed services examined)."
+    return [Diagnosis.Finding("traffic", .passing, text)]
   }
 }

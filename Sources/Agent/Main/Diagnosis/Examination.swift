@@ -94,7 +94,7 @@ struct Examination {
         "members", .warning, "\(alive), \(failed.count) failed: \(list(failed)).",
         remedy:
           "Start them again, or remove them with \(removal()). If they are running, open their "
-          + "gossip port (ports.serf_lan) for TCP and UDP.")
+          + "gossip port (ports.serf_lan) for TCP and UDP.", downNodes: failed)
     ]
   }
 

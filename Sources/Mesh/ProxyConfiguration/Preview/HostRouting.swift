@@ -23,6 +23,9 @@ struct HostRouting {
     let target: Destination
     /// The target if it can serve, or else the first of its failover targets that can.
     let serving: Destination?
+
+    var roundedPercent: Double { (percent * 100).rounded() / 100 }
+    var label: String { roundedPercent == percent.rounded() ? "\(Int(roundedPercent))%" : "\(roundedPercent)%" }
   }
 
   /// A TCP filter chain counts as one route for everything.
@@ -37,6 +40,11 @@ struct HostRouting {
     var works: Bool { shares.contains { $0.serving != nil } }
     var ends: [Destination] { shares.map { $0.serving ?? $0.target } }
     var path: String { settings.match.map { $0.pathExact + $0.pathPrefix } ?? "" }
+    /// The words after "the traffic to api" that select this route; none for a route that takes everything.
+    var qualifier: String {
+      if settings.match == nil || onlyPrefix == "/" { return "" }
+      return path.isEmpty ? " that matches route \(number)" : " for \(path)"
+    }
     var failingPercent: Double { shares.reduce(0) { $1.serving == nil ? $0 + $1.percent : $0 } }
   }
 

@@ -156,8 +156,6 @@ extension MeshPreview {
     let service = routing.upstream ?? (isEntry ? nil : now.ends.first?.service)
     let subject = service.map { "to \($0.label)" } ?? "through \(proxy.identity.label)"
     guard case let service = service ?? proxy.identity, mayShow([service] + now.ends.map(\.service)) else { return }
-    var route = now.path.isEmpty ? " that matches route \(now.number)" : " for \(now.path)"
-    if now.settings.match == nil || now.onlyPrefix == "/" { route = "" }
     for share in now.shares {
       if share.serving?.health == .hidden { noteHiddenEffects() }
       // The other datacenter previews the subsets of its own services.
@@ -171,7 +169,7 @@ extension MeshPreview {
         $0.target == share.target && $0.percent + 0.001 >= share.percent && ($0.serving == nil || share.serving != nil)
       }
       guard share.target.health == .unhealthy, share.serving != share.target, !isKnown else { continue }
-      let traffic = StrandedTraffic(share, of: service, subject + route, new.context)
+      let traffic = StrandedTraffic(share, of: service, subject + now.qualifier, new.context)
       effects.traffic[traffic.text] = traffic
       if share.serving == nil, proxy.isRegistered, now.failingPercent > was.failingPercent + 0.001 {
         effects.harms.insert(Harm(.lost, traffic.text))
@@ -229,11 +227,10 @@ extension StrandedTraffic {
     target = share.target.service
     subset = share.target.subset
     datacenter = context.datacenter
-    percent = (share.percent * 100).rounded() / 100
+    percent = share.roundedPercent
     failsOver = share.serving != nil
-    let shown = percent == percent.rounded() ? String(Int(percent)) : String(percent)
     text =
-      "\(shown)% of the traffic \(subject) would go to "
+      "\(share.label) of the traffic \(subject) would go to "
       + "\(share.target.label), which has no healthy instance. "
       + (share.serving.map { "The failover would send it to \($0.label)." } ?? "Those calls would fail.")
   }

@@ -123,14 +123,8 @@ package struct MeshPreview {
       var inputs = old
       let callable = inputs.answer(IntentionUpstreams(service: anyService), of: partition) ?? []
       let named = changed.filter { ConfigEntry.divertingKinds.contains($0.kind) }.map(\.service)
-      var caller = NodeService(proxy: ServiceName(anyService, in: partition))
-      caller.proxy.value.upstreams = Set(callable + named).filter { $0.partition == partition.partition }.map {
-        var upstream = Upstream()
-        upstream.destinationName = $0.name
-        upstream.destinationNamespace = $0.namespace
-        upstream.localBindSocketPath = $0.label
-        return upstream
-      }
+      let caller = NodeService(
+        callerOf: Set(callable + named).filter { $0.partition == partition.partition }, in: partition)
       return Proxy(
         before: caller.merged(in: old.state), after: caller.merged(in: new.state),
         members: natives.filter { $0.partition == partition.partition })
@@ -162,6 +156,18 @@ extension NodeService {
     scope = identity.scope
     service = identity.name
     proxy.value.destinationServiceName = identity.name
+  }
+
+  /// The sidecar of the caller `*`, with these upstreams.
+  init(callerOf services: Set<ServiceName>, in partition: Scope) {
+    self.init(proxy: ServiceName(anyService, in: partition))
+    proxy.value.upstreams = services.map {
+      var upstream = Upstream()
+      upstream.destinationName = $0.name
+      upstream.destinationNamespace = $0.namespace
+      upstream.localBindSocketPath = $0.label
+      return upstream
+    }
   }
 
   /// The registration without what differs between the instances of a service.

@@ -30,10 +30,10 @@ extension RPCMethodTable {
     }
   }
 
-  mutating func registerVitals(_ examine: @escaping @Sendable () -> ServerStats) {
+  mutating func registerVitals(_ examine: @escaping @Sendable (_ token: String) -> ServerStats) {
     anyServer(ServerStats.method) { (request: DCSpecificRequest, call) in
       guard call.allows(.operatorRead, request.options.token) else { return }
-      NIOThreadPool.singleton.runIfActive(eventLoop: call.loop, examine).whenComplete {
+      NIOThreadPool.singleton.runIfActive(eventLoop: call.loop) { examine(request.options.token) }.whenComplete {
         call.complete($0.mapError { _ in .shuttingDown })
       }
     }

@@ -18,7 +18,7 @@ package final class RPCMethods: Sendable {
     /// Nil if calls are not audited.
     package var audit: AuditLog?
     /// Collects diagnostics of this server's process, on a thread that may block.
-    package var vitals: (@Sendable () -> ServerStats)?
+    package var vitals: (@Sendable (_ token: String) -> ServerStats)?
     /// The settings for telling client agents the CAs in this server's TLS files.
     package var authorities: AutoEncryptSettings?
     /// Timeout for the rest of a request, unless it keeps making progress.
