@@ -1,6 +1,6 @@
 // Turns failing checks into causes: a dead node is one cause, however many services it takes with it.
 
-import { checkHealth, isMaintenance, worstFirst } from "./health";
+import { checkHealth, isAlias, isMaintenance, worstFirst } from "./health";
 import { Health } from "./records";
 import { AffectedInstance, HealthProblem } from "./schema";
 
@@ -22,6 +22,9 @@ export interface Cause {
   /** For a service, the number of its instances in this state, including those whose node is the cause. */
   instancesInState?: number;
 }
+
+/** What an agent appends to the name and the ID of a service to name its sidecar. */
+export const sidecarSuffix = "-sidecar-proxy";
 
 /** Lower explains more: maintenance before failures, failures before warnings, and a dead agent before everything on its node. */
 function precedence({ Check: check }: HealthProblem): number {
@@ -61,7 +64,7 @@ export function nodeProblems(problems: HealthProblem[]): Map<string, HealthProbl
   return new Map([...grouped(own, ({ Check }) => Check.Node)].map(([node, [first]]) => [node, first]));
 }
 
-/** The worst first; among equals, the one that affects most instances. */
+/** The worst first; among equals, the one that affects most instances. A sidecar that fails with its service is no cause. */
 export function causesOf(problems: HealthProblem[]): Cause[] {
   const casualties = casualtiesOf(problems);
   const onNodes = grouped(
@@ -77,7 +80,13 @@ export function causesOf(problems: HealthProblem[]): Cause[] {
       casualties: onNodes.get(name) ?? [],
     }),
   );
-  const own = casualties.filter(({ problem }) => problem.Check.ServiceID);
+  const ofServices = casualties.filter(({ problem }) => problem.Check.ServiceID);
+  const failing = new Set(
+    ofServices.map(({ problem: { Check } }) => `${Check.Node}/${Check.ServiceID}${sidecarSuffix}`),
+  );
+  const own = ofServices.filter(
+    ({ problem: { Check } }) => !isAlias(Check) || !failing.has(`${Check.Node}/${Check.ServiceID}`),
+  );
   const stateKey = ({ instance, health }: Casualty) => `${health} ${instance.Service}`;
   const byState = grouped(casualties, stateKey);
   const services = [...grouped(own, stateKey).values()].map((casualties): Cause => {

@@ -1,5 +1,6 @@
 import { Health, ServiceSummary } from "./records";
 import { HealthCheck } from "./schema";
+import { dotted } from "./text";
 
 const severity: Record<Health, number> = { passing: 0, maintenance: 1, warning: 2, critical: 3 };
 
@@ -17,6 +18,9 @@ export function worstFirst<Item>(
 
 export const isMaintenance = ({ CheckID }: HealthCheck): boolean =>
   /^_(node_maintenance$|service_maintenance:)/.test(CheckID);
+
+/** A sidecar has such a check, which repeats the health of its service. */
+export const isAlias = (check?: HealthCheck): boolean => check?.Type === "alias";
 
 /** The catalog takes any text as a status; all but two count as critical. */
 export function checkHealth(check?: HealthCheck): Health {
@@ -38,6 +42,8 @@ export function reason(check?: HealthCheck): string {
   if (!check) return "";
   const silence = check.Type === "ttl" ? "has not reported yet" : "gives no reason";
   const text = (check.Output || check.Notes || `${check.Name} ${silence}`).slice(0, 300);
-  // A row cuts off the end, which is where a failed connection has its cause.
+  // A row cuts off the end, which is where a failed connection has its cause, and an HTTP check its status.
+  const [, request, status, body] = /^(HTTP \w+ \S+): (\d{3}\b.*?)(?: Output: ([^]*))?$/.exec(text) ?? [];
+  if (request) return dotted(status, body?.trim(), request);
   return text.replace(/^((?:\w+ "[^"]+"|dial \w+ \S+)): (?:.*: )?(.+)$/, "$2: $1");
 }

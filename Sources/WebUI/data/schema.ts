@@ -405,6 +405,15 @@ export interface DiscoveryTarget {
   PrioritizeByLocality?: LocalityPreference;
 }
 
+export interface EnrollmentStatus {
+  Enabled: boolean;
+  Stage: string;
+  CACertificates: string[];
+  Changes: string[];
+  StepsTaken: number;
+  WaitingFor: string[];
+}
+
 export interface EnvoyExtension {
   Name: string;
   Required: boolean;
@@ -454,6 +463,7 @@ export interface Finding {
   Status: string;
   Finding: string;
   Remedy?: string;
+  DownNodes?: string[];
 }
 
 export interface HTTPHeaderModifiers {
@@ -619,6 +629,22 @@ export interface IntentionSummary {
   DefaultAllow: boolean;
 }
 
+export interface JoinTokenRecord {
+  ID: string;
+  Description: string;
+  Server: boolean;
+  Node: string;
+  Partition: string;
+  PartitionID?: string;
+  MaxUses: number;
+  Uses: number;
+  ForgetAfter?: string;
+  CreateTime: string;
+  ExpirationTime: string;
+  Status: string;
+  SecretHash?: string;
+}
+
 export interface KVEntry {
   LockIndex: number;
   Key: string;
@@ -647,6 +673,16 @@ export interface LeastPolicyReport {
 
 export interface LeastRequestConfig {
   ChoiceCount?: number;
+}
+
+export interface ListedMachine {
+  Node: string;
+  Partition: string;
+  Server: boolean;
+  Status: string;
+  EnrolledAt: string | null;
+  JoinTokenID: string;
+  ForgetAfter?: string;
 }
 
 export interface LoadBalancer {

@@ -36,6 +36,8 @@ export interface Kind<Stored, Draft> {
   review?(draft: Draft | null, over: Stored | null): Promise<string[]>;
   /** Why it can be neither edited nor deleted. */
   protection?(stored: Stored): string | undefined;
+  /** Whether it can be edited, but not deleted. */
+  isPermanent?(stored: Stored): boolean;
   /** Throws for a draft that cannot be sent. `over` is null for a new one. */
   save(draft: Draft, over: Stored | null): Call;
   /** Where a new one would be read, for kinds that the agent would overwrite. */
@@ -260,8 +262,8 @@ function Opened<Stored, Draft>({ kind, read, absence }: EditableProps<Stored, Dr
                   </button>
                 )}
                 {kind.Actions && <kind.Actions stored={stored} />}
-                {protection ? (
-                  <span className="muted">{protection}</span>
+                {protection || kind.isPermanent?.(stored) ? (
+                  <span className="muted">{protection ?? "Built in: it cannot be deleted."}</span>
                 ) : (
                   <Removal
                     subject={kind.title(stored)}

@@ -1,5 +1,6 @@
 import { graphlib, layout } from "dagre";
-import { ReactNode } from "react";
+import { ReactNode, RefObject, useLayoutEffect, useRef, useState } from "react";
+import { dotted } from "../data/text";
 
 export interface Box {
   id: string;
@@ -12,6 +13,8 @@ export interface Arrow {
   from: string;
   to: string;
   lines: string[];
+  /** The label of an ordinary call, such as "allowed". The drawing has only a dot for it, so that the others stand out. */
+  usual?: string;
   link?: string;
   isBroken?: boolean;
   /** Whether a denial in audit mode applies to the calls. */
@@ -25,12 +28,26 @@ interface GraphProps {
 
 const classOf = ({ isBroken, isAudited }: Arrow) => (isBroken ? "broken" : isAudited ? "audited" : "");
 
-const box = { width: 184, height: 56 };
+const box = { width: 164, height: 52 };
+/** A drawing that is too wide shrinks this far, and then scrolls. */
+const zoomMin = 0.75;
+
+function useWidth(): [RefObject<HTMLDivElement>, number] {
+  const frame = useRef<HTMLDivElement>(null);
+  const [width, setWidth] = useState(Infinity);
+  useLayoutEffect(() => {
+    const sizes = new ResizeObserver(([{ contentRect }]) => setWidth(contentRect.width));
+    if (frame.current) sizes.observe(frame.current);
+    return () => sizes.disconnect();
+  }, []);
+  return [frame, width];
+}
 
 /** Boxes and labelled arrows, from left to right. Texts and links are HTML above a drawing of the arrows. */
 function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
+  const [frame, room] = useWidth();
   const graph = new graphlib.Graph({ multigraph: true });
-  graph.setGraph({ rankdir: "LR", nodesep: 20, ranksep: 72, marginx: 4, marginy: 8 });
+  graph.setGraph({ rankdir: "LR", nodesep: 20, ranksep: 48, marginx: 4, marginy: 8 });
   // The layout keeps nodes in plain objects, where some names are taken.
   const node = (id: string) => `node:${id}`;
   const widths = arrows.map(({ lines }) => Math.min(Math.max(0, ...lines.map((line) => line.length)) * 6.8 + 12, 200));
@@ -46,11 +63,18 @@ function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
   layout(graph);
   const { width, height } = graph.graph();
   const middles = arrows.map(({ from, to }, place) => graph.edge(node(from), node(to), String(place)));
+  const titles = new Map(boxes.map(({ id, title }) => [id, title]));
   const curve = (x0: number, y0: number, x1: number, y1: number) =>
     `C${(x0 + x1) / 2},${y0} ${(x0 + x1) / 2},${y1} ${x1},${y1}`;
   return (
-    <div className={arrows.length ? "graph wide-only" : "graph"} role="group" aria-label={label} tabIndex={0}>
-      <div style={{ width, height }}>
+    <div
+      ref={frame}
+      className={arrows.length ? "graph wide-only" : "graph"}
+      role="group"
+      aria-label={label}
+      tabIndex={0}
+    >
+      <div style={{ width, height, zoom: Math.max(Math.min((room - 1) / width, 1), zoomMin) }}>
         <svg width={width} height={height} aria-hidden>
           {arrows.map(({ from, to }, place) => {
             const [start, middle, end] = [graph.node(node(from)), middles[place], graph.node(node(to))];
@@ -83,14 +107,15 @@ function Drawing({ label, boxes, arrows }: GraphProps): JSX.Element {
           </a>
         ))}
         {arrows.map(
-          ({ lines, link }, place) =>
-            lines.length > 0 && (
+          ({ from, to, lines, usual, link }, place) =>
+            (usual || lines.length > 0) && (
               <a
                 key={place}
-                className={`label ${classOf(arrows[place])}`}
+                className={`label ${lines.length ? classOf(arrows[place]) : "plain"}`}
                 href={link}
-                title={lines.join("\n")}
-                style={{ left: middles[place].x, top: middles[place].y, maxWidth: widths[place] + 8 }}
+                title={[usual, ...lines].filter(Boolean).join("\n")}
+                aria-label={lines.length ? undefined : `${titles.get(from)} → ${titles.get(to)}: ${usual}`}
+                style={{ left: middles[place].x, top: middles[place].y, maxWidth: Math.max(widths[place] + 8, 24) }}
               >
                 {lines.map((line, place) => (
                   <span key={place} className="clipped">
@@ -120,7 +145,7 @@ export function Graph({ label, boxes, arrows }: GraphProps): JSX.Element {
     <>
       <Drawing label={label} boxes={boxes} arrows={arrows} />
       <ul className="checks arrows narrow-only" aria-label={label}>
-        {arrows.map(({ from, to, lines, link }, place) => (
+        {arrows.map(({ from, to, lines, usual, link }, place) => (
           <li key={place}>
             <div className="bar">
               {ends.get(from)}
@@ -128,7 +153,7 @@ export function Graph({ label, boxes, arrows }: GraphProps): JSX.Element {
               {ends.get(to)}
             </div>
             <a href={link} className={classOf(arrows[place])}>
-              {lines.join(" · ")}
+              {dotted(usual, ...lines)}
             </a>
           </li>
         ))}

@@ -1,7 +1,8 @@
 import { ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
 
 export interface Row {
-  to: string;
+  /** A row without a page of its own has none. */
+  to?: string;
   name: string;
   state?: ReactNode;
   /** Why it is in that state, or what it is. */
@@ -15,8 +16,12 @@ export interface Row {
   branch?: { depth: number; isOpen?: boolean; toggle?(): void };
 }
 
+const cells = ["name", "state", "detail", "aside"] as const;
+
 export interface ListProps<Item> {
   label: string;
+  /** The heading of each column that the rows have. */
+  columns?: Partial<Record<(typeof cells)[number], string>>;
   items: Item[];
   id(item: Item): string;
   row(item: Item): Row;
@@ -44,7 +49,7 @@ function RowView({ row }: { row: Row }): JSX.Element {
       href={row.to}
       onClick={branch?.toggle}
       aria-expanded={branch?.isOpen}
-      aria-current={row.isCurrent || row.to.split("?")[0] === location.pathname || undefined}
+      aria-current={row.isCurrent || row.to?.split("?")[0] === location.pathname || undefined}
       style={branch && { "--depth": branch.depth }}
     >
       <span className="name" title={row.name}>
@@ -66,7 +71,7 @@ function RowView({ row }: { row: Row }): JSX.Element {
 }
 
 /** A list of any length, of which only the rows in sight exist. */
-export function List<Item>({ label, items, id, row, empty, reorders }: ListProps<Item>): JSX.Element {
+export function List<Item>({ label, columns, items, id, row, empty, reorders }: ListProps<Item>): JSX.Element {
   const frame = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ first: 0, rowHeight: 40 });
   // Nothing moves under the pointer: while it is over the list, rows keep the places that they had.
@@ -100,6 +105,18 @@ export function List<Item>({ label, items, id, row, empty, reorders }: ListProps
       ref={frame}
       onPointerMove={() => reorders && !held && setHeld(new Map(items.map((item, place) => [id(item), place])))}
     >
+      {columns && (
+        <div className="headings" aria-hidden>
+          {cells.map(
+            (cell) =>
+              cell in columns && (
+                <span key={cell} className={cell === "detail" ? "why" : cell}>
+                  {columns[cell]}
+                </span>
+              ),
+          )}
+        </div>
+      )}
       <ul aria-label={label} style={{ height: items.length * view.rowHeight, paddingTop: start * view.rowHeight }}>
         {ordered.slice(start, start + length).map((item, offset) => (
           <li key={id(item)} aria-setsize={items.length} aria-posinset={start + offset + 1}>

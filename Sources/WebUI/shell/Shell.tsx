@@ -79,9 +79,9 @@ export function Shell(): JSX.Element {
         <span className="gap" />
         <Keyboard />
         <select aria-label="Theme" value={colours} onChange={({ target }) => theme.set(target.value)}>
-          <option value="auto">Auto</option>
-          <option value="light">Light</option>
-          <option value="dark">Dark</option>
+          <option value="auto">Theme: auto</option>
+          <option value="light">Theme: light</option>
+          <option value="dark">Theme: dark</option>
         </select>
         {hasACLs && <Account />}
       </header>

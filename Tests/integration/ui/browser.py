@@ -93,6 +93,11 @@ class Browser:
             self.control(name).click()
             self.clicks += 1
 
+    def expand(self, text: str) -> None:
+        """Opens the details of a line of the overview."""
+        self.page.locator(".causes summary", has_text=text).first.click()
+        self.clicks += 1
+
     def choose(self, label: str, option: str) -> None:
         """Counts as two clicks, as it is with a mouse."""
         self.page.get_by_label(label, exact=True).last.select_option(option)

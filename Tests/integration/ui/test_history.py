@@ -25,7 +25,6 @@ def test_a_strip_shows_what_flapped_and_what_changed_before_and_an_outage_is_nam
             browser.open("services/web/history", "until now")
             flapping = browser.page.locator(".strips li").first
             expect(flapping).to_contain_text("web-2")
-            flapping.locator("button.critical").click()
             for text in "passing → failing", "pool is critical", "service-intentions db written", "not registered":
                 browser.sees(text)
             expect(browser.page.locator(".changes li", has_text="pool-size")).to_have_text(
@@ -45,17 +44,19 @@ def test_the_overview_names_what_changed_before_a_failure_and_who_changed_it(bro
     deployer = dc.put("/v1/acl/token", {"Description": "Deploy pipeline", "Policies": [{"Name": "global-management"}]})
     for pool in 10, 1:
         assert dc.agent.request("PUT", "/v1/kv/config/accounts/pool", str(pool), token=deployer["SecretID"]).status == 200
+    dc.put(f"/v1/kv/locks/accounts?acquire={dc.session}", "held")
+    dc.put("/v1/kv/config/accountsbook", "unrelated")
     for number in 1, 2:
         dc.instance("accounts", number, "critical", "no connection to the database is free", ["v2"])
     dc.put("/v1/kv/written-afterwards", "1")
 
     browser.page.set_viewport_size({"width": 1280, "height": 800})
     browser.open("overview", "accounts: 2 of 3 failing")
+    browser.expand("accounts")
     before = browser.page.get_by_label("changes before accounts failed")
     expect(before.locator("li").first).to_have_text(re.compile("earlier.*key config/accounts/pool written by Deploy pipeline"))
-    expect(before).not_to_contain_text("written-afterwards")
+    expect(before.locator("li", has_text="key ")).to_have_count(1)
     expect(browser.page.get_by_label("changes", exact=True).locator("li").first).to_contain_text("key written-afterwards written")
-    browser.picture("overview-1280", is_documented=True)
     browser.pictures("overview-failure")
     before.get_by_role("link", name="Deploy pipeline").click()
     browser.sees(deployer["AccessorID"], ".detail")
@@ -100,4 +101,5 @@ def test_the_overview_counts_instances_on_failing_nodes_and_admits_what_a_busy_k
     dc.instance("accounts", 1, "critical", "no connection")
     dc.put("/v1/catalog/register", {"Node": "app-2", "Address": "192.0.2.2", "Check": {"Name": "disk", "Status": "critical"}})
     browser.open("overview", "accounts: 2 of 3 failing")
+    browser.expand("accounts")
     browser.sees("Only the last 100 changes of keys are shown", ".just-before")

@@ -111,7 +111,7 @@ def test_calls_that_cannot_arrive_are_marked(browser, dc):
     dc.instance("api", tags=["v1"], upstreams=["postgres"])
     for path in "services/api/topology", "mesh":
         browser.open(path, "✕ no sidecar")
-    browser.open("services/api/routing", "subset v2 is empty")
+    browser.open("services/api/routing", "v2 is empty")
     expect(browser.page.locator(".graph g.broken")).to_have_count(1)
     dc.instance("api", 3, tags=["v1"], upstreams=[], version="v2")
     browser.misses("is empty")

@@ -41,19 +41,15 @@ def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, bi
             doomed.kill()
             browser.sees("is down")
             browser.page.reload()
-            causes = browser.page.get_by_role("list", name="causes").locator("li")
-            expect(causes).to_have_text([
-                re.compile(f"{doomed.name} is down: 6 instances {SINCE}.*no instance left of job-1, job-2 · affects job-0"),
-                re.compile(f"billing: 2 of 5 failing {SINCE}.*connection refused.*billing-0 on {client.name}")])
+            causes = browser.page.get_by_role("list", name="causes").locator("summary")
+            expect(causes.filter(has=browser.page.locator(".critical"))).to_contain_text([
+                re.compile(f"{doomed.name} is down: 6 instances no instance left of job-1, job-2 · affects job-0 {SINCE}"),
+                re.compile(f"billing: 2 of 5 failing connection refused.*{SINCE}")])
             expect(browser.page.get_by_role("list", name="maintenance")).to_contain_text(re.compile("archive: 1 of 1 in maintenance.*new disks"))
-
-            def shows_both_examinations():
-                # A busy machine adds findings about its disk and load.
-                if (more := browser.page.get_by_role("button", name="more finding")).count():
-                    more.click()
-                return all(text in browser.page.locator("main").inner_text() for text in ("1 failed", "agent gone"))
-
-            wait_until("the findings of diagnose and doctor are shown", shows_both_examinations)
+            browser.expand("is down")
+            browser.sees("consul force-leave -prune", ".particulars")
+            browser.misses("catalog doctor")
+            expect(causes.filter(has_text=doomed.name)).to_have_count(1)
             browser.pictures("dead-node")
             browser.open("services?status=critical", "2 of 3 failing")
             browser.misses("archive")
@@ -62,7 +58,7 @@ def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, bi
                 server.kill()
             browser.open("overview", "dc1 has no leader")
             browser.sees("There is no leader", ".summary")
-            browser.sees("1 of 3 voters can vote", "[aria-label=Findings]")
+            browser.sees("1 of 3 voters can vote", ".causes")
             browser.pictures("no-leader")
             for path, text in {"kv/motd/edit": "hello", "acls/tokens": "your token", "services": "billing", "peers": "No peerings"}.items():
                 browser.open(path, text)
@@ -81,7 +77,8 @@ def test_a_server_whose_state_differs_is_on_the_overview(chromium, binary, unopt
         wait_until("it is suspended", lambda: "answers no requests" in wrong.log.read_text())
         cluster.wait_for_leader()
         browser.open("overview", f"The state of {wrong.name} differs from that of the majority in: KVS")
-        browser.sees("consul operator state repair", "[aria-label=Findings]")
+        browser.expand("differs")
+        browser.sees("consul operator state repair", ".particulars")
         browser.pictures("differing-state")
 
 

@@ -7,7 +7,9 @@ from playwright.sync_api import expect
 def test_the_overview_says_why_something_is_red(browser):
     browser.open("overview")
     browser.sees("payments: 1 of 3 failing", ".summary")
-    expect(browser.page.locator("a.cause").first).to_contain_text(re.compile(r"since \d\d:\d\d.*connection refused.*payments-3 on app-3"))
+    expect(browser.page.locator(".causes summary").first).to_contain_text(re.compile(r"connection refused.*since \d\d:\d\d"))
+    browser.expand("payments")
+    browser.sees("payments-3 on app-3", ".particulars")
 
 
 def test_one_search_finds_everything_and_leads_to_a_key(browser, dc):

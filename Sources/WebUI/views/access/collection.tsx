@@ -22,7 +22,17 @@ export interface ListFilter<Stored> {
 interface Description<Stored, Draft>
   extends Pick<
     Kind<Stored, Draft>,
-    "title" | "draft" | "text" | "View" | "Form" | "Dependents" | "review" | "protection" | "Actions" | "historyPage"
+    | "title"
+    | "draft"
+    | "text"
+    | "View"
+    | "Form"
+    | "Dependents"
+    | "review"
+    | "protection"
+    | "isPermanent"
+    | "Actions"
+    | "historyPage"
   > {
   /** As paths and commands have them. */
   singular: string;
@@ -31,8 +41,13 @@ interface Description<Stored, Draft>
   flag: string;
   id(stored: Stored): string;
   detail(stored: Stored): string;
+  /** The heading of the column that has `detail`. */
+  detailHeading: string;
+  /** Whether it is listed after the others, because nobody manages it by hand. */
+  isAutomatic?(stored: Stored): boolean;
   /** A hook for the last column of the list, and for the orders and the filter that go with it. */
   useColumn?(): {
+    heading: string;
     aside(stored: Stored): string;
     orders: SearchedListProps<Stored>["orders"];
     filter: ListFilter<Stored>;
@@ -65,6 +80,7 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
     cli: [`acl ${singular} ${verb}`, `-${about.flag}=${id}`],
   });
   const list = { path: `/v1/acl/${plural}`, cli: [`acl ${singular} list`] };
+  const rank = (stored: Stored) => Number(about.isAutomatic?.(stored) ?? false);
   const kind: Kind<Stored, Draft> = {
     ...about,
     noun: singular.replace("-", " "),
@@ -122,7 +138,8 @@ export function collection<Stored, Draft>(about: Description<Stored, Draft>): Co
           {(all) => (
             <SearchedList
               label={plural.replace("-", " ")}
-              items={[...(all ?? [])].sort((a, b) => about.title(a).localeCompare(about.title(b)))}
+              columns={{ name: "Name", detail: about.detailHeading, ...(column && { aside: column.heading }) }}
+              items={[...(all ?? [])].sort((a, b) => rank(a) - rank(b) || about.title(a).localeCompare(about.title(b)))}
               id={idOf}
               text={(one) => dotted(idOf(one), about.title(one), about.detail(one))}
               empty={

@@ -32,6 +32,7 @@ export const authMethods = collection<ACLAuthMethod, Draft>({
   purpose: "Auth methods exchange an identity from elsewhere for a token.",
   id: ({ Name }) => Name,
   title: ({ Name }) => Name,
+  detailHeading: "Type and description",
   detail: ({ Type, Description }) => dotted(Type, Description),
   async review(draft, over) {
     const own = !draft && token.value ? await read<ACLToken>("/v1/acl/token/self") : null;
@@ -71,6 +72,7 @@ export const bindingRules = collection<ACLBindingRule, Draft>({
   purpose: "Binding rules say what a login is granted.",
   id: ({ ID }) => ID,
   title: ({ AuthMethod, BindType, BindName }) => `${AuthMethod} → ${BindType} ${BindName}`,
+  detailHeading: "Applies to",
   detail: ({ Selector }) => Selector || "everybody",
   initial: asJSON.draft({ AuthMethod: "", Selector: "", BindType: "role", BindName: "" }),
   Dependents: () => <>Future logins no longer get what this rule grants. Existing tokens are not changed.</>,

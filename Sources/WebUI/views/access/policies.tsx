@@ -49,6 +49,7 @@ export const policies = collection<ACLPolicy, Draft>({
   purpose: "Policies hold the rules that tokens and roles are granted.",
   id: ({ ID }) => ID,
   title: ({ Name }) => Name,
+  detailHeading: "Description",
   detail: ({ Description, Template }) => dotted(Template && "template", Description),
   initial: { Name: "", Description: "", Rules: "", datacenters: "" },
   draft: draftOf,

@@ -17,6 +17,7 @@ export const roles = collection<ACLRole, Draft>({
   purpose: "Roles bundle policies and identities for many tokens.",
   id: ({ ID }) => ID,
   title: ({ Name }) => Name,
+  detailHeading: "Description and grants",
   detail: (role) => dotted(role.Description, ...grantTexts(role)),
   initial: { Name: "", Description: "" },
   draft: authored,

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { keepingManagement, token, url } from "../../data/agent";
-import { shortAccessor, tokenTitle } from "../../data/identity";
+import { machineOf, shortAccessor, tokenTitle } from "../../data/identity";
 import { ACLToken } from "../../data/schema";
 import { authored, clock, dotted, moment } from "../../data/text";
 import { Removal } from "../../parts/Actions";
@@ -85,6 +85,9 @@ export const tokens = collection<ACLToken, Draft>({
   purpose: "Tokens identify people and programs.",
   id: ({ AccessorID }) => AccessorID,
   title: tokenTitle,
+  isAutomatic: (stored) => !!machineOf(stored),
+  isPermanent: ({ AccessorID }) => isBuiltIn(AccessorID),
+  detailHeading: "Grants and accessor ID",
   detail: (stored) =>
     dotted(
       stored.Disabled && "disabled",
@@ -97,6 +100,7 @@ export const tokens = collection<ACLToken, Draft>({
   useColumn() {
     const uses = useLastUses();
     return {
+      heading: "Last use",
       aside: (stored) => uses.text(stored) ?? "",
       filter: useUnusedFilter(uses),
       orders: {
@@ -140,8 +144,6 @@ export const tokens = collection<ACLToken, Draft>({
   body: ({ expiry, ...draft }) => ({ ...settled(draft), ...(expiry && expiryMembers(expiry)) }),
   async review(draft, over) {
     const grants = draft && settled(draft);
-    if (!grants && over && isBuiltIn(over.AccessorID))
-      throw new Error("The anonymous token is built in and cannot be deleted. Remove its grants instead.");
     const isPowerless = grants && !grantTexts(grants).length;
     return [
       ...(over ? await ownAccessWarnings("token", over.AccessorID, !draft) : []),

@@ -2,9 +2,10 @@
 
 import { isInTeamNamespace } from "../../data/agent";
 import { grouped } from "../../data/causes";
-import { checkHealth, isMaintenance } from "../../data/health";
+import { checkHealth, isAlias, isMaintenance } from "../../data/health";
 import { Health } from "../../data/records";
 import { CatalogChange, ConfigChange } from "../../data/schema";
+import { dotted } from "../../data/text";
 import { healthWords } from "../../parts/Status";
 import { page, pageIn } from "../../shell/route";
 import { selectionPage } from "../keys/paths";
@@ -24,6 +25,8 @@ export interface Change {
   accessor?: string;
   /** How the change came about, if no user made it. */
   origin?: string;
+  /** For a key, a config entry or a policy: the text in which it may name a service or a node. */
+  mentions?: string;
 }
 
 export interface KeyChange {
@@ -32,6 +35,9 @@ export interface KeyChange {
   Operation: "set" | "delete";
   Time?: string;
   AccessorID?: string;
+  /** The session that holds the key's lock. */
+  Session?: string;
+  Cause?: string;
 }
 
 export const timeOf = ({ Time }: { Time?: string }): number => new Date(Time ?? 0).getTime();
@@ -46,13 +52,18 @@ const origins: Record<string, string> = {
 
 const entryTitle = (kind: string, name: string) => (kind === "mesh" ? "mesh config entry" : `${kind} ${name}`);
 
-function describe(change: CatalogChange): Pick<Change, "subject" | "link" | "action" | "health"> {
+function describe(change: CatalogChange): Pick<Change, "subject" | "link" | "action" | "health" | "mentions"> {
   const { Operation, Service, Check, PreviousStatus, EntryKind, EntryName = "", NodeName = "" } = change;
   const isRemoval = Operation === "deregister";
   const action = Operation === "update" ? "updated" : `${Operation}ed`;
   if (EntryKind) {
     const link = page("config", "history", EntryKind, EntryName);
-    return { subject: entryTitle(EntryKind, EntryName), link, action: isRemoval ? "deleted" : "written" };
+    return {
+      subject: entryTitle(EntryKind, EntryName),
+      link,
+      action: isRemoval ? "deleted" : "written",
+      mentions: EntryName,
+    };
   }
   if (Service)
     return { subject: `${Service.ID} on ${NodeName}`, link: page("services", Service.Service, "history"), action };
@@ -77,8 +88,9 @@ export function ofCatalog(change: CatalogChange): Change {
 }
 
 /**
- * Leaves out the nodes and checks that came and went with an instance or a node, except checks that began as unhealthy. In
- * a namespace, a node is recorded as registered when the namespace gets its first instance there.
+ * Leaves out the nodes and checks that came and went with an instance or a node, except checks that began as unhealthy, and
+ * the alias checks of sidecars. In a namespace, a node is recorded as registered when the namespace gets its first
+ * instance there.
  */
 export function ofTimeline(changes: CatalogChange[]): Change[] {
   const indexesOf = (found: CatalogChange[]) => new Set(found.map(({ Index }) => Index));
@@ -90,7 +102,7 @@ export function ofTimeline(changes: CatalogChange[]): Change[] {
     if (!Check || PreviousStatus || !(ofInstances.has(Index) || ofNodes.has(Index))) return false;
     return Operation === "deregister" || Check.Status === "passing";
   };
-  return changes.filter((change) => !isImplied(change)).map(ofCatalog);
+  return changes.filter((change) => !isImplied(change) && !isAlias(change.Check)).map(ofCatalog);
 }
 
 /** The config entries of the default namespace that apply to all namespaces. */
@@ -102,6 +114,7 @@ export const ofSharedEntry = (change: ConfigChange): Change => ({
   subject: entryTitle(change.Kind, change.Name),
   link: pageIn({ namespace: "default" }, "config", "history", change.Kind, change.Name),
   action: change.After ? "written" : "deleted",
+  mentions: change.Name,
   accessor: change.AccessorID,
 });
 
@@ -111,6 +124,8 @@ export const ofKey = (change: KeyChange): Change => ({
   subject: `key ${change.Key}`,
   link: selectionPage({ name: change.Key, isFolder: false }, "history"),
   action: change.Operation === "set" ? "written" : "deleted",
+  // Locks change hands all the time, and as a result of failures.
+  mentions: change.Session || change.Cause === "session" ? "" : change.Key,
   accessor: change.AccessorID,
 });
 
@@ -120,8 +135,19 @@ export const ofPolicy = (change: ConfigChange): Change => ({
   subject: `policy ${change.Name}`,
   link: page("acls", "policies", "history", (change.PolicyAfter ?? change.PolicyBefore)?.ID ?? ""),
   action: !change.PolicyAfter ? "deleted" : change.PolicyBefore ? "updated" : "created",
+  mentions: dotted(change.Name, change.PolicyBefore?.Rules, change.PolicyAfter?.Rules),
   accessor: change.AccessorID,
 });
+
+const words = (text: string) =>
+  ` ${text
+    .toLowerCase()
+    .split(/[^\p{L}\p{N}]+/u)
+    .join(" ")} `;
+
+/** Whether a change names a service or a node. The changes of the catalog are read for that one alone. */
+export const concerns = ({ mentions }: Change, name: string): boolean =>
+  mentions === undefined || words(mentions).includes(words(name));
 
 /** The latest change of a subject, and the number of all its changes. */
 export interface LatestChange extends Change {

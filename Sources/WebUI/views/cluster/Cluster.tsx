@@ -1,8 +1,9 @@
-import { agent, datacenter, hasNamespaces, url, withQuery } from "../../data/agent";
+import { agent, datacenter, hasNamespaces, isOwnDatacenter, url, withQuery } from "../../data/agent";
+import { grouped } from "../../data/causes";
 import { worstFirst } from "../../data/health";
-import { useLive } from "../../data/live";
+import { Live, useLive } from "../../data/live";
 import { Health } from "../../data/records";
-import { AgentMember, RaftPeer } from "../../data/schema";
+import { AgentMember, ListedMachine, RaftPeer } from "../../data/schema";
 import { count, dotted, hostPort } from "../../data/text";
 import { List } from "../../parts/List";
 import { SearchedList } from "../../parts/SearchedList";
@@ -10,10 +11,11 @@ import { Loaded } from "../../parts/Loaded";
 import { Page, Section } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
+import { Enrollment, useEnrollment } from "./Enrollment";
 
 interface Autopilot {
   FailureTolerance: number;
-  Servers: Record<string, { Healthy: boolean; LastContact: string; Version: string } | undefined>;
+  Servers: Record<string, { Healthy: boolean; LastContact: string } | undefined>;
 }
 
 /** By Serf's numbers. */
@@ -26,29 +28,61 @@ const states: [string, Health][] = [
 ];
 const state = (member: AgentMember) => states[member.Status] ?? states[0];
 
+/** The tag `build` is `1.21.4:abcdef01` for Consul, and `1.21.4:proconsul-0.5.0` for Proconsul. */
+function software({ Tags }: AgentMember): string {
+  const [consul, revision = ""] = Tags?.build?.split(":") ?? [];
+  if (!revision.startsWith("proconsul")) return consul ? `Consul ${consul}` : "unknown";
+  return `Proconsul ${revision.slice("proconsul-".length) || "0.1"}`;
+}
+
+/** What the live agents run, and how many run each release if there are several. */
+function releases(members: AgentMember[]): string {
+  const groups = [
+    ...grouped(
+      members.filter((one) => state(one)[0] === "alive"),
+      software,
+    ),
+  ].sort();
+  if (groups.length === 1) return `all agents run ${groups[0][0]}`;
+  return groups.map(([name, all]) => `${name} on ${count(all.length, "agent")}`).join(", ");
+}
+
+const nodeName = ({ Name }: AgentMember) => (isOwnDatacenter() ? Name : Name.replace(/\.[^.]*$/, ""));
+
 /** Of another datacenter, an agent knows the servers at most. */
-function Members(): JSX.Element {
-  const isOwn = datacenter.value === agent.datacenter;
+function useMembers(): Live<AgentMember[]> {
   // Whichever partition the address has, a client agent knows only its own pool.
   const members = hasNamespaces ? url`/v1/agent/members?partition=${agent.partition}` : "/v1/agent/members";
+  const live = useLive<AgentMember[]>(isOwnDatacenter() ? members : withQuery(members, "wan=1"));
+  return { ...live, value: live.value?.filter(({ Tags }) => Tags?.dc === datacenter.value) };
+}
+
+function Members({ live, machines }: { live: Live<AgentMember[]>; machines: ListedMachine[] }): JSX.Element {
+  const enrolled = new Set(machines.filter(({ EnrolledAt }) => EnrolledAt).map(({ Node }) => Node));
+  const role = (one: AgentMember) =>
+    dotted(
+      one.Tags?.role === "consul" ? "server" : "client",
+      machines.length && (enrolled.has(nodeName(one)) ? "enrolled" : "not enrolled"),
+    );
   return (
-    <Loaded live={useLive<AgentMember[]>(isOwn ? members : withQuery(members, "wan=1"))}>
+    <Loaded live={live}>
       {(all) => (
         <SearchedList
           label="members"
-          items={worstFirst(all?.filter(({ Tags }) => Tags?.dc === datacenter.value) ?? [], (one) => state(one)[1])}
+          columns={{ name: "Agent", state: "Gossip", detail: "Address and role", aside: "Runs" }}
+          items={worstFirst(all ?? [], (one) => state(one)[1])}
           id={({ Name }) => Name}
-          text={(one) => dotted(one.Name, one.Addr, state(one)[0])}
+          text={(one) => dotted(one.Name, one.Addr, state(one)[0], role(one), software(one))}
           reorders
           needs={[["node"]]}
           empty="This agent knows no member of that datacenter."
           row={(one) => ({
-            to: page("nodes", isOwn ? one.Name : one.Name.replace(/\.[^.]*$/, "")),
+            to: page("nodes", nodeName(one)),
             name: one.Name,
             version: one.Status,
             state: <Status health={state(one)[1]}>{state(one)[0]}</Status>,
-            detail: dotted(hostPort(one.Addr, one.Port), one.Tags?.role === "consul" ? "server" : "client"),
-            aside: one.Tags?.build?.split(":")[0],
+            detail: dotted(hostPort(one.Addr, one.Port), role(one)),
+            aside: software(one),
           })}
         />
       )}
@@ -62,6 +96,8 @@ export function Cluster(): JSX.Element {
   const raft = useLive<{ Servers: RaftPeer[] }>(path);
   const health = useLive<Autopilot>("/v1/operator/autopilot/state");
   const autopilot = health.failure ? undefined : health.value;
+  const members = useMembers();
+  const enrollment = useEnrollment();
   const servers = raft.value?.Servers ?? [];
   const quorum = (servers.filter(({ Voter }) => Voter).length >> 1) + 1;
   return (
@@ -70,7 +106,11 @@ export function Cluster(): JSX.Element {
       call={{ path, cli: ["operator raft list-peers", "-stale"] }}
       summary={
         raft.value &&
-        dotted(count(servers.length, "server"), autopilot && `${autopilot.FailureTolerance || "none"} may fail`)
+        dotted(
+          count(servers.length, "server"),
+          autopilot && `${autopilot.FailureTolerance || "none"} may fail`,
+          releases(members.value ?? []),
+        )
       }
     >
       {raft.value && !servers.some(({ Leader }) => Leader) && (
@@ -83,17 +123,19 @@ export function Cluster(): JSX.Element {
           {() => (
             <List
               label="servers"
+              columns={{ name: "Server", state: "Role", detail: "Address and progress", aside: "Runs" }}
               items={servers}
               id={({ ID }) => ID}
               empty={<p className="muted">The servers have not formed a cluster yet.</p>}
               row={({ ID, Node, Address, Leader, Voter, LastIndex }) => {
                 const [known, role] = [autopilot?.Servers[ID], Leader ? "leader" : Voter ? "follower" : "non-voter"];
+                const member = members.value?.find(({ Tags }) => Tags?.id === ID);
                 const isIll = known?.Healthy === false;
                 return {
                   to: page("nodes", Node),
                   name: Node,
                   version: role,
-                  aside: known?.Version ?? "",
+                  aside: member ? software(member) : "",
                   state: known ? (
                     <Status health={isIll ? "critical" : "passing"}>{isIll ? `unhealthy ${role}` : role}</Status>
                   ) : (
@@ -110,8 +152,9 @@ export function Cluster(): JSX.Element {
           )}
         </Loaded>
       </Section>
+      <Enrollment {...enrollment} />
       <Section title="Members">
-        <Members />
+        <Members live={members} machines={enrollment.machines} />
       </Section>
     </Page>
   );

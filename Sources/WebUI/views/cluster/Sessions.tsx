@@ -14,6 +14,7 @@ export function SessionList({ path }: { path: string }): JSX.Element {
       {(sessions) => (
         <SearchedList
           label="sessions"
+          columns={{ name: "Session", detail: "Node and TTL" }}
           items={sessions ?? []}
           id={({ ID }) => ID}
           text={({ ID, Name, Node }) => dotted(ID, Name, Node)}

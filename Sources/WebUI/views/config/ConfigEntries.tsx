@@ -68,6 +68,7 @@ export function ConfigEntries({ path: [kind, name, ofName] }: { path: string[] }
           {() => (
             <SearchedList
               label="config entries"
+              columns={{ name: "Name", detail: "Kind" }}
               items={entries}
               id={entry.title}
               text={entry.title}

@@ -99,6 +99,7 @@ export function Audit({ chosen }: { chosen?: string }): JSX.Element {
             <Split detail={open && <CallDetails key={chosen} call={open} />}>
               <SearchedList
                 label="audited calls"
+                columns={{ name: "Call", state: "Verdict", detail: "Requests", aside: "Count and last call" }}
                 items={report?.Calls ?? []}
                 id={title}
                 text={title}

@@ -34,6 +34,7 @@ export function IntentionList({ service, actions }: { service?: string; actions?
       {(all) => (
         <SearchedList
           label="intentions"
+          columns={{ name: "Source → destination", state: "Action", detail: "Description" }}
           items={all?.filter(concerns) ?? []}
           id={(one) => dotted(originOf(one), intention.title(one))}
           text={(one) => dotted(intention.title(one), one.Action, one.Description)}

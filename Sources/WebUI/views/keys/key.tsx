@@ -1,14 +1,17 @@
 import { useState } from "react";
 import { names } from "../../data/commands";
+import { useLive } from "../../data/live";
 import { StoredKey } from "../../data/records";
 import { formattedJSON, languageOf, syntaxError } from "../../data/syntax";
 import { remembered, useStore } from "../../data/store";
 import { count, dotted, moment } from "../../data/text";
+import { Author } from "../../parts/Author";
 import { Code, languages } from "../../parts/Code";
 import { CopyButton } from "../../parts/Commands";
 import { Kind } from "../../parts/Editable";
 import { Field, Problem, useAttempt } from "../../parts/Form";
 import { page } from "../../shell/route";
+import { KeyChange } from "../changes/changes";
 import { folderPage, keyPage, keyPath, selectionPage } from "./paths";
 import { bytesOf, textOf } from "./values";
 
@@ -77,6 +80,19 @@ export const HistoryLink = ({ name }: { name: string }): JSX.Element => (
   <a href={selectionPage({ name, isFolder: false }, "history")}>History</a>
 );
 
+/** When and by whom the value was written, if the history still has that change. */
+function Origin({ name, index }: { name: string; index: number }): JSX.Element | null {
+  const path = `${keyPath(name, "kv-history")}?stale&limit=1&before=${index + 1}`;
+  const change = useLive<KeyChange[]>(path, "rarely").value?.[0];
+  if (!change || change.Index !== index) return null;
+  if (!change.Time) return <>Written before the history begins · </>;
+  return (
+    <>
+      Written {moment(change.Time)} {change.AccessorID && <Author accessor={change.AccessorID} />} ·{" "}
+    </>
+  );
+}
+
 export const key: Kind<[StoredKey], { name: string; text: string }> = {
   noun: "key",
   listPage: () => page("kv"),
@@ -132,6 +148,7 @@ export const key: Kind<[StoredKey], { name: string; text: string }> = {
           )}
         />
         <p>
+          <Origin name={Key} index={ModifyIndex} />
           <HistoryLink name={Key} />
           {Session && (
             <>

@@ -15,7 +15,7 @@ import { ServiceStatus } from "../services/ServiceStatus";
 import { instanceRights, useServices } from "../services/Services";
 import { CallPage } from "./Call";
 import {
-  arrowLabel,
+  arrowLabels,
   arrowPage,
   deciding,
   elsewhere,
@@ -27,7 +27,7 @@ import {
   useAuditsDefaultDeny,
   verdictOf,
 } from "./calls";
-import { useLacksSidecar } from "./reach";
+import { useLacksSidecar, useRedirection } from "./reach";
 import { useCallTraffic } from "./traffic";
 
 /** Laying out more takes seconds, and nobody can read them. */
@@ -41,6 +41,7 @@ function MeshGraph(): JSX.Element {
   const services = new Map(useServices(trouble).value?.map((service) => [service.Name, service]));
   const traffic = useCallTraffic();
   const lacksSidecar = useLacksSidecar();
+  const redirected = useRedirection();
   const auditsDefaultDeny = useAuditsDefaultDeny();
   const [[search], [onlyTrouble]] = [useParameter("filter"), useParameter("unhealthy")];
   // A hidden intention might be the one that decides.
@@ -55,23 +56,25 @@ function MeshGraph(): JSX.Element {
       (a, b) => b.Precedence - a.Precedence,
     );
   const calls = (live.value ?? []).flatMap((caller) =>
-    upstreamsOf(caller, concerning(caller.Name)).map((upstream) => {
-      const place = elsewhere(upstream);
-      const verdict =
-        known && !place
-          ? verdictOf(deciding(concerning(caller.Name), caller.Name, upstream.DestinationName), auditsDefaultDeny)
-          : undefined;
-      return {
-        source: caller.Name,
-        upstream,
-        place,
-        verdict,
-        hasTrouble:
-          verdict === "denied" ||
-          verdict === "would be denied" ||
-          (!place && (isIll(upstream.DestinationName) || lacksSidecar(upstream.DestinationName))),
-      };
-    }),
+    upstreamsOf(caller, concerning(caller.Name))
+      .map(redirected)
+      .map((upstream) => {
+        const place = elsewhere(upstream);
+        const verdict =
+          known && !place
+            ? verdictOf(deciding(concerning(caller.Name), caller.Name, upstream.DestinationName), auditsDefaultDeny)
+            : undefined;
+        return {
+          source: caller.Name,
+          upstream,
+          place,
+          verdict,
+          hasTrouble:
+            verdict === "denied" ||
+            verdict === "would be denied" ||
+            (!place && (isIll(upstream.DestinationName) || lacksSidecar(upstream.DestinationName))),
+        };
+      }),
   );
   const found = matching(calls, search, ({ source, upstream }) => `${source} ${upstream.DestinationName}`).filter(
     (call) => !onlyTrouble || call.hasTrouble,
@@ -96,18 +99,9 @@ function MeshGraph(): JSX.Element {
     addService(source);
     if (place) boxes.set(to, { id: to, title: name, note: place, to: upstreamPage(upstream) });
     else addService(name);
-    const fault = verdict === "denied" ? "✕ denied" : !place && lacksSidecar(name) ? "✕ no sidecar" : undefined;
-    return {
-      from: source,
-      to,
-      isBroken: !!fault,
-      isAudited: isAudited(verdict),
-      link: arrowPage(source, upstream),
-      lines: [
-        fault ?? (verdict ? arrowLabel(verdict) : "calls"),
-        ...traffic.between(source, upstream.DestinationName).slice(0, 1),
-      ],
-    };
+    const fault = !place && lacksSidecar(name) && "no sidecar";
+    const figures = traffic.between(source, upstream.DestinationName).slice(0, 1);
+    return { from: source, to, link: arrowPage(source, upstream), ...arrowLabels(verdict, fault, figures) };
   });
   const denied = calls.filter(({ verdict }) => verdict === "denied").length;
   const audited = calls.filter(({ verdict }) => isAudited(verdict)).length;

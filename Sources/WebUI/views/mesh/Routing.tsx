@@ -6,7 +6,7 @@ import { Arrow, Box, Graph } from "../../parts/Graph";
 import { Loaded } from "../../parts/Loaded";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
-import { useUnreachable } from "./reach";
+import { useShortage } from "./reach";
 
 type TextMatch = Pick<ServiceRouteHTTPMatchHeader, "Exact" | "Prefix" | "Suffix" | "Regex">;
 
@@ -21,21 +21,38 @@ function conditions(match: ServiceRouteHTTPMatch = {}): string[] {
   ];
 }
 
+/** A sentence for each share of the calls that reaches a resolver for which `losesTraffic` is true. */
+function failuresOf(chain: CompiledDiscoveryChain, losesTraffic: (node: string) => boolean): string[] {
+  const follow = (node = "", percent: number, route: string): string[] => {
+    const { Routes, Splits, Resolver } = chain.Nodes?.[node] ?? {};
+    if (Routes) return Routes.flatMap(({ NextNode }, place) => follow(NextNode, percent, ` of route ${place + 1}`));
+    if (Splits) return Splits.flatMap(({ NextNode, Weight = 0 }) => follow(NextNode, (percent * Weight) / 100, route));
+    if (!Resolver || !percent || !losesTraffic(node)) return [];
+    const { Service, ServiceSubset } = chain.Targets?.[Resolver.Target] ?? {};
+    const target = ServiceSubset ? `subset ${ServiceSubset} of ${Service}` : Service;
+    return [`${Number(percent.toFixed(2))}% of the calls${route} fail: ${target} has no healthy instance.`];
+  };
+  return [...new Set(follow(chain.StartNode, 100, ""))];
+}
+
 function Chain({ chain }: { chain: CompiledDiscoveryChain }): JSX.Element {
-  const isUnreachable = useUnreachable(Object.values(chain.Targets ?? {}));
-  const isEmpty = (name: string) => !!chain.Targets?.[name] && isUnreachable(chain.Targets[name]);
+  const shortage = useShortage(Object.values(chain.Targets ?? {}));
+  const shortageOf = (name: string) => chain.Targets?.[name] && shortage(chain.Targets[name]);
   const losesTraffic = (node: string) => {
     const resolver = chain.Nodes?.[node]?.Resolver;
-    return !!resolver && [resolver.Target, ...(resolver.Failover?.Targets ?? [])].every(isEmpty);
+    return !!resolver && [resolver.Target, ...(resolver.Failover?.Targets ?? [])].every(shortageOf);
   };
   const [boxes, arrows]: [Box[], Arrow[]] = [[], []];
   const target = (id: string, name: string): Box => {
     const { Service = name, ServiceSubset, Datacenter, Peer } = chain.Targets?.[name] ?? {};
+    const [empty, unhealthy] = ServiceSubset
+      ? [`${ServiceSubset} is empty`, `${ServiceSubset}: none healthy`]
+      : ["none in the mesh", "none healthy"];
     return {
       id,
       title: Service,
-      note: isEmpty(name) ? (
-        <Status health="critical">{ServiceSubset ? `subset ${ServiceSubset} is empty` : "none in the mesh"}</Status>
+      note: shortageOf(name) ? (
+        <Status health="critical">{shortageOf(name) === "empty" ? empty : unhealthy}</Status>
       ) : (
         dotted(ServiceSubset && `subset ${ServiceSubset}`, Peer ?? Datacenter)
       ),
@@ -60,12 +77,22 @@ function Chain({ chain }: { chain: CompiledDiscoveryChain }): JSX.Element {
       arrows.push({ from, to, lines: [`failover ${place + 1}`] });
     });
   }
+  const failures = failuresOf(chain, losesTraffic);
   return (
-    <Graph
-      label="Routing"
-      boxes={boxes}
-      arrows={arrows.map((arrow) => ({ ...arrow, isBroken: losesTraffic(arrow.to) }))}
-    />
+    <>
+      {failures.length > 0 && (
+        <ul className="banner critical" aria-label="Failing traffic">
+          {failures.map((text) => (
+            <li key={text}>{text}</li>
+          ))}
+        </ul>
+      )}
+      <Graph
+        label="Routing"
+        boxes={boxes}
+        arrows={arrows.map((arrow) => ({ ...arrow, isBroken: losesTraffic(arrow.to) }))}
+      />
+    </>
   );
 }
 

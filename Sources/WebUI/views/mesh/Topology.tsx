@@ -12,7 +12,7 @@ import { page } from "../../shell/route";
 import { intentionPage, testPage } from "../intentions/intention";
 import { ServiceStatus } from "../services/ServiceStatus";
 import {
-  arrowLabel,
+  arrowLabels,
   arrowPage,
   callPage,
   deciding,
@@ -24,18 +24,18 @@ import {
   useAuditsDefaultDeny,
   verdictOf,
 } from "./calls";
-import { useLacksSidecar } from "./reach";
+import { useLacksSidecar, useRedirection } from "./reach";
 import { useCallTraffic } from "./traffic";
 
 /** With more services on one side, the drawing is unreadable. */
 const sideMax = 40;
 
 /** The registered upstreams that the agent's topology leaves out: those without instances here. */
-function unlisted(proxies: Instance[], listed: UINeighbor[]): Map<string, Upstream> {
+function unlisted(registered: Upstream[], listed: UINeighbor[]): Map<string, Upstream> {
   const names = new Set(listed.map(({ Name }) => Name.toLowerCase()));
-  const upstreams = proxies
-    .flatMap(({ Service }) => Service.Proxy?.Upstreams ?? [])
-    .filter((one) => one.DestinationName !== "*" && (elsewhere(one) || !names.has(one.DestinationName.toLowerCase())));
+  const upstreams = registered.filter(
+    (one) => one.DestinationName !== "*" && (elsewhere(one) || !names.has(one.DestinationName.toLowerCase())),
+  );
   return new Map(upstreams.map((one) => [dotted("Unlisted", upstreamName(one), elsewhere(one)), one]));
 }
 
@@ -51,6 +51,7 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
   const traffic = useCallTraffic(name);
   const trouble = useTrouble();
   const isUnreachable = useLacksSidecar();
+  const redirected = useRedirection();
   const auditsDefaultDeny = useAuditsDefaultDeny();
   // The topology reports calls in audit mode as allowed, so only the intentions can tell them apart.
   const intentions = useLive<Intention[]>("/v1/connect/intentions?stale", "seldom");
@@ -82,9 +83,14 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
     },
   ];
   const arrows: Arrow[] = [];
+  const asUpstream = ({ Name }: UINeighbor) => redirected({ DestinationName: Name } as Upstream);
+  const neighbors = {
+    Downstreams: live.value?.Downstreams ?? [],
+    Upstreams: live.value?.Upstreams.filter((one) => !elsewhere(asUpstream(one))) ?? [],
+  };
   let hidden = 0;
   for (const side of ["Downstreams", "Upstreams"] as const) {
-    const all = worstFirst(live.value?.[side] ?? [], (other) => trouble.ofService(other).health);
+    const all = worstFirst(neighbors[side], (other) => trouble.ofService(other).health);
     hidden += Math.max(all.length - sideMax, 0);
     for (const other of all.slice(0, sideMax)) {
       const id = side + other.Name;
@@ -120,17 +126,13 @@ export function Topology({ name, kind, instances, proxies }: TopologyProps): JSX
       arrows.push({
         from,
         to,
-        isBroken: isDenied || lacksSidecar,
-        isAudited: isAudited(verdict),
         link: isDenied ? denial : callPage(source, destination),
-        lines: [
-          lacksSidecar && !isDenied ? "✕ no sidecar" : arrowLabel(verdict),
-          ...traffic.between(source, destination),
-        ],
+        ...arrowLabels(verdict, lacksSidecar && "no sidecar", traffic.between(source, destination)),
       });
     }
   }
-  const others = [...unlisted(proxies, live.value?.Upstreams ?? [])];
+  const registered = proxies.flatMap(({ Service }) => Service.Proxy?.Upstreams ?? []).map(redirected);
+  const others = [...unlisted([...registered, ...(live.value?.Upstreams.map(asUpstream) ?? [])], neighbors.Upstreams)];
   hidden += Math.max(others.length - sideMax, 0);
   for (const [id, upstream] of others.slice(0, sideMax)) {
     const absence = (

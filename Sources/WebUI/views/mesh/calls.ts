@@ -4,6 +4,7 @@ import { agent, datacenter, hasNamespaces, isOtherPartition, namespace, qualifie
 import { useLive } from "../../data/live";
 import { destinationOf, sourceOf } from "../../data/records";
 import { Intention, MeshCaller, Upstream } from "../../data/schema";
+import { Arrow } from "../../parts/Graph";
 import { page, pageIn } from "../../shell/route";
 
 export type Verdict = "allowed" | "denied" | "by request" | "would be denied" | "by request, audited";
@@ -51,8 +52,16 @@ export function verdictOf(intention: Intention | undefined, auditsDefaultDeny: b
 export const isAudited = (verdict?: Verdict): boolean =>
   verdict === "would be denied" || verdict === "by request, audited";
 
-export function arrowLabel(verdict: Verdict): string {
-  return verdict === "denied" ? "✕ denied" : isAudited(verdict) ? `▲ ${verdict}` : verdict;
+/** `fault` is why the calls cannot arrive, and `figures` are those of the metrics. */
+export function arrowLabels(
+  verdict: Verdict | undefined,
+  fault: string | false | undefined,
+  figures: string[],
+): Pick<Arrow, "lines" | "usual" | "isBroken" | "isAudited"> {
+  const problem = verdict === "denied" ? verdict : fault;
+  if (problem) return { lines: [`✕ ${problem}`, ...figures], isBroken: true };
+  if (!verdict || verdict === "allowed") return { lines: figures, usual: verdict ?? "calls" };
+  return { lines: [isAudited(verdict) ? `▲ ${verdict}` : verdict, ...figures], isAudited: isAudited(verdict) };
 }
 
 /** Where an upstream is that is not a service of this datacenter and namespace. */

@@ -2,9 +2,11 @@
 
 import { useMemo } from "react";
 import { datacenter, url } from "../../data/agent";
+import { healthOf } from "../../data/health";
 import { useEach, useLive } from "../../data/live";
 import { Instance, isInMesh } from "../../data/records";
-import { DiscoveryTarget, UIServiceListing } from "../../data/schema";
+import { DiscoveryTarget, ServiceResolver, UIServiceListing, Upstream } from "../../data/schema";
+import { elsewhere } from "./calls";
 
 const routingPaths = ["router", "splitter", "resolver"].map((kind) => `/v1/config/service-${kind}?stale`);
 
@@ -16,10 +18,21 @@ function endpointsPath({ Service = "", Subset, Peer, Datacenter, External }: Des
   return url`/v1/health/connect/${Service}?stale` + (Subset?.Filter ? url`&filter=${Subset.Filter}` : "");
 }
 
-/** Tells the destinations that are known to have no sidecar, native instance or terminating gateway. */
-export function useUnreachable(destinations: Destination[]): (destination: Destination) => boolean {
+/**
+ * Tells the destinations that are known to have no sidecar, native instance or terminating gateway, or none that gets
+ * traffic.
+ */
+export function useShortage(
+  destinations: Destination[],
+): (destination: Destination) => "empty" | "unhealthy" | undefined {
   const live = useEach<Instance[]>([...new Set(destinations.map(endpointsPath))].filter(Boolean));
-  return (destination) => !live.isFiltered && live.value?.get(endpointsPath(destination))?.length === 0;
+  return (destination) => {
+    const instances = live.isFiltered ? undefined : live.value?.get(endpointsPath(destination));
+    if (!instances) return undefined;
+    const accepted = destination.Subset?.OnlyPassing ? ["passing"] : ["passing", "warning"];
+    if (instances.some(({ Checks }) => accepted.includes(healthOf(Checks)))) return undefined;
+    return instances.length ? "unhealthy" : "empty";
+  };
 }
 
 /** Tells the services that have instances, but neither a way into the mesh nor an entry that sends their calls elsewhere. */
@@ -34,4 +47,20 @@ export function useLacksSidecar(): (service: string) => boolean {
     );
   }, [services.value, services.isFiltered, entries.value]);
   return (service) => outside.has(service);
+}
+
+/** Replaces an upstream by the service of a peer, if its resolver redirects it there. */
+export function useRedirection(): (upstream: Upstream) => Upstream {
+  const resolvers = useLive<ServiceResolver[]>("/v1/config/service-resolver?stale", "seldom").value;
+  const redirects = useMemo(() => new Map(resolvers?.map(({ Name, Redirect }) => [Name, Redirect])), [resolvers]);
+  return (upstream) => {
+    const redirect = elsewhere(upstream) ? undefined : redirects.get(upstream.DestinationName);
+    if (!redirect?.Peer) return upstream;
+    return {
+      ...upstream,
+      DestinationName: redirect.Service || upstream.DestinationName,
+      DestinationNamespace: redirect.Namespace,
+      DestinationPeer: redirect.Peer,
+    };
+  };
 }

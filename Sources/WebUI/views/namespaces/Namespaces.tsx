@@ -80,6 +80,7 @@ function Tenants<Stored extends Tenant, Draft>(props: Props<Stored, Draft>): JSX
           {(all) => (
             <SearchedList
               label={plural}
+              columns={{ name: "Name", state: "Quotas", detail: "Description", aside: "Contents" }}
               items={all ?? []}
               id={({ Name }) => Name}
               text={({ Name, Description }) => dotted(Name, Description)}

@@ -35,6 +35,7 @@ function NodeInstances({ node }: { node: NodeDetails }): JSX.Element {
   return (
     <SearchedList
       label="instances"
+      columns={{ name: "Instance", state: "Health", detail: "Address or reason", aside: "Tags" }}
       items={worstFirst(node.Services, (one) => healthOf(checks(one)))}
       id={({ ID }) => ID}
       reorders
@@ -65,6 +66,7 @@ function RoundTrips({ name }: { name: string }): JSX.Element {
       )}
       <List
         label="round-trip times"
+        columns={{ name: "Node", state: "Round trip", detail: "" }}
         items={times}
         id={([node]) => node}
         reorders

@@ -31,6 +31,7 @@ function NodeList(): JSX.Element {
         {() => (
           <SearchedList
             label="nodes"
+            columns={{ name: "Node", state: "Health", detail: "Address and reason", aside: "Round trip" }}
             items={nodes}
             id={({ Node }) => Node}
             reorders

@@ -1,13 +1,17 @@
-import { Cause } from "../../data/causes";
-import { reason } from "../../data/health";
+import { useState } from "react";
+import { Cause, grouped, sidecarSuffix } from "../../data/causes";
+import { reason, worstFirst } from "../../data/health";
 import { ServiceSummary } from "../../data/records";
+import { Finding } from "../../data/schema";
 import { count, dotted, duration, hostPort, listed, since } from "../../data/text";
-import { healthWords, Status } from "../../parts/Status";
+import { healthWords } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { checkPage, instancePage } from "../services/links";
+import { FindingLine, healthOf, Remedy } from "./Findings";
 import { JustBefore } from "./JustBefore";
+import { Line } from "./Line";
 
-const shownMax = 30;
+const [shownAtFirst, shownMax] = [8, 100];
 
 export function headline(cause: Cause, sizes: Map<string, number>): string {
   const { scope, name, health, problem, casualties, instancesInState: number = casualties.length } = cause;
@@ -34,7 +38,8 @@ function target({ scope, problem, casualties }: Cause, sizes: Map<string, number
   }
   const lost = new Map<string, number>();
   for (const { instance } of casualties) lost.set(instance.Service, (lost.get(instance.Service) ?? 0) + 1);
-  const names = [...lost.keys()].sort();
+  const isSidecar = (name: string) => name.endsWith(sidecarSuffix) && lost.has(name.slice(0, -sidecarSuffix.length));
+  const names = [...lost.keys()].filter((name) => !isSidecar(name)).sort();
   const isGone = (name: string) =>
     problem.Check.Status !== "warning" && (lost.get(name) ?? 0) >= (sizes.get(name) ?? Infinity);
   const [gone, reduced] = [names.filter(isGone), names.filter((name) => !isGone(name))];
@@ -49,38 +54,87 @@ function link({ scope, name, problem, casualties }: Cause): string {
     : instancePage(name, problem.Check.Node, casualties[0].instance.ID);
 }
 
-/** `sizes` has the number of instances by service. The first `explained` causes also show what changed before them. */
-export function Causes({
-  label,
-  causes,
+const isDown = ({ problem }: Cause) => problem.Check.CheckID === "serfHealth";
+
+/** `sizes` has the number of instances by service. `finding` tells what to do about a node that is down. */
+function CauseLine({
+  cause,
   sizes,
-  explained = 0,
+  finding,
 }: {
+  cause: Cause;
+  sizes: Map<string, number>;
+  finding?: Finding;
+}): JSX.Element {
+  const { scope, name, health, problem } = cause;
+  const [why, what] = [reason(problem.Check), target(cause, sizes)];
+  return (
+    <Line
+      health={health}
+      title={headline(cause, sizes)}
+      since={since(problem.Since)}
+      reason={(isDown(cause) && what) || why}
+    >
+      <p>{why}</p>
+      <p className="muted">{dotted(what, age(problem.Since))}</p>
+      {finding && <Remedy of={finding} />}
+      {health !== "maintenance" && <JustBefore key={problem.Since} cause={cause} />}
+      <p className="bar">
+        <a href={link(cause)}>Open the check</a>
+        {scope === "service" && <a href={page("services", name, "history")}>History of {name}</a>}
+      </p>
+    </Line>
+  );
+}
+
+/** Leaves out the findings that only say that nodes are down, if these nodes are among the causes. */
+export function beyondCauses(findings: Finding[], causes: Cause[]): Finding[] {
+  const down = new Set(causes.filter(isDown).map(({ name }) => name));
+  return findings.filter(({ DownNodes }) => !DownNodes?.every((node) => down.has(node)));
+}
+
+interface CausesProps {
   label: string;
   causes: Cause[];
+  findings?: Finding[];
   sizes: Map<string, number>;
-  explained?: number;
-}): JSX.Element {
+}
+
+/** The worst first. A critical finding comes before failing checks, since it may explain them. */
+export function Causes({ label, causes, findings = [], sizes }: CausesProps): JSX.Element {
+  const [limit, setLimit] = useState(shownAtFirst);
+  const aboutNodes = findings.flatMap((finding) => finding.DownNodes?.map((node) => ({ node, finding })) ?? []);
+  const byNode = grouped(aboutNodes, ({ node }) => node);
+  const ofFindings = beyondCauses(findings, causes).map((finding, place) => ({
+    health: healthOf(finding),
+    line: <FindingLine key={`${finding.Check} ${place}`} finding={finding} />,
+  }));
+  const ofCauses = causes.map((cause) => ({
+    health: cause.health,
+    line: (
+      <CauseLine
+        key={`${cause.scope} ${cause.health} ${cause.name}`}
+        {...{ cause, sizes, finding: isDown(cause) ? byNode.get(cause.name)?.[0].finding : undefined }}
+      />
+    ),
+  }));
+  const lines = worstFirst([...ofFindings, ...ofCauses], ({ health }) => health).map(({ line }) => line);
+  const rest = lines.length - limit;
   return (
     <>
       <ul className="causes" aria-label={label}>
-        {causes.slice(0, shownMax).map((cause, place) => (
-          <li key={`${cause.scope} ${cause.health} ${cause.name}`}>
-            <a className="cause" href={link(cause)}>
-              <span>
-                <Status health={cause.health}>{headline(cause, sizes)}</Status>{" "}
-                <span className="muted">{age(cause.problem.Since)}</span>
-              </span>
-              <span>{reason(cause.problem.Check)}</span>
-              <span className="muted">{target(cause, sizes)}</span>
-            </a>
-            {place < explained && <JustBefore key={cause.problem.Since} cause={cause} />}
-          </li>
-        ))}
+        {lines.slice(0, limit)}
       </ul>
-      {causes.length > shownMax && (
+      {rest > 0 && limit < shownMax && (
+        <p>
+          <button className="link" onClick={() => setLimit(shownMax)}>
+            Show {count(rest, "more cause")}
+          </button>
+        </p>
+      )}
+      {rest > 0 && limit === shownMax && (
         <p className="muted">
-          {count(causes.length - shownMax, "more cause")} among the <a href={page("services")}>services</a> and{" "}
+          {count(rest, "more cause")} among the <a href={page("services")}>services</a> and{" "}
           <a href={page("nodes")}>nodes</a>.
         </p>
       )}

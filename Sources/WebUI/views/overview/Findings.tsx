@@ -1,11 +1,9 @@
-import { useState } from "react";
 import { agent, hasNamespaces, isOwnDatacenter } from "../../data/agent";
 import { worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health } from "../../data/records";
 import { Diagnosis, Finding } from "../../data/schema";
-import { count } from "../../data/text";
-import { Status } from "../../parts/Status";
+import { Line } from "./Line";
 
 export interface Examination {
   /** The findings that do not pass, the worst first. */
@@ -15,8 +13,7 @@ export interface Examination {
   isKnown: boolean;
 }
 
-const shownAtFirst = 4;
-const healthOf = ({ Status }: Finding): Health => (Status === "warning" ? "warning" : "critical");
+export const healthOf = ({ Status }: Finding): Health => (Status === "warning" ? "warning" : "critical");
 
 /** What `consul operator diagnose` and `consul catalog doctor` find. */
 export function useExamination(): Examination {
@@ -45,31 +42,15 @@ export function useExamination(): Examination {
 }
 
 /** Remedies have their commands between backticks. */
-const withCode = (text = "") =>
-  text.split("`").map((part, place) => (place % 2 ? <code key={place}>{part}</code> : part));
+export function Remedy({ of }: { of: Finding }): JSX.Element {
+  return <p>{of.Remedy?.split("`").map((part, place) => (place % 2 ? <code key={place}>{part}</code> : part))}</p>;
+}
 
-export function Findings({ findings }: { findings: Finding[] }): JSX.Element {
-  const [showsAll, setShowsAll] = useState(false);
-  const shown = showsAll ? findings : findings.slice(0, shownAtFirst);
+export function FindingLine({ finding }: { finding: Finding }): JSX.Element {
   return (
-    <>
-      <ul className="causes" aria-label="Findings">
-        {shown.map((finding, place) => (
-          <li key={place} className="cause">
-            <span className="clamped">
-              <Status health={healthOf(finding)}>{finding.Check}</Status> {finding.Finding}
-            </span>
-            <span className="muted">{withCode(finding.Remedy)}</span>
-          </li>
-        ))}
-      </ul>
-      {shown.length < findings.length && (
-        <p>
-          <button className="link" onClick={() => setShowsAll(true)}>
-            Show {count(findings.length - shown.length, "more finding")}
-          </button>
-        </p>
-      )}
-    </>
+    <Line health={healthOf(finding)} title={finding.Check} reason={finding.Finding}>
+      <p>{finding.Finding}</p>
+      <Remedy of={finding} />
+    </Line>
   );
 }

@@ -3,20 +3,21 @@ import { Cause } from "../../data/causes";
 import { useLive } from "../../data/live";
 import { CatalogChange } from "../../data/schema";
 import { ChangeList } from "../changes/ChangeList";
-import { Change, ofCatalog } from "../changes/changes";
+import { Change, concerns, ofCatalog } from "../changes/changes";
 import { justBeforeMinutes, useChangesBefore } from "../changes/histories";
 
 function Preceding({ cause: { scope, name }, onset }: { cause: Cause; onset: Change }): JSX.Element | null {
   const { latest, gaps } = useChangesBefore(onset, scope === "service" ? { service: name } : { node: name });
-  if (!latest || (!latest.length && gaps.length)) return null;
+  if (!latest) return null;
+  const related = latest.filter((change) => concerns(change, name));
   return (
     <div className="just-before">
       <p className="muted">
-        {latest.length
+        {related.length
           ? "Changed just before:"
-          : `The history has no change in the ${justBeforeMinutes} minutes before this began.`}
+          : `No change that names ${name} was found in the ${justBeforeMinutes} minutes before.`}
       </p>
-      <ChangeList label={`changes before ${name} failed`} changes={latest} shownAtFirst={2} before={onset.time} />
+      <ChangeList label={`changes before ${name} failed`} changes={related} shownAtFirst={3} before={onset.time} />
       {gaps.map((gap) => (
         <p key={gap} className="muted">
           {gap}
@@ -26,7 +27,7 @@ function Preceding({ cause: { scope, name }, onset }: { cause: Cause; onset: Cha
   );
 }
 
-/** What changed shortly before a failure began. It shows nothing if the timeline no longer has the beginning. */
+/** The changes that name a service or a node, from shortly before it failed. It shows nothing if the timeline no longer has the beginning. */
 export function JustBefore({ cause }: { cause: Cause }): JSX.Element | null {
   const { Node, CheckID, Status } = cause.problem.Check;
   const history = useLive<CatalogChange[]>(url`/v1/catalog/history?node=${Node}&limit=200&stale`, "rarely").value;

@@ -16,12 +16,9 @@ import { Empty } from "../../parts/SearchedList";
 import { healthWords, Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { instanceRights, useServices } from "../services/Services";
-import { Causes, headline, instanceCounts } from "./Causes";
-import { Findings, useExamination } from "./Findings";
+import { beyondCauses, Causes, headline, instanceCounts } from "./Causes";
+import { useExamination } from "./Findings";
 import { RecentChanges } from "./RecentChanges";
-
-/** Each explained cause takes several requests, so only the worst ones show what changed before them. */
-const causesExplained = 3;
 
 function Tally({ title, to, states }: { title: string; to: string; states?: Health[] }): JSX.Element {
   const ill = (["critical", "warning", "maintenance"] as const).map((health) => ({
@@ -95,8 +92,8 @@ export function Overview(): JSX.Element {
   const summary = () => {
     if (isGone) return "The state is unknown";
     if (isLeaderless) return "There is no leader";
-    if (failures.length)
-      return dotted(headline(failures[0], sizes), failures.length > 1 && count(failures.length - 1, "more cause"));
+    const others = failures.length - 1 + beyondCauses(findings, failures).length;
+    if (failures.length) return dotted(headline(failures[0], sizes), others && count(others, "more cause"));
     if (elsewhere.found.length) return `Checks fail in ${listed(elsewhere.found.map(({ label }) => label))}`;
     if (findings.length) return `${count(findings.length, "finding needs", "findings need")} attention`;
     if (!trouble.isKnown || !isKnown || !missing || !services.value?.length) return undefined;
@@ -106,59 +103,48 @@ export function Overview(): JSX.Element {
   };
   return (
     <Page title="Overview" call={{ path: "/v1/operator/diagnose", cli: ["operator diagnose"] }} summary={summary()}>
-      <div className={findings.length || failures.length ? "columns" : "stack"}>
-        <div className="stack">
-          {findings.length > 0 && (
-            <Section title="Diagnosis">
-              <Findings findings={findings} />
-            </Section>
-          )}
-          {failures.length > 0 && (
-            <Section title="Needs attention">
-              <Causes label="causes" causes={failures} sizes={sizes} explained={causesExplained} />
-            </Section>
-          )}
-          <OtherNamespaces of={elsewhere} path={["overview"]} />
-          <Loaded live={services}>
-            {(all) =>
-              !all?.length && !causes.length ? (
-                <Empty label="services" needs={instanceRights} />
-              ) : (
-                !failures.length && (
-                  <p className="muted">
-                    {!trouble.isKnown
-                      ? "Loading…"
-                      : isLeaderless
-                        ? "No check had failed when there was still a leader."
-                        : `${inNamespace("No check fails")}.`}
-                  </p>
-                )
-              )
-            }
-          </Loaded>
-          {planned.length > 0 && (
-            <Section title="In maintenance">
-              <Causes label="maintenance" causes={planned} sizes={sizes} />
-            </Section>
-          )}
-        </div>
-        <div className="stack">
-          <div className="tallies">
-            <Tally
-              title={inNamespace("Services")}
-              to={page("services")}
-              states={services.value?.map((service) => trouble.ofService(service).health)}
-            />
-            <Tally
-              title="Nodes"
-              to={page("nodes")}
-              states={trouble.isKnown ? nodes?.map((node) => checkHealth(trouble.ofNode(node.Node)?.Check)) : undefined}
-            />
-            <ServerTally nodes={nodes} />
-          </div>
-          <RecentChanges />
-        </div>
+      {failures.length + findings.length > 0 && (
+        <Section title="Needs attention">
+          <Causes label="causes" causes={failures} findings={findings} sizes={sizes} />
+        </Section>
+      )}
+      <OtherNamespaces of={elsewhere} path={["overview"]} />
+      <Loaded live={services}>
+        {(all) =>
+          !all?.length && !causes.length ? (
+            <Empty label="services" needs={instanceRights} />
+          ) : (
+            !failures.length && (
+              <p className="muted">
+                {!trouble.isKnown
+                  ? "Loading…"
+                  : isLeaderless
+                    ? "No check had failed when there was still a leader."
+                    : `${inNamespace("No check fails")}.`}
+              </p>
+            )
+          )
+        }
+      </Loaded>
+      {planned.length > 0 && (
+        <Section title="In maintenance">
+          <Causes label="maintenance" causes={planned} sizes={sizes} />
+        </Section>
+      )}
+      <div className="tallies">
+        <Tally
+          title={inNamespace("Services")}
+          to={page("services")}
+          states={services.value?.map((service) => trouble.ofService(service).health)}
+        />
+        <Tally
+          title="Nodes"
+          to={page("nodes")}
+          states={trouble.isKnown ? nodes?.map((node) => checkHealth(trouble.ofNode(node.Node)?.Check)) : undefined}
+        />
+        <ServerTally nodes={nodes} />
       </div>
+      <RecentChanges />
       {gaps.map((gap) => (
         <p key={gap} className="muted">
           {gap}

@@ -24,6 +24,7 @@ export function ImportedService({ peer, name }: { peer: string; name: string }):
         {(all) => (
           <SearchedList
             label="instances"
+            columns={{ name: "Instance", state: "Health", detail: "Node and address", aside: "Tags" }}
             items={worstFirst(all ?? [], ({ Checks }) => healthOf(Checks))}
             id={instanceIdentity}
             reorders

@@ -32,6 +32,7 @@ function Imports({ peer }: { peer: string }): JSX.Element {
       {(all) => (
         <List
           label="imported services"
+          columns={{ name: "Service", state: "Health", detail: "DNS name" }}
           items={worstFirst(all?.filter(({ Kind }) => !Kind) ?? [], countedHealth)}
           id={({ Name, Namespace }) => qualified(Name, Namespace)}
           reorders
@@ -103,6 +104,7 @@ function Exports({ peer }: { peer?: string }): JSX.Element {
       {(exported) => (
         <List
           label="exported services"
+          columns={{ name: "Service", detail: "Consumers" }}
           items={exported?.filter(({ Consumers }) => !peer || Consumers?.Peers?.includes(peer)) ?? []}
           id={({ Service, Namespace }) => qualified(Service, Namespace)}
           empty={
@@ -156,6 +158,7 @@ export function Peers({ path: [name, service] }: { path: string[] }): JSX.Elemen
           {(all) => (
             <SearchedList
               label="peerings"
+              columns={{ name: "Peer", state: "State", detail: "Services or problem" }}
               items={worstFirst(all ?? [], health)}
               id={({ Name }) => Name}
               text={({ Name, State }) => dotted(Name, State)}

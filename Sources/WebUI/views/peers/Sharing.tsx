@@ -93,6 +93,7 @@ export function Groups(): JSX.Element {
   return (
     <List
       label="sameness groups"
+      columns={{ name: "Group", detail: "Members", aside: "" }}
       items={groups.value ?? []}
       id={({ Name }) => Name}
       empty={<p className="muted">{none} In a group, services of the same name count as one.</p>}

@@ -94,6 +94,7 @@ export function Instances({
     >
       <SearchedList
         label="instances"
+        columns={{ name: "Instance", state: "Health", detail: "Node, and address or reason" }}
         items={instances}
         id={instanceIdentity}
         reorders

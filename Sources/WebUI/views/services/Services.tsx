@@ -95,6 +95,7 @@ function ServiceList(): JSX.Element {
         {() => (
           <SearchedList
             label="services"
+            columns={{ name: "Service", state: "Health", detail: "Reason", aside: "Kind and tags" }}
             items={all ?? []}
             id={({ Name, Namespace, PeerName }) => dotted(Name, Namespace, PeerName)}
             text={(service) =>

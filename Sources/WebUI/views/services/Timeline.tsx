@@ -11,7 +11,7 @@ import { Attribution, ChangeList } from "../changes/ChangeList";
 import { ofCatalog, timeOf } from "../changes/changes";
 import { justBeforeMinutes, useChangesBefore } from "../changes/histories";
 import { instancePage } from "./links";
-import { Period, Span, Strip, stripsOf, ticksOf } from "./strips";
+import { lastFailure, Period, Span, Strip, stripsOf, ticksOf } from "./strips";
 
 const changesMax = 1000;
 const stripsMax = 50;
@@ -129,7 +129,7 @@ export function Timeline({ name, instances }: { name: string; instances: Instanc
     // The browser's clock may be behind that of the servers.
     const span = { from: timeOf(changes[changes.length - 1]), to: Math.max(Date.now(), timeOf(changes[0])) };
     const strips = stripsOf(instances, changes, span.from, span.to);
-    const shown = chosen ?? changes[0];
+    const shown = chosen ?? lastFailure(strips) ?? changes[0];
     return (
       <>
         <p className="muted">

@@ -15,6 +15,7 @@ export function Upstreams({ proxies }: { proxies: Instance[] }): JSX.Element {
   return (
     <List
       label="upstreams"
+      columns={{ name: "Upstream", detail: "Local address", aside: "Destination" }}
       items={[...upstreams]}
       id={([id]) => id}
       empty={
@@ -44,6 +45,7 @@ export function LinkedServices({ gateway }: { gateway: string }): JSX.Element {
       {(services) => (
         <List
           label="linked services"
+          columns={{ name: "Service", state: "Health", detail: "" }}
           items={services ?? []}
           id={({ Name, Namespace }) => qualified(Name, Namespace)}
           empty={

@@ -97,3 +97,12 @@ export function stripsOf(instances: Instance[], changes: CatalogChange[], start:
   const strips = [...pasts.values()].map((past) => stripOf(past, byNode.get(past.node) ?? [], start, end));
   return strips.sort((a, b) => b.periods.length - a.periods.length);
 }
+
+/** The change with which the latest failure began, or else the latest warning. */
+export function lastFailure(strips: Strip[]): CatalogChange | undefined {
+  const periods = strips
+    .flatMap(({ periods }) => periods.filter(({ change }) => change))
+    .sort((a, b) => b.from - a.from);
+  const latest = (wanted: Period["health"]) => periods.find(({ health }) => health === wanted)?.change;
+  return latest("critical") ?? latest("warning");
+}

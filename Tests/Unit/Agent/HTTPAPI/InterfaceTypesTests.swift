@@ -5,6 +5,7 @@ import Testing
 
 @testable import ProconsulBaseSubjects
 @testable import ProconsulCodec
+@testable import ProconsulEnrollment
 @testable import ProconsulHTTPAPI
 @testable import ProconsulOperator
 @testable import ProconsulPeering
@@ -20,7 +21,8 @@ import Testing
     ResolvedExportedService.self, RaftPeer.self, AgentMember.self, Diagnosis.self, HealthProblem.self,
     UIServiceListing.self, UITopology.self, InstanceMatch.self, MeshCaller.self, ParsedDraft.self, PermissionMatch.self,
     TapFailure.self, CatalogChange.self, Namespace.self, Partition.self, TokenUses.self, LeastPolicyReport.self,
-    AuditReport.self, SamenessGroup.self, ConfigReport.self,
+    AuditReport.self, SamenessGroup.self, ConfigReport.self, EnrollmentStatus.self, ListedMachine.self,
+    JoinTokenRecord.self,
   ]
 
   @Test func typesMatchTheSchemas() throws {
