@@ -61,7 +61,8 @@ final class AgentConnections: @unchecked Sendable {
       send(call)
     }
     streams.removeAll { $0.report == nil }
-    for stream in streams.sorted(by: { $0.token < $1.token }) { read(stream) }
+    // The cache opens its streams in any order.
+    for stream in streams.sorted(by: { ($0.token, $0.service) < ($1.token, $1.service) }) { read(stream) }
   }
 
   // MARK: Calls
@@ -139,13 +140,15 @@ final class AgentConnections: @unchecked Sendable {
   private final class Stream: EventStream, PendingQuery, @unchecked Sendable {
     // Sendable: a simulation has one thread.
 
+    let service: String
     let token: String
     var transport: SimulatedStream
     /// Nil while the cache has not opened the stream.
     var report: (@Sendable (CacheUpdate) -> Void)?
     private unowned let connections: AgentConnections
 
-    init(token: String, notBefore index: UInt64, _ connections: AgentConnections) {
+    init(service: String, token: String, notBefore index: UInt64, _ connections: AgentConnections) {
+      self.service = service
       self.token = token
       self.connections = connections
       transport = SimulatedStream(token: token, notBefore: index)
@@ -202,7 +205,7 @@ extension AgentConnections: EventStreams {
   var openCount: Int { streams.count }
 
   func stream(of service: StreamedService, _ options: QueryOptions, notBefore index: UInt64) -> any EventStream {
-    Stream(token: options.token, notBefore: index, self)
+    Stream(service: service.name, token: options.token, notBefore: index, self)
   }
 
   func shutdown() { for call in calls { call.cancel() } }

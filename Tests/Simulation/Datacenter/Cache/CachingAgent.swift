@@ -52,8 +52,7 @@ final class CachingAgent: SimulatedClient, @unchecked Sendable {
   /// Lets the cache finish its work, including what waits in a `TurnQueue`, and sends the calls that it has made.
   func run() {
     loop.run()
-    // A turn can enqueue work for the next one.
-    for _ in 0..<4 { loop.advanceTime(by: .microseconds(20)) }
+    loop.advanceTime(by: .microseconds(20))
     connections.sendCalls()
   }
 
