@@ -1,6 +1,5 @@
 """A server that is told to stop hands over and finishes its calls."""
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -35,17 +34,15 @@ def test_no_request_fails_while_servers_restart_one_at_a_time(binary, tmp_path, 
         assert [failure for writer in writers for failure in writer.result()] == []
 
 
-@pytest.mark.duration(25)
+@pytest.mark.duration(35)
 @pytest.mark.parametrize("leads", [False, True])
 def test_a_server_that_left_while_another_was_down_restores_the_quorum_when_it_returns(binary, leads):
-    with Cluster(binary, "127.1") as cluster:
+    with Cluster(binary, "127.1", {"performance": {"raft_multiplier": 5}}) as cluster:
         leader = cluster.wait_for_leader()
         dead, follower = [server for server in cluster.servers if server is not leader]
         leaving, staying = (leader, follower) if leads else (follower, leader)
         dead.kill()
         wait_until("the leader misses it", lambda: not leader.request("GET", "/v1/operator/autopilot/health").json()["Healthy"])
-        # Longer than the leader's lease.
-        time.sleep(0.5)
         leaving.cli("leave")
         leaving.process.wait(DEADLINE)
         leaving.start()

@@ -226,11 +226,12 @@ final class MemberReconciler: Sendable {
   private var membership: RaftMembership? {
     state.withLock { $0.raft }.map { raft in
       let peers = raft.currentStatus.peers
+      let limit = min(lease, decisions.configuration.lastContactThreshold.duration)
       return RaftMembership(
         ownID: raft.ownID, configuration: raft.latestConfiguration,
         heard: Set(peers.filter { $0.lastContact <= Self.heardWithin }.map(\.id)),
         // A new leader counts the time since the last contact from its election, even for a peer that has never responded.
-        silent: Set(peers.filter { $0.lastContact > lease || $0.matchIndex == 0 }.map(\.id)))
+        silent: Set(peers.filter { $0.lastContact > limit || $0.matchIndex == 0 }.map(\.id)))
     }
   }
 
