@@ -148,7 +148,7 @@ extension Examination {
     let removal = isEnrolled ? "enrollment expel NAME" : "raft remove-peer -address=ADDRESS"
     return [
       Finding(
-        "quorum", .warning, "\(text) Missing: \(missingVoters).",
+        "quorum", ableVoters.count > voters.count / 2 ? .warning : .critical, "\(text) Missing: \(missingVoters).",
         remedy: "Start them again, or replace them and run `consul operator \(removal)`.")
     ]
   }

@@ -8,8 +8,8 @@ import ProconsulStore
 
 /// The traffic that routers, splitters and resolvers send where no instance is healthy.
 ///
-/// It leaves out services that have no healthy instance and no working route: their own checks show that, and entries are
-/// often written before their service is deployed.
+/// Entries are often written before their service is deployed, so a service without instances, registered callers and working
+/// routes is left out.
 package struct FailingTraffic {
   package private(set) var sentences: [String] = []
   /// The services that have such entries, and that the token may read.
@@ -31,12 +31,16 @@ package struct FailingTraffic {
     }
     let services = Set(entries.map(\.record.service)).filter(isReadable).sorted { $0.label < $1.label }
     routedCount = services.count
+    lazy var called = Self.upstreams(in: mesh.state)
+    func isDeployed(_ service: ServiceName) -> Bool {
+      !mesh.state.in(service.scope).healthServiceNodes(service.name).value.isEmpty || called.contains(service)
+    }
     let deadline = ContinuousClock.now + Self.timeLimit
     for service in services where ContinuousClock.now < deadline {
       examinedCount += 1
       let caller = NodeService(callerOf: [service], in: service.scope.defaultNamespace).merged(in: mesh.state)
       let routes = mesh.routings(of: mesh.snapshot(of: caller)).values.first { $0.upstream == service }?.routes ?? []
-      guard routes.contains(where: \.works) || mesh.isInMesh(service) else { continue }
+      guard routes.contains(where: \.works) || isDeployed(service) else { continue }
       for route in routes {
         for share in route.shares where share.serving == nil && isReadable(share.target.service) {
           sentences.append(
@@ -45,5 +49,19 @@ package struct FailingTraffic {
         }
       }
     }
+  }
+
+  /// The services of this datacenter that sidecars list as upstreams.
+  private static func upstreams(in state: StateSnapshot) -> Set<ServiceName> {
+    var names: Set<ServiceName> = []
+    for scope in state.allScopes {
+      for sidecar in state.in(scope).serviceDump(kind: ServiceKind.connectProxy).value {
+        for upstream in sidecar.service.value.proxy.value.upstreams
+        where upstream.datacenter.isEmpty && upstream.destinationPeer.isEmpty {
+          names.insert(upstream.destination(from: scope))
+        }
+      }
+    }
+    return names
   }
 }
