@@ -1,6 +1,6 @@
 import { agent, bodyText, Call, datacenter, hasACLs, isOtherPartition, located, namespace, partition } from "./agent";
 
-const quoted = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+export const quoted = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
 /** The token stays in the environment: these lines end up in chats and tickets. */
 export function curlLine(call: Call): string {

@@ -47,7 +47,7 @@ def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, bi
                 re.compile(f"billing: 2 of 5 failing connection refused.*{SINCE}")])
             expect(browser.page.get_by_role("list", name="maintenance")).to_contain_text(re.compile("archive: 1 of 1 in maintenance.*new disks"))
             browser.expand("is down")
-            browser.sees("consul force-leave -prune", ".particulars")
+            browser.sees(f"consul force-leave -prune {doomed.name}", ".particulars")
             browser.misses("catalog doctor")
             expect(causes.filter(has_text=doomed.name)).to_have_count(1)
             browser.pictures("dead-node")

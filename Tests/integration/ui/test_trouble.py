@@ -66,6 +66,12 @@ def test_a_split_to_a_subset_without_healthy_instances_is_reported_until_it_has_
     browser.misses("no healthy instance")
     assert reported(troubled.agent.token) == ["passing"]
 
+    troubled.put("/v1/config", {"Kind": "service-resolver", "Name": "planned", "ConnectTimeout": "1s"})
+    assert reported(troubled.agent.token) == ["passing"]
+    browser.open("services/planned/routing", "No target has an instance in the mesh")
+    troubled.instance("cart", upstreams=["planned"])
+    assert reported(troubled.agent.token) == ["warning"]
+
 
 def test_the_mesh_fits_a_laptop_and_labels_only_what_is_unusual(browser, troubled):
     browser.open("mesh", "✕ denied")
@@ -108,7 +114,7 @@ def test_the_cluster_page_shows_releases_and_enrollment_and_machines_come_last_a
         with Browser(chromium, datacenter.first.url) as browser:
             browser.use(datacenter.token)
             browser.open("cluster", "all agents run Proconsul 0.")
-            for text in "2 enrolled", "client · enrolled", "0 of 5 uses · web tier":
+            for text in "2 enrolled", "client · enrolled", "used 0 of 5 times · web tier":
                 browser.sees(text)
             # A real rotation waits for a silent agent only until gossip gives up on it.
             status = datacenter.first.get("/v1/operator/enrollment")

@@ -49,7 +49,7 @@ export function ChangeList({ label, changes, shownAtFirst, before }: ChangeListP
       {shown.length < changes.length && (
         <p>
           <button className="link" onClick={() => setShowsAll(true)}>
-            Show {count(changes.length - shown.length, "earlier change")}
+            Show {count(changes.length - shown.length, "more change")}
           </button>
         </p>
       )}

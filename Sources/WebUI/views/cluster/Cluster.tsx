@@ -130,21 +130,22 @@ export function Cluster(): JSX.Element {
               row={({ ID, Node, Address, Leader, Voter, LastIndex }) => {
                 const [known, role] = [autopilot?.Servers[ID], Leader ? "leader" : Voter ? "follower" : "non-voter"];
                 const member = members.value?.find(({ Tags }) => Tags?.id === ID);
-                const isIll = known?.Healthy === false;
+                const isIll = known ? !known.Healthy : !!member && state(member)[0] !== "alive";
                 return {
                   to: page("nodes", Node),
                   name: Node,
                   version: role,
                   aside: member ? software(member) : "",
-                  state: known ? (
-                    <Status health={isIll ? "critical" : "passing"}>{isIll ? `unhealthy ${role}` : role}</Status>
-                  ) : (
-                    role
-                  ),
+                  state:
+                    known || isIll ? (
+                      <Status health={isIll ? "critical" : "passing"}>{isIll ? `unhealthy ${role}` : role}</Status>
+                    ) : (
+                      role
+                    ),
                   detail: dotted(
                     Address,
                     LastIndex && `index ${LastIndex.toLocaleString()}`,
-                    !Leader && known && `last contact ${known.LastContact}`,
+                    !Leader && known && `last contact ${known.LastContact.replace(/(\.\d)\d+/, "$1")}`,
                   ),
                 };
               }}

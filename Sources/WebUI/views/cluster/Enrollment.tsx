@@ -31,7 +31,7 @@ function JoinTokens(): JSX.Element {
   return (
     <List
       label="valid join tokens"
-      columns={{ name: "Valid join token", state: "For", detail: "Uses and description", aside: "Expires" }}
+      columns={{ name: "ID", state: "For", detail: "Uses and description", aside: "Expires" }}
       items={valid}
       id={({ ID }) => ID}
       empty={
@@ -44,7 +44,10 @@ function JoinTokens(): JSX.Element {
       row={({ ID, Server, Node, Uses, MaxUses, Description, ExpirationTime }) => ({
         name: ID,
         state: Node || (Server ? "servers" : "client agents"),
-        detail: dotted(MaxUses ? `${Uses} of ${count(MaxUses, "use")}` : count(Uses, "use"), Description),
+        detail: dotted(
+          MaxUses ? `used ${Uses} of ${count(MaxUses, "time")}` : `used ${count(Uses, "time")}`,
+          Description,
+        ),
         aside: clock(ExpirationTime),
       })}
     />
@@ -57,23 +60,28 @@ export function Enrollment({ status, machines }: Enrolled): JSX.Element | null {
   const names = (keeps: (machine: ListedMachine) => boolean) => listed(machines.filter(keeps).map(({ Node }) => Node));
   const [outside, absent] = [names(({ EnrolledAt }) => !EnrolledAt), names(({ Status }) => Status === "absent")];
   return (
-    <Section title="Enrollment">
-      <Facts
-        facts={{
-          Stage: status.Stage,
-          "In progress": !!change && (
-            <Status health="warning">
-              {changeName(change)}, {status.StepsTaken ? `step ${status.StepsTaken} of ${stepCount}` : "not begun"}
-            </Status>
-          ),
-          "Waiting for": !!change && waitingFor.length > 0 && listed(waitingFor),
-          Next: queued.length > 0 && queued.map(changeName).join(", "),
-          Machines: machines.length > 0 && `${machines.filter(({ EnrolledAt }) => EnrolledAt).length} enrolled`,
-          "Not enrolled": !!outside && <Status health="warning">{outside}</Status>,
-          "Enrolled, but no member": !!absent && absent,
-        }}
-      />
-      <JoinTokens />
-    </Section>
+    <>
+      <Section title="Enrollment">
+        <Facts
+          facts={{
+            Stage: status.Stage,
+            "In progress": !!change && (
+              <Status health="warning">
+                {changeName(change)},{" "}
+                {status.StepsTaken ? `step ${status.StepsTaken} of ${stepCount}` : "waiting for all agents to be ready"}
+              </Status>
+            ),
+            "Waiting for": !!change && waitingFor.length > 0 && listed(waitingFor),
+            Next: queued.length > 0 && queued.map(changeName).join(", "),
+            Machines: machines.length > 0 && `${machines.filter(({ EnrolledAt }) => EnrolledAt).length} enrolled`,
+            "Not enrolled": !!outside && <Status health="warning">{outside}</Status>,
+            "Enrolled, but gone": !!absent && absent,
+          }}
+        />
+      </Section>
+      <Section title="Valid join tokens">
+        <JoinTokens />
+      </Section>
+    </>
   );
 }

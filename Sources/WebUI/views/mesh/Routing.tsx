@@ -77,10 +77,12 @@ function Chain({ chain }: { chain: CompiledDiscoveryChain }): JSX.Element {
       arrows.push({ from, to, lines: [`failover ${place + 1}`] });
     });
   }
+  const isUndeployed = Object.keys(chain.Targets ?? {}).every((name) => shortageOf(name) === "empty");
   const failures = failuresOf(chain, losesTraffic);
   return (
     <>
-      {failures.length > 0 && (
+      {isUndeployed && <p className="banner warning">No target has an instance in the mesh, so any call would fail.</p>}
+      {!isUndeployed && failures.length > 0 && (
         <ul className="banner critical" aria-label="Failing traffic">
           {failures.map((text) => (
             <li key={text}>{text}</li>

@@ -77,7 +77,7 @@ function CauseLine({
     >
       <p>{why}</p>
       <p className="muted">{dotted(what, age(problem.Since))}</p>
-      {finding && <Remedy of={finding} />}
+      {finding && <Remedy of={finding} node={name} />}
       {health !== "maintenance" && <JustBefore key={problem.Since} cause={cause} />}
       <p className="bar">
         <a href={link(cause)}>Open the check</a>

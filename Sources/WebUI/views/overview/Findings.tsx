@@ -1,4 +1,5 @@
 import { agent, hasNamespaces, isOwnDatacenter } from "../../data/agent";
+import { quoted } from "../../data/commands";
 import { worstFirst } from "../../data/health";
 import { useLive } from "../../data/live";
 import { Health } from "../../data/records";
@@ -41,9 +42,10 @@ export function useExamination(): Examination {
   };
 }
 
-/** Remedies have their commands between backticks. */
-export function Remedy({ of }: { of: Finding }): JSX.Element {
-  return <p>{of.Remedy?.split("`").map((part, place) => (place % 2 ? <code key={place}>{part}</code> : part))}</p>;
+/** Remedies have their commands between backticks, with `NAME` for a node. */
+export function Remedy({ of, node }: { of: Finding; node?: string }): JSX.Element {
+  const text = node ? of.Remedy?.replace(/\bNAME\b/g, () => quoted(node)) : of.Remedy;
+  return <p>{text?.split("`").map((part, place) => (place % 2 ? <code key={place}>{part}</code> : part))}</p>;
 }
 
 export function FindingLine({ finding }: { finding: Finding }): JSX.Element {

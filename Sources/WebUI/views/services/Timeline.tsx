@@ -8,7 +8,7 @@ import { Loaded, Notice } from "../../parts/Loaded";
 import { Section } from "../../parts/Page";
 import { healthWords } from "../../parts/Status";
 import { Attribution, ChangeList } from "../changes/ChangeList";
-import { ofCatalog, timeOf } from "../changes/changes";
+import { Change, concerns, ofCatalog, timeOf } from "../changes/changes";
 import { justBeforeMinutes, useChangesBefore } from "../changes/histories";
 import { instancePage } from "./links";
 import { lastFailure, Period, Span, Strip, stripsOf, ticksOf } from "./strips";
@@ -23,6 +23,7 @@ const percent = (milliseconds: number, { from, to }: Span) => `${(100 * millisec
 function Circumstances({ service, of }: { service: string; of: CatalogChange }): JSX.Element {
   const change = ofCatalog(of);
   const { latest, gaps } = useChangesBefore(change, { service });
+  const rank = (one: Change) => Number(!concerns(one, service));
   return (
     <Section title={`At ${exactClock(change.time)}, ${change.subject}: ${change.action}`}>
       <p className="muted">
@@ -33,10 +34,15 @@ function Circumstances({ service, of }: { service: string; of: CatalogChange }):
         <>
           <p>
             {latest.length
-              ? "Changed just before:"
+              ? `Changed just before, beginning with what names ${service}:`
               : `The history has no other change in the ${justBeforeMinutes} minutes before.`}
           </p>
-          <ChangeList label="earlier changes" changes={latest} shownAtFirst={8} before={change.time} />
+          <ChangeList
+            label="earlier changes"
+            changes={[...latest].sort((a, b) => rank(a) - rank(b))}
+            shownAtFirst={8}
+            before={change.time}
+          />
         </>
       )}
       {gaps.map((gap) => (
