@@ -26,10 +26,13 @@ export interface Cause {
 /** What an agent appends to the name and the ID of a service to name its sidecar. */
 export const sidecarSuffix = "-sidecar-proxy";
 
-/** Lower explains more: maintenance before failures, failures before warnings, and a dead agent before everything on its node. */
+/**
+ * Lower explains more: maintenance before failures, failures before warnings, and a dead agent before everything on its
+ * node. An alias only repeats another check.
+ */
 function precedence({ Check: check }: HealthProblem): number {
   const kind = isMaintenance(check) ? 0 : checkHealth(check) === "critical" ? 1 : 2;
-  return 3 * kind + (check.CheckID === "serfHealth" ? 0 : check.ServiceID ? 2 : 1);
+  return 4 * kind + (check.CheckID === "serfHealth" ? 0 : !check.ServiceID ? 1 : isAlias(check) ? 3 : 2);
 }
 
 /** Those of unknown age are the oldest. */
