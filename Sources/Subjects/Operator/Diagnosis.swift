@@ -14,7 +14,7 @@ package struct Diagnosis: Record {
     package var status = ""
     package var text = ""
     package var remedy = ""
-    /// The nodes, if the finding says no more than that they are down.
+    /// The nodes whose failure explains the whole finding, and whose return would end it.
     package var downNodes: [String] = []
 
     package init() {}

@@ -22,7 +22,7 @@ http { access_log off; client_body_temp_path body;
 }"""
 
 
-@pytest.mark.duration(40)
+@pytest.mark.duration(55)
 def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, binary):
     config = {"acl": CONFIG["acl"], "ui_config": {"enabled": True}}
     with Cluster(binary, "127.79", config, clients=2, token=MANAGEMENT) as cluster:
@@ -54,11 +54,18 @@ def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, bi
             browser.open("services?status=critical", "2 of 3 failing")
             browser.misses("archive")
 
-            for server in cluster.servers[:2]:
-                server.kill()
+            first, second = (server for server in cluster.servers if server is not cluster.leader())
+            first.kill()
+            wait_until("the leader has noticed", lambda: any(check["Node"] == first.name for check in client.get("/v1/health/state/critical")))
+            browser.page.goto(f"{client.url}/ui/dc1/overview")
+            expect(causes.filter(has_text=first.name)).to_have_text([re.compile(f"{first.name} is down.*2 of 3 voters answer")])
+
+            second.kill()
+            wait_until("gossip has noticed", lambda: [member["Status"] for member in client.get("/v1/agent/members") if member["Name"] == second.name] == [4])
             browser.open("overview", "dc1 has no leader")
             browser.sees("There is no leader", ".summary")
-            browser.sees("1 of 3 voters can vote", ".causes")
+            browser.page.reload()
+            expect(causes.filter(has_text=second.name)).to_have_text([re.compile("1 of 3 voters can vote")])
             browser.pictures("no-leader")
             for path, text in {"kv/motd/edit": "hello", "acls/tokens": "your token", "services": "billing", "peers": "No peerings"}.items():
                 browser.open(path, text)

@@ -26,19 +26,20 @@ def troubled(browser, dc):
         {"Weight": 10, "ServiceSubset": "v1"}, {"Weight": 90, "ServiceSubset": "v2"}]})
     dc.put("/v1/config", {"Kind": "service-intentions", "Name": "*", "Sources": [{"Name": "*", "Action": "allow"}]})
     dc.put("/v1/kv/config/accounts/pool", "1")
-    dc.instance("accounts", 1, "critical", UNAVAILABLE)
     dc.put("/v1/catalog/register", {"Node": "app-1", "Address": "192.0.2.1", "Check": {
         "CheckID": "alias", "Name": "Connect Sidecar Aliasing accounts-1", "Type": "alias", "ServiceID": "accounts-1-sidecar-proxy",
         "Status": "critical"}})
+    dc.instance("accounts", 1, "critical", UNAVAILABLE)
     browser.page.set_viewport_size({"width": 1280, "height": 720})
     return dc
 
 
 def test_each_cause_has_one_line_and_all_fit_the_first_screen(browser, troubled):
-    browser.open("overview", "90% of the traffic to api fails: subset v2 of api in dc1 has no healthy instance.")
+    browser.open("overview", "90% of the traffic to api fails: subset v2 of api in dc1 has no healthy instance")
     lines = browser.page.locator(".causes summary")
     for text in "app-4", "accounts", "payments", "search":
         expect(lines.filter(has_text=text)).to_have_count(1)
+    expect(lines.filter(has_text="90% of the traffic")).to_contain_text("app-4 is down")
     browser.misses("Aliasing")
     assert all(line.bounding_box()["height"] < 48 for line in lines.all())
     assert browser.page.locator(".tallies").bounding_box()["y"] < 620
@@ -49,6 +50,16 @@ def test_each_cause_has_one_line_and_all_fit_the_first_screen(browser, troubled)
     browser.page.set_viewport_size({"width": 375, "height": 720})
     browser.open("overview", "90% of the traffic")
     assert browser.page.evaluate("document.documentElement.scrollHeight") < 2 * 720
+    expect(lines.filter(has_text="accounts").get_by_text(re.compile(r"since \d"))).to_be_visible()
+
+
+def test_failing_traffic_has_a_line_of_its_own_if_a_dead_node_does_not_explain_all_of_it(browser, troubled):
+    troubled.instance("api", 3, upstreams=[], version="v2")
+    troubled.put("/v1/catalog/register", {"Node": "app-3", "Address": "192.0.2.3", "Check": {
+        "CheckID": "listening", "Name": "Listening", "ServiceID": "api-3-sidecar-proxy", "Status": "critical"}})
+    browser.open("overview", "90% of the traffic to api fails")
+    line = browser.page.locator(".causes summary", has_text="90% of the traffic")
+    expect(line.locator(".status")).to_have_text("traffic")
 
 
 def test_a_split_to_a_subset_without_healthy_instances_is_reported_until_it_has_one(browser, troubled):

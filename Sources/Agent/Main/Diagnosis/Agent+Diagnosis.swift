@@ -185,7 +185,9 @@ extension ServerStats {
 extension FailingTraffic {
   fileprivate var findings: [Diagnosis.Finding] {
     let remedy = "Start healthy instances there, or change the service's router, splitter or resolver."
-    let problems = sentences.map { Diagnosis.Finding("traffic", .warning, $0, remedy: remedy) }
+    let problems = failures.map {
+      Diagnosis.Finding("traffic", .warning, $0.text, remedy: remedy, downNodes: $0.downNodes)
+    }
     guard problems.isEmpty, routedCount > 0 else { return problems }
     let text =
       "No route leads to a target without healthy instances (\(examinedCount) of \(routedCount) routed services examined)."

@@ -108,15 +108,22 @@ extension Examination {
         reject each other's certificates, or cannot write to their disks. Their logs show the cause.
         """)
     }
-    return critical(
-      "No leader: \(ableVoters.count) of \(voters.count) voters can vote, and \(needed) are needed. Missing: \(missingVoters).",
-      """
-      Restart the missing servers with their data directories. If they are permanently lost, follow raft/peers.info \
-      in the data directory of a remaining server.
-      """)
+    return Finding(
+      "leader", .critical,
+      "No leader: \(ableVoters.count) of \(voters.count) voters can vote, and \(needed) are needed. "
+        + "Missing: \(list(missingVoters)).",
+      remedy: """
+        Restart the missing servers with their data directories. If they are permanently lost, follow raft/peers.info \
+        in the data directory of a remaining server.
+        """, downNodes: ifAllFailed(missingVoters))
   }
 
-  private var missingVoters: String { list(Set(voters).subtracting(ableVoters).map(name(at:))) }
+  private var missingVoters: [String] { Set(voters).subtracting(ableVoters).map(name(at:)).sorted() }
+
+  /// The names if gossip reports all of these members as failed, and none otherwise.
+  private func ifAllFailed(_ names: [String]) -> [String] {
+    names.allSatisfy { name in members.contains { $0.name == name && $0.status == .failed } } ? names : []
+  }
 
   /// Why no cluster forms, and the remedy.
   private var bootstrap: (String, String) {
@@ -148,8 +155,10 @@ extension Examination {
     let removal = isEnrolled ? "enrollment expel NAME" : "raft remove-peer -address=ADDRESS"
     return [
       Finding(
-        "quorum", ableVoters.count > voters.count / 2 ? .warning : .critical, "\(text) Missing: \(missingVoters).",
-        remedy: "Start them again, or replace them and run `consul operator \(removal)`.")
+        "quorum", ableVoters.count > voters.count / 2 ? .warning : .critical,
+        "\(text) Missing: \(list(missingVoters)).",
+        remedy: "Start them again, or replace them and run `consul operator \(removal)`.",
+        downNodes: ifAllFailed(missingVoters))
     ]
   }
 
@@ -179,12 +188,12 @@ extension Examination {
     servers.filter { $0.vitals == nil }.map { server in
       Finding(
         "servers", .warning, "\(server.name) does not answer at \(server.address): \(server.error).",
-        remedy: remedy(forSilent: server))
+        remedy: remedy(forSilent: server), downNodes: server.isUntrusted ? [] : ifAllFailed([server.name]))
     }
   }
 
   private func remedy(forSilent server: ServerReport) -> String {
-    if server.error.contains("unknown authority") {
+    if server.isUntrusted {
       return """
         This agent does not trust the CA of that server, so check the TLS settings of ports.server. A server that was \
         started with -init has created a new datacenter with a new CA. To recover the former datacenter instead, start \

@@ -11,7 +11,13 @@ import ProconsulStore
 /// Entries are often written before their service is deployed, so a service without instances, registered callers and working
 /// routes is left out.
 package struct FailingTraffic {
-  package private(set) var sentences: [String] = []
+  package struct Failure {
+    package let text: String
+    /// The nodes of the target's instances, if all of these nodes are down.
+    package let downNodes: [String]
+  }
+
+  package private(set) var failures: [Failure] = []
   /// The services that have such entries, and that the token may read.
   package private(set) var routedCount = 0
   package private(set) var examinedCount = 0
@@ -39,13 +45,15 @@ package struct FailingTraffic {
     for service in services where ContinuousClock.now < deadline {
       examinedCount += 1
       let caller = NodeService(callerOf: [service], in: service.scope.defaultNamespace).merged(in: mesh.state)
-      let routes = mesh.routings(of: mesh.snapshot(of: caller)).values.first { $0.upstream == service }?.routes ?? []
+      let snapshot = mesh.snapshot(of: caller)
+      let routes = mesh.routings(of: snapshot).values.first { $0.upstream == service }?.routes ?? []
       guard routes.contains(where: \.works) || isDeployed(service) else { continue }
       for route in routes {
         for share in route.shares where share.serving == nil && isReadable(share.target.service) {
-          sentences.append(
+          let text =
             "\(share.label) of the traffic to \(service.label)\(route.qualifier) fails: "
-              + "\(share.target.label) has no healthy instance.")
+            + "\(share.target.label) has no healthy instance."
+          failures.append(Failure(text: text, downNodes: mesh.downNodes(behind: share.target, in: snapshot)))
         }
       }
     }
@@ -63,5 +71,19 @@ package struct FailingTraffic {
       }
     }
     return names
+  }
+}
+
+extension MeshVersion {
+  fileprivate func downNodes(behind target: Destination, in snapshot: ProxySnapshot) -> [String] {
+    var inputs = self
+    guard let source = snapshot.clusters.first(where: { destination(of: $0, in: snapshot) == target })?.source,
+      source.datacenter.isEmpty, source.peer.isEmpty, source.query.isEmpty,
+      let instances = source.instances(from: &inputs)
+    else { return [] }
+    let areAllDown = instances.allSatisfy { instance in
+      instance.checks.contains { $0.value.checkID == CheckID.serfHealth && $0.value.status == "critical" }
+    }
+    return areAllDown ? Set(instances.map(\.node.value.node)).sorted() : []
   }
 }

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { Cause, grouped, sidecarSuffix } from "../../data/causes";
+import { Cause, sidecarSuffix } from "../../data/causes";
 import { reason, worstFirst } from "../../data/health";
 import { ServiceSummary } from "../../data/records";
 import { Finding } from "../../data/schema";
@@ -8,6 +8,7 @@ import { healthWords } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { checkPage, instancePage } from "../services/links";
 import { FindingLine, healthOf, Remedy } from "./Findings";
+import { folded, isConsequence, isDown } from "./folding";
 import { JustBefore } from "./JustBefore";
 import { Line } from "./Line";
 
@@ -54,30 +55,34 @@ function link({ scope, name, problem, casualties }: Cause): string {
     : instancePage(name, problem.Check.Node, casualties[0].instance.ID);
 }
 
-const isDown = ({ problem }: Cause) => problem.Check.CheckID === "serfHealth";
-
-/** `sizes` has the number of instances by service. `finding` tells what to do about a node that is down. */
-function CauseLine({
-  cause,
-  sizes,
-  finding,
-}: {
+interface CauseProps {
   cause: Cause;
+  /** The number of instances by service. */
   sizes: Map<string, number>;
-  finding?: Finding;
-}): JSX.Element {
+  /** The findings that a node explains by being down. */
+  explained?: Finding[];
+}
+
+function CauseLine({ cause, sizes, explained = [] }: CauseProps): JSX.Element {
   const { scope, name, health, problem } = cause;
   const [why, what] = [reason(problem.Check), target(cause, sizes)];
+  const consequences = explained.filter(isConsequence).map(({ Finding }) => Finding);
+  // Several findings have a command that removes the node, and one command is enough.
+  const advice =
+    explained.find(({ Check }) => Check === "members") ?? explained.find((finding) => !isConsequence(finding));
   return (
     <Line
       health={health}
       title={headline(cause, sizes)}
       since={since(problem.Since)}
-      reason={(isDown(cause) && what) || why}
+      reason={(isDown(cause) && dotted(consequences[0]?.replace(/\.$/, ""), what)) || why}
     >
       <p>{why}</p>
       <p className="muted">{dotted(what, age(problem.Since))}</p>
-      {finding && <Remedy of={finding} node={name} />}
+      {consequences.map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+      {advice && <Remedy of={advice} node={name} />}
       {health !== "maintenance" && <JustBefore key={problem.Since} cause={cause} />}
       <p className="bar">
         <a href={link(cause)}>Open the check</a>
@@ -85,12 +90,6 @@ function CauseLine({
       </p>
     </Line>
   );
-}
-
-/** Leaves out the findings that only say that nodes are down, if these nodes are among the causes. */
-export function beyondCauses(findings: Finding[], causes: Cause[]): Finding[] {
-  const down = new Set(causes.filter(isDown).map(({ name }) => name));
-  return findings.filter(({ DownNodes }) => !DownNodes?.every((node) => down.has(node)));
 }
 
 interface CausesProps {
@@ -103,18 +102,17 @@ interface CausesProps {
 /** The worst first. A critical finding comes before failing checks, since it may explain them. */
 export function Causes({ label, causes, findings = [], sizes }: CausesProps): JSX.Element {
   const [limit, setLimit] = useState(shownAtFirst);
-  const aboutNodes = findings.flatMap((finding) => finding.DownNodes?.map((node) => ({ node, finding })) ?? []);
-  const byNode = grouped(aboutNodes, ({ node }) => node);
-  const ofFindings = beyondCauses(findings, causes).map((finding, place) => ({
+  const { byNode, separate } = folded(findings, causes);
+  const ofFindings = separate.map(({ finding, explained }, place) => ({
     health: healthOf(finding),
-    line: <FindingLine key={`${finding.Check} ${place}`} finding={finding} />,
+    line: <FindingLine key={`${finding.Check} ${place}`} {...{ finding, explained }} />,
   }));
   const ofCauses = causes.map((cause) => ({
     health: cause.health,
     line: (
       <CauseLine
         key={`${cause.scope} ${cause.health} ${cause.name}`}
-        {...{ cause, sizes, finding: isDown(cause) ? byNode.get(cause.name)?.[0].finding : undefined }}
+        {...{ cause, sizes, explained: isDown(cause) ? byNode.get(cause.name) : undefined }}
       />
     ),
   }));

@@ -48,11 +48,16 @@ export function Remedy({ of, node }: { of: Finding; node?: string }): JSX.Elemen
   return <p>{text?.split("`").map((part, place) => (place % 2 ? <code key={place}>{part}</code> : part))}</p>;
 }
 
-export function FindingLine({ finding }: { finding: Finding }): JSX.Element {
+export function FindingLine({ finding, explained }: { finding: Finding; explained: Finding[] }): JSX.Element {
   return (
     <Line health={healthOf(finding)} title={finding.Check} reason={finding.Finding}>
       <p>{finding.Finding}</p>
       <Remedy of={finding} />
+      {explained.map(({ Finding: text }) => (
+        <p key={text} className="muted">
+          {text}
+        </p>
+      ))}
     </Line>
   );
 }

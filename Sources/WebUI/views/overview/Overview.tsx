@@ -16,8 +16,9 @@ import { Empty } from "../../parts/SearchedList";
 import { healthWords, Status } from "../../parts/Status";
 import { page } from "../../shell/route";
 import { instanceRights, useServices } from "../services/Services";
-import { beyondCauses, Causes, headline, instanceCounts } from "./Causes";
+import { Causes, headline, instanceCounts } from "./Causes";
 import { useExamination } from "./Findings";
+import { folded } from "./folding";
 import { RecentChanges } from "./RecentChanges";
 
 function Tally({ title, to, states }: { title: string; to: string; states?: Health[] }): JSX.Element {
@@ -92,10 +93,11 @@ export function Overview(): JSX.Element {
   const summary = () => {
     if (isGone) return "The state is unknown";
     if (isLeaderless) return "There is no leader";
-    const others = failures.length - 1 + beyondCauses(findings, failures).length;
+    const separate = folded(findings, failures).separate.length;
+    const others = failures.length - 1 + separate;
     if (failures.length) return dotted(headline(failures[0], sizes), others && count(others, "more cause"));
     if (elsewhere.found.length) return `Checks fail in ${listed(elsewhere.found.map(({ label }) => label))}`;
-    if (findings.length) return `${count(findings.length, "finding needs", "findings need")} attention`;
+    if (separate) return `${count(separate, "finding needs", "findings need")} attention`;
     if (!trouble.isKnown || !isKnown || !missing || !services.value?.length) return undefined;
     return gaps.length || missing.length || services.isFiltered
       ? "No failure found, but some things could not be checked"
