@@ -213,3 +213,8 @@ extension Examination {
       """
   }
 }
+
+extension Examination.ServerReport {
+  /// It runs, but with a certificate of a CA that the examining agent does not know.
+  fileprivate var isUntrusted: Bool { error.contains("unknown authority") }
+}

@@ -19,9 +19,6 @@ struct Examination {
     var error = ""
     /// A lower bound, in seconds, on how far its clock is ahead of the examining agent's; negative if behind.
     var clockOffset = 0.0
-
-    /// It runs, but with a certificate of a CA that the examining agent does not know.
-    var isUntrusted: Bool { error.contains("unknown authority") }
   }
 
   var reports: [ServerReport] = []
