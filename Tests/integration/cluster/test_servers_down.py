@@ -1,4 +1,5 @@
 """A client agent with ACLs and TLS while its servers are away, and when they return."""
+import re
 import shutil
 import time
 from pathlib import Path
@@ -137,7 +138,6 @@ def test_a_certificate_is_kept_again_for_a_token_that_is_enabled_again_but_not_f
     accessor = client.call("GET", "/v1/acl/token/self", token=token)["AccessorID"]
     leaf = "/v1/agent/connect/ca/leaf/web"
     issued = wait_until_passes("the CA signs", lambda: client.call("GET", leaf, token=token))
-    size = len(issued["CertPEM"] + issued["PrivateKeyPEM"])
 
     client.call("GET", leaf, token=deleted)
     client.call("DELETE", f"/v1/acl/token/{client.call('GET', '/v1/acl/token/self', token=deleted)['AccessorID']}")
@@ -145,17 +145,18 @@ def test_a_certificate_is_kept_again_for_a_token_that_is_enabled_again_but_not_f
     client.cli("acl", "token", "disable", f"-accessor-id={accessor}")
     wait_until("the server refuses the token", lambda: client.request("GET", WEB, token=token).status == 403)
 
-    def lasting_size():
+    def lasting_count():
         """The agent also stores the certificate of a disabled token for a moment, until a refusal of the token arrives."""
-        sizes = []
+        counts = []
         for _ in range(5):
             time.sleep(0.2)
-            sizes.append(gauge(client, "last_good.size"))
-        return min(sizes)
+            # The gauge of the answers' size is up to ten seconds old.
+            counts.append(int(re.search(r"last good answers \((\d+),", client.request("GET", "/v1/operator/diagnose").text)[1]))
+        return min(counts)
 
-    without = lasting_size()
+    without = lasting_count()
     client.cli("acl", "token", "enable", f"-accessor-id={accessor}")
-    wait_until("the certificate is stored", lambda: lasting_size() > without + size, seconds=150)
+    wait_until("the certificate and its token's permissions are stored", lambda: lasting_count() >= without + 2, seconds=150)
     wait_until_confirmed(client, token)
 
     server.kill()

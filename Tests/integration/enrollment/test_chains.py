@@ -69,7 +69,7 @@ def test_a_stored_chain_of_eleven_certificates_is_shortened_for_other_programs(d
     # With a server, the agent would replace the chain.
     server.kill()
     client.start()
-    wait_until("the agent runs", lambda: "Consul agent running" in client.process.output())
+    wait_until("the agent runs again", lambda: client.log.read_text().count("Consul agent running") == 2)
     assert java_answers(former, client) == ["200"]
     assert [chain_length(client, port) for port in (8501, 8503)] == [10, 10]
 
