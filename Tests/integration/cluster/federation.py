@@ -175,10 +175,17 @@ class Federation:
             wait_until_passes(f"{server.name} decides {source} => {destination}", functools.partial(decides, server),
                               REPLICATION_DEADLINE)
 
-    @staticmethod
-    def _wait_for_status(server: Agent, path: str, token: str, status: int) -> None:
-        wait_until(f"{server.name} answers {path} with {status}",
-                   lambda: server.request("GET", f"{path}?stale", token=token).status == status, REPLICATION_DEADLINE)
+    def _wait_for_status(self, server: Agent, path: str, token: str, status: int) -> None:
+        try:
+            wait_until(f"{server.name} answers {path} with {status}",
+                       lambda: server.request("GET", f"{path}?stale", token=token).status == status, REPLICATION_DEADLINE)
+        except AssertionError as failure:
+            # A secondary that runs Consul may store an old policy from a lagging server of the primary, and consider
+            # itself up to date (https://github.com/hashicorp/consul/issues/21959). Its index then is the policy's.
+            failure.add_note(f"Its replication: {server.request('GET', '/v1/acl/replication').text}")
+            for agent in self.primary, server:
+                failure.add_note(f"The policy at {agent.name}: {agent.request('GET', f'/v1/acl/policy/{self._policy}?stale').text}")
+            raise
 
     def check_calls(self) -> None:
         """From each datacenter, the allowed service gets through and the denied one does not."""
