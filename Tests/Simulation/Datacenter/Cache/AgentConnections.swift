@@ -61,8 +61,7 @@ final class AgentConnections: @unchecked Sendable {
       send(call)
     }
     streams.removeAll { $0.report == nil }
-    // The cache opens its streams in any order.
-    for stream in streams.sorted(by: { ($0.token, $0.service) < ($1.token, $1.service) }) { read(stream) }
+    for stream in streams.sorted(by: { $0.token < $1.token }) { read(stream) }
   }
 
   // MARK: Calls
@@ -71,13 +70,18 @@ final class AgentConnections: @unchecked Sendable {
     // Sendable: a simulation has one thread.
 
     let isStale: Bool
+    let describe: () -> String
     let start: (Call, Server) -> any PendingQuery
     let fail: (ServerError) -> Void
     var attempt: (server: Server, life: Int, query: any PendingQuery)?
     var isOver = false
 
-    init(isStale: Bool, fail: @escaping (ServerError) -> Void, start: @escaping (Call, Server) -> any PendingQuery) {
-      self.isStale = isStale
+    init(
+      _ query: some ReadQuery, _ options: QueryOptions, fail: @escaping (ServerError) -> Void,
+      start: @escaping (Call, Server) -> any PendingQuery
+    ) {
+      isStale = options.consistency == .stale
+      describe = { "\(query) \(options)" }
       self.fail = fail
       self.start = start
     }
@@ -88,8 +92,11 @@ final class AgentConnections: @unchecked Sendable {
     }
   }
 
+  /// The cache wakes its reads in any order, but the order of their calls matters: the first failure starts a survey,
+  /// and the next has to wait for another one. So calls are sorted.
   func sendCalls() {
-    for call in exchange(&unsent, with: []) where !call.isOver {
+    let due = exchange(&unsent, with: []).filter { !$0.isOver }
+    for call in due.count > 1 ? due.map({ ($0.describe(), $0) }).sorted(by: { $0.0 < $1.0 }).map(\.1) : due {
       if simulation.plan.lie == .lostCalls, !call.isStale, agent.now.uptimeNanoseconds % 1_000_000_000 == 0 { continue }
       calls.append(call)
       send(call)
@@ -140,15 +147,13 @@ final class AgentConnections: @unchecked Sendable {
   private final class Stream: EventStream, PendingQuery, @unchecked Sendable {
     // Sendable: a simulation has one thread.
 
-    let service: String
     let token: String
     var transport: SimulatedStream
     /// Nil while the cache has not opened the stream.
     var report: (@Sendable (CacheUpdate) -> Void)?
     private unowned let connections: AgentConnections
 
-    init(service: String, token: String, notBefore index: UInt64, _ connections: AgentConnections) {
-      self.service = service
+    init(token: String, notBefore index: UInt64, _ connections: AgentConnections) {
       self.token = token
       self.connections = connections
       transport = SimulatedStream(token: token, notBefore: index)
@@ -205,7 +210,7 @@ extension AgentConnections: EventStreams {
   var openCount: Int { streams.count }
 
   func stream(of service: StreamedService, _ options: QueryOptions, notBefore index: UInt64) -> any EventStream {
-    Stream(service: service.name, token: options.token, notBefore: index, self)
+    Stream(token: options.token, notBefore: index, self)
   }
 
   func shutdown() { for call in calls { call.cancel() } }
@@ -228,7 +233,7 @@ extension AgentConnections: Backend {
     _ query: Query, _ options: QueryOptions, on loop: any EventLoop,
     _ completion: @escaping @Sendable (Result<Answer<Query.Reply>, ServerError>) -> Void
   ) -> (any PendingQuery)? {
-    let call = Call(isStale: options.consistency == .stale, fail: { completion(.failure($0)) }) {
+    let call = Call(query, options, fail: { completion(.failure($0)) }) {
       [unowned self] call, server in
       execute(query, options, at: server) { [self] result in
         agent.later(delay) { [self] in

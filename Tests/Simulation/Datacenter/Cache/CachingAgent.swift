@@ -32,6 +32,8 @@ final class CachingAgent: SimulatedClient, @unchecked Sendable {
     self.simulation = simulation
   }
 
+  private var turns: TurnQueue { cache.context.turns.queue(of: loop) }
+
   var fingerprint: [UInt64] { readers.map(\.fingerprint) }
 
   func addReader(number: Int, _ kind: CacheReader.Kind, _ tenant: Tenant) -> CacheReader {
@@ -43,6 +45,8 @@ final class CachingAgent: SimulatedClient, @unchecked Sendable {
   func turn(_ simulation: DatacenterSimulation) {
     now = now + Self.tick
     loop.advanceTime(to: now)
+    // A busy agent: the reads that this tick wakes have to wait for the next turn.
+    if now.uptimeNanoseconds.isMultiple(of: 3 * UInt64(Self.tick.nanoseconds)) { turns.add {} }
     connections.tick()
     outages.tick()
     run()
@@ -52,6 +56,8 @@ final class CachingAgent: SimulatedClient, @unchecked Sendable {
   /// Lets the cache finish its work, including what waits in a `TurnQueue`, and sends the calls that it has made.
   func run() {
     loop.run()
+    // Begins a new turn. A turn that fills up would delay whichever reads happen to be woken last.
+    turns.add {}
     loop.advanceTime(by: .microseconds(20))
     connections.sendCalls()
   }
