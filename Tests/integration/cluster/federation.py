@@ -15,6 +15,8 @@ from mesh.sites import Site
 
 # Consul's secondaries double their pause after each failed round of replication, and a move makes several rounds fail.
 REPLICATION_DEADLINE = 150
+# A whole move changes 37 policies and 37 tokens. More would not be a rare race.
+MISSED_MAX = 3
 OUTDATED = "or newer;"
 
 
@@ -34,6 +36,7 @@ class Federation:
                            primary="dc1", config=config) for number in range(1, datacenters + 1)]
         self.primary = self.sites[0].agent
         self.refused: list[str] = []
+        self.missed: list[str] = []
         self._steps = itertools.count(1)
         self._stack = contextlib.ExitStack()
         self._previous: dict[str, str] = {}
@@ -125,7 +128,7 @@ class Federation:
         """Changes of every replicated kind reach every server, or are refused because of an outdated one."""
         name = f"step-{next(self._steps)}"
         before, self._previous = self._previous, {"name": name}
-        self.write(f"/v1/acl/policy/{self._policy}", {"Name": "changing", "Rules": f'key "{name}" {{ policy = "read" }}'})
+        policy = self.write(f"/v1/acl/policy/{self._policy}", {"Name": "changing", "Rules": f'key "{name}" {{ policy = "read" }}'})
         role = self.write("/v1/acl/role", {"Name": name, "Policies": [{"ID": self._policy}]})
         token = self.write("/v1/acl/token", {"Roles": [{"ID": role["ID"]}]})
         self._previous |= {"accessor": token["AccessorID"], "secret": token["SecretID"]}
@@ -138,6 +141,8 @@ class Federation:
             expected += [(f"/v1/kv/{before['name']}", self._reader, 403), (f"/v1/kv/{name}", before["secret"], 403),
                          (f"/v1/config/service-defaults/{before['name']}", ROOT_TOKEN, 404)]
         self._check_denials(name)
+        self._repeat_if_consul_misses(f"/v1/acl/policy/{self._policy}", policy, "ReplicatedIndex")
+        self._repeat_if_consul_misses(f"/v1/acl/token/{token['AccessorID']}", token, "ReplicatedTokenIndex")
         for server, (path, secret, status) in itertools.product(self.servers, expected):
             self._wait_for_status(server, path, secret, status)
         for site in self.sites:
@@ -175,23 +180,48 @@ class Federation:
             wait_until_passes(f"{server.name} decides {source} => {destination}", functools.partial(decides, server),
                               REPLICATION_DEADLINE)
 
-    def _wait_for_status(self, server: Agent, path: str, token: str, status: int) -> None:
-        try:
-            wait_until(f"{server.name} answers {path} with {status}",
-                       lambda: server.request("GET", f"{path}?stale", token=token).status == status, REPLICATION_DEADLINE)
-        except AssertionError as failure:
-            # A secondary that runs Consul may store an old policy from a lagging server of the primary, and consider
-            # itself up to date (https://github.com/hashicorp/consul/issues/21959). Its index then is the policy's.
-            failure.add_note(f"Its replication: {server.request('GET', '/v1/acl/replication').text}")
-            for agent in self.primary, server:
-                failure.add_note(f"The policy at {agent.name}: {agent.request('GET', f'/v1/acl/policy/{self._policy}?stale').text}")
-            raise
+    @staticmethod
+    def _wait_for_status(server: Agent, path: str, token: str, status: int) -> None:
+        wait_until(f"{server.name} answers {path} with {status}",
+                   lambda: server.request("GET", f"{path}?stale", token=token).status == status, REPLICATION_DEADLINE)
+
+    def _repeat_if_consul_misses(self, path: str, written: Mapping[str, Any], progress: str) -> None:
+        """Changes a policy or a token again, as the manual advises, if a secondary that Consul leads has skipped it.
+
+        Consul reads the list and then the contents from any server of the primary. If the second server lags, Consul stores the
+        old contents and counts the change as replicated (https://github.com/hashicorp/consul/issues/21959). `progress` names that
+        count. A secondary that does not reach the change's index, or that Proconsul leads, gets no second chance.
+        """
+        def has_reached(leader: Agent) -> None:
+            assert leader.get("/v1/acl/replication")[progress] >= written["ModifyIndex"]
+
+        for site in self.sites[1:]:
+            leader = site.cluster.wait_for_leader()
+            if leader.binary != self.consul:
+                continue
+            wait_until_passes(f"{site.name} has seen {path}", functools.partial(has_reached, leader), REPLICATION_DEADLINE)
+            held = wait_until(f"{leader.name} reads {path}", functools.partial(_stored_hash, leader, path))
+            if held != written["Hash"]:
+                self.missed.append(f"{site.name}: {path}")
+                assert len(self.missed) <= MISSED_MAX, f"secondaries miss too many changes: {self.missed}"
+                body = {key: written[key] for key in ("Name", "Rules", "Roles") if key in written}
+                again = self.write(path, body | {"Description": f"repetition {len(self.missed)}"})
+                self._repeat_if_consul_misses(path, again, progress)
+                return
 
     def check_calls(self) -> None:
         """From each datacenter, the allowed service gets through and the denied one does not."""
         for site in self.sites:
             assert ask(site.mesh.at(9191))[0] == 200, f"web in {site.name} does not reach api"
             assert ask(site.mesh.at(9192))[0] != 200, f"intruder in {site.name} reaches api"
+
+
+def _stored_hash(server: Agent, path: str) -> str | None:
+    """None after a failure that says nothing about the policy or the token."""
+    response = server.request("GET", path)
+    if response.status == 200:
+        return str(response.json()["Hash"])
+    return "absent" if "ACL not found" in response.text else None
 
 
 def replication_findings(agent: Agent) -> list[tuple[str, str]]:

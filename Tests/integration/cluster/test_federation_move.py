@@ -101,7 +101,7 @@ def test_consul_leads_again_after_proconsul_has_rotated_the_root(binary, consul)
 @pytest.mark.federation
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("order", [("dc3", "dc2", "dc1"), ("dc1", "dc2", "dc3")], ids=["secondaries_first", "primary_first"])
-def test_three_datacenters_move_under_load_and_back(binary, consul, tmp_path, order):
+def test_three_datacenters_move_under_load_and_back(binary, consul, tmp_path, order, record_retry):
     with Federation(binary, consul, tmp_path, datacenters=3, servers=3) as federation, concurrent.futures.ThreadPoolExecutor() as pool:
         federation.start_mesh()
         federation.check_replication()
@@ -125,4 +125,6 @@ def test_three_datacenters_move_under_load_and_back(binary, consul, tmp_path, or
                 assert_green(federation)
         finally:
             is_over.set()
+        for change in federation.missed:
+            record_retry(f"Consul has missed a change in {change}")
         print(f"{calls.result()} rounds of calls; refused: {collections.Counter(federation.refused)}")
