@@ -7,6 +7,15 @@ struct JoinAttempts: Sendable {
   var failures: [(NodeAddress, GossipError)] = []
 }
 
+/// The search for the pool after a restart.
+struct Rejoin: Sendable {
+  /// The peers from the snapshot that were not tried yet.
+  var peers: [(name: String, address: NodeAddress)]
+  /// How many nodes the snapshot lists, including this one.
+  let poolSize: Int
+  var hasReachedPeer = false
+}
+
 /// The phases of a leave.
 enum LeavePhase: Sendable, Equatable {
   /// Broadcasting the leave intent, until it was retransmitted often enough.
@@ -57,13 +66,26 @@ extension SerfCore {
   /// The request number of push/pulls without a join request.
   private static let ownRequest: UInt64 = 0
 
+  /// The next peer from the snapshot to contact; nil if the rejoin is over.
+  ///
+  /// One answer is not enough: a peer that has just restarted too knows nobody, and such pairs would stay pools of their own.
+  /// Two majorities overlap. Beyond a majority nobody is contacted, because old addresses may belong to another cluster now.
+  private mutating func nextPeerToRejoin() -> (name: String, address: NodeAddress)? {
+    guard case .alive = life, let poolSize = rejoin?.poolSize else { return nil }
+    guard rejoin?.hasReachedPeer == true else { return rejoin?.peers.popLast() }
+    guard 2 * aliveCount <= poolSize else { return nil }
+    while let peer = rejoin?.peers.popLast() {
+      if members[peer.name] == nil { return peer }
+    }
+    return nil
+  }
+
   /// Tries to rejoin the next peer from the snapshot.
   mutating func rejoinNext(_ now: GossipInstant) {
-    guard let peer = rejoinAddresses.popLast() else {
-      isRejoining = false
+    guard let peer = nextPeerToRejoin() else {
+      rejoin = nil
       return
     }
-    isRejoining = true
     log(.info, "rejoining through \(peer.name) at \(peer.address), known from before the restart")
     let ticket = JoinTicket(request: Self.ownRequest, ignoresOldEvents: false)
     exchange(GossipRecipient(name: peer.name, address: peer.address), ticket: ticket)
@@ -73,12 +95,12 @@ extension SerfCore {
   private mutating func rejoinFinished(_ address: NodeAddress, _ failure: GossipError?, _ now: GossipInstant) {
     if let failure {
       log(isNews(failure, of: address) ? .warning : .debug, "failed to reconnect to \(address): \(failure)")
-      if isRejoining { rejoinNext(now) }
-    } else if isRejoining {
+    } else if rejoin != nil {
       log(.info, "rejoined through \(address)")
-      rejoinAddresses = []
-      isRejoining = false
+      rejoin?.hasReachedPeer = true
+      rejoin?.peers.removeAll { $0.address == address }
     }
+    rejoinNext(now)
   }
 
   /// Whether this reconnect error was not logged before.

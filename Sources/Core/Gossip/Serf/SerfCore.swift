@@ -85,10 +85,8 @@ struct SerfCore: Sendable {
   var joins: [UInt64: JoinAttempts] = [:]
   /// Key queries waiting for the keys to be persisted.
   var keyAnswers: [UInt64: KeyAnswer] = [:]
-  /// Addresses from the snapshot that were not tried yet.
-  var rejoinAddresses: [(name: String, address: NodeAddress)] = []
-  /// Whether a rejoin is in progress.
-  var isRejoining = false
+  /// The rejoin that is in progress.
+  var rejoin: Rejoin?
   var lastToken: UInt64 = 100
 
   var estimator = CoordinateEstimator()
@@ -117,9 +115,9 @@ struct SerfCore: Sendable {
     queryClock.witness(snapshot.queryTime)
     eventMinimum = snapshot.eventTime &+ 1
     queryMinimum = snapshot.queryTime &+ 1
-    rejoinAddresses = snapshot.alive.filter { $0.key != settings.name }.map { ($0.key, $0.value) }
+    let peers = snapshot.alive.filter { $0.key != settings.name }.map { (name: $0.key, address: $0.value) }
       .sorted { bytewiseLess($0.name, $1.name) }
-    rejoinAddresses.shuffle(using: &random)
+    rejoin = Rejoin(peers: peers.shuffled(using: &random), poolSize: peers.count + 1)
   }
 
   // MARK: Lifecycle
