@@ -61,6 +61,9 @@ extension Validation {
     }
     if configuration.bootstrap || expected == 1 {
       warnings.append("bootstrap = true: this server elects itself, so no other server of the datacenter may set it")
+      if configuration.readReplica {
+        warnings.append("this server votes despite read_replica, because it elects itself: remove one of the options")
+      }
     }
     if expected > 1 { warnings.append("bootstrap_expect > 0: expecting \(expected) servers") }
   }

@@ -196,6 +196,13 @@ import Testing
           "bootstrap = true: this server elects itself, so no other server of the datacenter may set it",
         ]
       ),
+      (
+        "server = true bootstrap = true read_replica = true",
+        [
+          "bootstrap = true: this server elects itself, so no other server of the datacenter may set it",
+          "this server votes despite read_replica, because it elects itself: remove one of the options",
+        ]
+      ),
       ("server = true bootstrap_expect = 3", ["bootstrap_expect > 0: expecting 3 servers"]),
       (
         "server = true bootstrap_expect = 2",
