@@ -1,5 +1,6 @@
 """Connections that are silent for long."""
 import functools
+import os
 import socket
 import subprocess
 import time
@@ -55,8 +56,10 @@ def test_every_connection_is_probed(side):
         ports = [(client.ip, 8500), (client.ip, 8502), (client.ip, 8600), (client.ip, 8301), (server.ip, 8300), (server.ip, 8302)]
 
         def timers(condition):
-            command = [program("ss", "Debian: iproute2"), "-tnoH", "state", "established", condition]
-            return subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
+            """Of the agents' sockets. Other scenarios in this process dial the same ports."""
+            command = [program("ss", "Debian: iproute2"), "-tnopH", "state", "established", condition]
+            lines = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
+            return [line for line in lines if f"pid={os.getpid()}," not in line]
 
         def is_probed(condition):
             """Within 30 s. A socket that is sending shows another timer, and times of a minute or more have `min`."""
@@ -68,6 +71,7 @@ def test_every_connection_is_probed(side):
             with socket.create_connection((ip, port)) as connection:
                 time.sleep(0.5)
                 observed[f"accepted: {port}"] = is_probed(f"dport = {connection.getsockname()[1]} and src {ip}:{port}")
+        assert all(observed.values()), observed
         return observed
 
 
