@@ -20,7 +20,10 @@ package struct ServerObservation: Sendable, Equatable {
   /// The time since the leader's last contact; nil if there was none.
   package var lastContact: GoDuration?
   package var lastTerm: UInt64 = 0
+  /// The last entry that the server is known to have stored.
   package var lastIndex: UInt64 = 0
+  /// It lacks entries or votes that it once had, and so does not vote.
+  package var isIncomplete = false
 
   package init(id: String, address: String) {
     self.id = id
@@ -66,6 +69,13 @@ package struct AutopilotState: Sendable, Equatable {
     /// When `isHealthy` last changed.
     package var stableSince: Timestamp
     package var role = ServerRole.voter
+    /// Whether it cannot be counted on for a quorum, even if it answers, because its log does not keep up with the
+    /// leader's. Only the leader knows this.
+    package fileprivate(set) var isBehind = false
+    fileprivate var catchUp = CatchUp()
+
+    /// Whether it is behind for a reason that will not pass with the next few messages.
+    package var isStuck: Bool { catchUp.isStuck || observation.isIncomplete }
 
     package init(
       observation: ServerObservation, isLeader: Bool = false, isHealthy: Bool = false, stableSince: Timestamp
@@ -102,23 +112,26 @@ package struct AutopilotState: Sendable, Equatable {
     state.servers = observations.map { observation in
       var server = Server(observation: observation, stableSince: now)
       server.isLeader = observation.id == leader
-      server.isHealthy = lead.map { Self.isHealthy(observation, behind: $0, configuration) } ?? false
-      if let before = servers.first(where: { $0.observation.id == observation.id }),
-        before.isHealthy == server.isHealthy
-      {
-        server.stableSince = before.stableSince
+      let before = servers.first { $0.observation.id == observation.id }
+      if let lead {
+        if let before { server.catchUp = before.catchUp }
+        server.catchUp.observe(stored: observation.lastIndex, of: lead.lastIndex, now: now)
+        let isClose =
+          lead.lastIndex - min(observation.lastIndex, lead.lastIndex) <= configuration.maxTrailingLogs
+          // A burst of writes must not cost a server its place, but a server has to get close to earn one.
+          || (before?.isBehind == false && server.catchUp.isCloseInTime(at: now))
+        server.isBehind = server.isStuck || observation.lastTerm != lead.lastTerm || !isClose
+        server.isHealthy = !server.isBehind && Self.isPresent(observation, configuration)
       }
+      if let before, before.isHealthy == server.isHealthy { server.stableSince = before.stableSince }
       return server
     }
     return state
   }
 
-  private static func isHealthy(
-    _ server: ServerObservation, behind leader: ServerObservation, _ configuration: AutopilotConfiguration
-  ) -> Bool {
+  private static func isPresent(_ server: ServerObservation, _ configuration: AutopilotConfiguration) -> Bool {
     guard server.nodeStatus == "alive", let contact = server.lastContact else { return false }
-    return contact <= configuration.lastContactThreshold && server.lastTerm == leader.lastTerm
-      && leader.lastIndex <= server.lastIndex &+ configuration.maxTrailingLogs
+    return contact <= configuration.lastContactThreshold
   }
 
   /// Whether every server is healthy; false if there are none.

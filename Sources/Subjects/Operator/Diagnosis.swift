@@ -68,6 +68,10 @@ package struct ServerStats: Record {
   package var isIncomplete = false
   /// Seconds since it was last caught up with a leader.
   package var lastContact = 0.0
+  /// It has not caught up with any leader since it started, so `lastContact` says nothing.
+  package var hasNeverCaughtUp = false
+  /// On the leader, the RPC addresses of the servers whose logs do not keep up, by autopilot's rule.
+  package var serversBehind: [String] = []
   /// The Raft operation that is stalled (`RaftStall.Work`), and for how many seconds; "" if none is.
   package var stalledWork = ""
   package var stalledFor = 0.0
@@ -127,6 +131,8 @@ package struct ServerStats: Record {
     $0.field("LastIndex", \.lastIndex)
     $0.field("Incomplete", \.isIncomplete)
     $0.field("LastContact", \.lastContact)
+    $0.field("NeverCaughtUp", \.hasNeverCaughtUp, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("ServersBehind", \.serversBehind, [.omitEmpty, .omitEmptyOnWire])
     $0.field("StalledWork", \.stalledWork)
     $0.field("StalledFor", \.stalledFor)
     $0.field("DifferingTables", \.differingTables)

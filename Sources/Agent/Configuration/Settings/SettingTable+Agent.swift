@@ -249,7 +249,7 @@ extension SettingTable {
       "A server is unhealthy if it has had no contact with the leader for longer than this."),
     Setting(
       "autopilot.max_trailing_logs", .int, default: 250, debug: "AutopilotMaxTrailingLogs",
-      "A server is unhealthy if it trails the leader by more than this number of log entries."),
+      "A server must get within this many log entries of the leader to become healthy."),
     Setting(
       "autopilot.min_quorum", .int, default: 0, debug: "AutopilotMinQuorum",
       "Minimum number of servers to keep when removing dead ones."),

@@ -127,6 +127,7 @@ extension ServerStats {
       lastIndex = status.lastLogIndex
       isIncomplete = status.isIncomplete
       lastContact = status.lastContact.map { GoDuration($0).inSeconds } ?? 0
+      hasNeverCaughtUp = status.lastContact == nil
     }
     if let stall = server?.raft.longStall {
       stalledWork = stall.work.rawValue
@@ -174,6 +175,8 @@ extension ServerStats {
       tenancy = TenancyStatus(server.store.current.tables, throttled: server.throttledTenants)
     }
     if let server, server.isLeader {
+      serversBehind = server.autopilotState.servers.filter(\.isBehind).map(\.observation)
+        .map { members.server(id: $0.id)?.rpcAddress ?? $0.address }
       let keys = server.store.current.kvEntries(prefix: KubernetesControllers.folder).value
       findings += KubernetesControllers.findings(keys.map(\.value))
       findings += FailingTraffic(server.writeContext(token: token, in: .default)).findings

@@ -25,8 +25,15 @@ extension Examination {
     voters.filter { address in
       guard let vitals = servers.first(where: { $0.address == address })?.vitals else { return false }
       let isCutOff = !leaders.isEmpty && (vitals.leader.isEmpty || vitals.lastContact > Self.silenceMax)
-      return !vitals.isIncomplete && vitals.stalledWork.isEmpty && !isCutOff
+      return !vitals.isIncomplete && vitals.stalledWork.isEmpty && !isCutOff && !isBehind(address, vitals)
     }
+  }
+
+  /// The leader decides, as it does for autopilot: only it knows what a server has stored, and whether that grows. The
+  /// server's own word covers a leader that runs Consul or an earlier release.
+  private func isBehind(_ address: String, _ vitals: ServerStats) -> Bool {
+    guard let leader = leaders.first, leader.address != address else { return false }
+    return vitals.hasNeverCaughtUp || leader.vitals?.serversBehind.contains(address) == true
   }
 
   private func name(at address: String) -> String { servers.first { $0.address == address }?.name ?? address }
@@ -153,11 +160,14 @@ extension Examination {
       return [Finding("quorum", .warning, text, remedy: "Add a third server. Until then, do not stop either server.")]
     }
     let removal = isEnrolled ? "enrollment expel NAME" : "raft remove-peer -address=ADDRESS"
+    let areAllRunning = Set(voters).isSubset(of: answering.map(\.address))
     return [
       Finding(
         "quorum", ableVoters.count > voters.count / 2 ? .warning : .critical,
         "\(text) Missing: \(list(missingVoters)).",
-        remedy: "Start them again, or replace them and run `consul operator \(removal)`.",
+        remedy: areAllRunning
+          ? "They run, but do not keep up; the other findings say why. Take no other server down until they do."
+          : "Start them again, or replace them and run `consul operator \(removal)`.",
         downNodes: ifAllFailed(missingVoters))
     ]
   }
@@ -173,11 +183,14 @@ extension Examination {
       guard let lead else { return nil }
       let trailing = lead.lastIndex - min(vitals.lastIndex, lead.lastIndex)
       let isSilent = vitals.leader.isEmpty || vitals.lastContact > Self.silenceMax
-      guard isSilent || trailing > Self.trailingMax, vitals.stalledWork.isEmpty else { return nil }
+      let isLagging = isBehind(server.address, vitals) || trailing > Self.trailingMax
+      guard isSilent || isLagging, vitals.stalledWork.isEmpty else { return nil }
+      // A server's last index includes the entries that it could not write to disk.
+      let lag = trailing > 0 ? "is \(trailing) entries behind" : "has not confirmed the leader's last entries"
       return Finding(
         "servers", .warning,
-        isSilent
-          ? "\(server.name) has no contact with the leader." : "\(server.name) is \(trailing) entries behind.",
+        isSilent && (vitals.leader.isEmpty || !isLagging)
+          ? "\(server.name) has no contact with the leader." : "\(server.name) \(lag).",
         remedy:
           "Check its disk and its connection to the leader. If it installs snapshots over and over, raise raft_trailing_logs."
       )

@@ -48,7 +48,7 @@ enum AutopilotCommands {
   private static let contact = Flag<GoDuration?>.optionalDuration(
     "last-contact-threshold", "A server is unhealthy if it has had no contact with the leader for longer than this.")
   private static let trailing = Flag<UInt64?>.optionalUInt(
-    "max-trailing-logs", "A server is unhealthy if it trails the leader by more than this many log entries.")
+    "max-trailing-logs", "A server must get within this many log entries of the leader to become healthy.")
   private static let quorum = Flag<UInt64?>.optionalUInt(
     "min-quorum", "Minimum number of servers to keep when removing dead ones.")
   private static let stabilization = Flag<GoDuration?>.optionalDuration(

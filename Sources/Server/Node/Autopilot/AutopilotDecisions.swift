@@ -25,7 +25,7 @@ struct AutopilotDecisions: Sendable {
   }
 
   /// The dead servers to remove: at most a minority of the voters, never below `MinQuorum`, and only while the leader hears
-  /// from a majority of the remaining voters. Non-voters first, since the quorum does not need them.
+  /// from a majority of the remaining voters, and they keep up. Non-voters first, since the quorum does not need them.
   ///
   /// A server is not dead because gossip says so: gossip may report a live Raft peer as failed while it has not yet noticed
   /// that another one is gone. Without the first, the removal could not be committed.
@@ -33,7 +33,7 @@ struct AutopilotDecisions: Sendable {
     guard configuration.cleanupDeadServers else { return [] }
     let dead = state.servers.filter { isDead($0) && !$0.isLeader }
     let deadVoters = dead.filter(\.observation.isVoter)
-    let heard = state.servers.count { $0.observation.isVoter && isHeard($0) && !isDead($0) }
+    let heard = state.servers.count { $0.observation.isVoter && isHeard($0) && !isDead($0) && !$0.isBehind }
     var voters = state.voters.count
     var removable = max(voters - 1, 0) / 2
     var removals = dead.filter { !$0.observation.isVoter }.map(\.observation.id)

@@ -13,6 +13,7 @@ extension ServerObservation {
       lastContact = .zero
       lastTerm = status.lastLogTerm
       lastIndex = status.lastLogIndex
+      isIncomplete = status.isIncomplete
     } else if let peer = status.peers.first(where: { $0.id == server.id }) {
       lastContact = GoDuration(peer.lastContact)
       lastTerm = peer.matchTerm

@@ -227,11 +227,12 @@ final class MemberReconciler: Sendable {
     state.withLock { $0.raft }.map { raft in
       let peers = raft.currentStatus.peers
       let limit = min(lease, decisions.configuration.lastContactThreshold.duration)
+      let stuck = state.withLock { $0.autopilot.servers.filter(\.isStuck).map(\.id) }
       return RaftMembership(
         ownID: raft.ownID, configuration: raft.latestConfiguration,
         heard: Set(peers.filter { $0.lastContact <= Self.heardWithin }.map(\.id)),
         // A new leader counts the time since the last contact from its election, even for a peer that has never responded.
-        silent: Set(peers.filter { $0.lastContact > limit || $0.matchIndex == 0 }.map(\.id)))
+        silent: Set(peers.filter { $0.lastContact > limit || $0.matchIndex == 0 }.map(\.id) + stuck))
     }
   }
 

@@ -8,7 +8,7 @@ struct RaftMembership: Sendable {
   let configuration: RaftConfiguration
   /// Servers that responded to the leader recently, whatever gossip says.
   var heard: Set<ServerID> = []
-  /// Servers that may have just failed, and so must not be counted on for a quorum.
+  /// Servers that may have just failed or store no entries, and so must not be counted on for a quorum.
   var silent: Set<ServerID> = []
 
   /// The next change that brings the configuration closer to the live servers and their addresses; nil if it matches.

@@ -170,6 +170,16 @@ struct ExaminationTests {
     #expect(finding.remedy.contains(advice))
   }
 
+  @Test(arguments: [true, false]) func aVoterThatDoesNotKeepUpIsNoReserve(isToldByLeader: Bool) {
+    var examination = Self.healthy
+    examination.reports[2].vitals?.lastIndex = 49_990
+    examination.reports[2].vitals?.hasNeverCaughtUp = !isToldByLeader
+    if isToldByLeader { examination.reports[0].vitals?.serversBehind = ["10.0.0.3:8300"] }
+    let texts = examination.consensus.map(\.text)
+    #expect(texts.contains("2 of 3 voters answer; 0 may fail without an outage. Missing: s3."))
+    #expect(texts.contains("s3 is 10 entries behind."))
+  }
+
   @Test(arguments: [true, false]) func `Only an enrolled machine is to be expelled`(isEnrolled: Bool) throws {
     var examination = Self.healthy
     examination.members[2].status = .failed

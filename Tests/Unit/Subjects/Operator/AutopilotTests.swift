@@ -68,3 +68,35 @@ func toleranceIsWhatAMajorityCanSpare(voters: Int, healthy: Int, tolerance: Int)
   let third = state([server("a"), server("b", status: "failed")], after: second, at: 7)
   #expect(third.servers.map(\.stableSince.unixSeconds) == [1000, 1007])
 }
+
+/// The last indexes of the leader and a follower every two seconds, and for each round whether the follower is healthy.
+private let courses: [String: (leader: [UInt64], follower: [UInt64], health: String)] = [
+  "a quiet datacenter": ([9, 9, 9, 9, 9], [9, 9, 9, 9, 9], "+++++"),
+  "a small lag that never shrinks": ([9, 10, 10, 10, 10, 10], [9, 9, 9, 9, 9, 9], "++++--"),
+  "a write now and then": ([20, 21, 22, 23, 24, 25, 26], [9, 9, 9, 9, 10, 11, 25], "+++---+"),
+  "a busy leader": ([100, 5000, 9000, 14_000, 19_000], [100, 4000, 8900, 12_000, 18_000], "+++++"),
+  "a lag that grows": ([100, 5000, 9000, 14_000, 19_000], [100, 200, 300, 400, 500], "+++--"),
+  "a large snapshot": ([9000, 9100, 9200, 9300, 9400, 9500, 9600], [0, 0, 0, 0, 0, 9000, 9590], "------+"),
+  "not close yet": ([5000, 9000, 14_000], [4000, 8000, 13_900], "--+"),
+]
+
+@Test(arguments: courses.keys.sorted()) func aFollowerIsHealthyOnlyWhileItsLogKeepsUp(_ name: String) throws {
+  let course = try #require(courses[name])
+  var current = AutopilotState()
+  var health = ""
+  for (round, (leader, follower)) in zip(course.leader, course.follower).enumerated() {
+    let servers = [server("a", index: leader), server("b", index: follower), server("c", index: leader)]
+    current = state(servers, after: current, at: Int64(round) * 2)
+    health += current.servers[1].isHealthy ? "+" : "-"
+    #expect(current.failureTolerance == (current.servers[1].isBehind ? 0 : 1))
+  }
+  #expect(health == course.health)
+}
+
+@Test func anIncompleteServerDoesNotCount() {
+  var incomplete = server("c")
+  incomplete.isIncomplete = true
+  let state = state([server("a"), server("b"), incomplete])
+  #expect(state.servers.map(\.isHealthy) == [true, true, false])
+  #expect(state.failureTolerance == 0)
+}

@@ -125,12 +125,13 @@ struct RaftMembershipTests {
 @Suite("What autopilot does")
 struct AutopilotDecisionTests {
   /// Servers by name: `+` healthy, `-` dead, `?` failed for gossip although consensus hears of it, `~` gone without gossip
-  /// having noticed; `v` voter, `n` not. The first leads.
+  /// having noticed; `v` voter, `n` not; `i` incomplete. The first leads.
   private func state(_ servers: [(String, String)], at seconds: Int64 = 0) -> AutopilotState {
     let observations = servers.map { name, kind in
       var server = ServerObservation(id: name, address: "\(name):1")
       server.nodeStatus = kind.contains("+") || kind.contains("~") ? "alive" : "failed"
       server.isVoter = kind.contains("v")
+      server.isIncomplete = kind.contains("i")
       server.lastContact = kind.contains("+") || kind.contains("?") ? .zero : .seconds(60)
       return server
     }
@@ -162,7 +163,7 @@ struct AutopilotDecisionTests {
     (["-v"], 0, 0), (["-v", "+v"], 0, 1), (["-v", "-v"], 0, 0), (["-v", "-v", "+v", "+v"], 0, 2),
     (["-v", "-v", "-v", "+v"], 0, 0), (["-v", "+v"], 3, 0), (["-n", "+v"], 3, 1), (["?v", "+v"], 0, 0),
     (["?v", "-v", "+v", "+v"], 0, 1), (["?v", "-v", "-v", "+v"], 0, 2), (["?v", "?v", "-v", "+v"], 0, 1),
-    (["+v", "~v", "~v", "?v"], 0, 0), (["?n", "+v"], 0, 0),
+    (["+v", "~v", "~v", "?v"], 0, 0), (["?n", "+v"], 0, 0), (["-v", "+vi"], 0, 0),
   ])
   func deadServersGoAsLongAsThoseThatAreHeardAreAMajority(others: [String], minQuorum: UInt64, expected: Int) {
     let all = [("leader", "+v")] + others.enumerated().map { ("s\($0)", $1) }
