@@ -64,6 +64,23 @@ groups:
     expr: consul_state_differing_tables > 0
     labels: {severity: critical}
     annotations: {summary: "The state of {{ $labels.instance }} differs from the state of the other servers: run `consul operator diagnose`"}
+  # Adds up the growth of each minute. increase() would miss the damage that a server finds as it starts, because the
+  # first scrape already includes it, and a restart may leave the counter at the same value.
+  - alert: ConsulDiskKeepsFailing
+    expr: |
+      sum_over_time(sum by (job, instance) (
+        (
+          consul_storage_damage_found - last_over_time(consul_storage_damage_found[1h] offset 1m) >= 0
+          unless on (job, instance) process_start_time_seconds > last_over_time(process_start_time_seconds[1h] offset 1m) + 2
+        ) or consul_storage_damage_found
+      )[1d:1m]) >= 3
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} has found damage on its disk {{ $value }} times within a day: replace the disk"}
+  - alert: ConsulDamageNotRepaired
+    expr: consul_raft_incomplete == 1
+    for: 10m
+    labels: {severity: critical}
+    annotations: {summary: "{{ $labels.instance }} has lost Raft data that it cannot get back, and does not vote: run `consul operator diagnose`"}
   - alert: ConsulOverloaded
     expr: rate(consul_overload_refused[5m]) > 0
     labels: {severity: warning}

@@ -14,6 +14,7 @@ extension ServerNode {
     let status = raft.currentStatus
     registry.gauge("raft.applied_index").set(Double(status.appliedIndex))
     registry.gauge("raft.last_index").set(Double(status.lastLogIndex))
+    registry.gauge("raft.incomplete").set(status.isIncomplete ? 1 : 0)
     registry.gauge("raft.peers").set(Double(status.latestConfiguration.servers.count))
     registry.gauge("state.differing_tables").set(
       Double(comparedState.differingTables.count + comparer.disputedTables.count))

@@ -18,7 +18,7 @@ QUIET = re.compile(r"""consul_(
     acl_(blocked|authmethod|bindingrule|login|logout) | fsm_acl(_authmethod|_bindingrule|$) | agent_tls | api_http_slow | audit | log_dropped | overload
     | cache_(bypass|evict|fetch_error) | client_(api_|rpc_) | federation_state | peering | leader_(replication|reapTombstones) | fsm_tombstone
     | fsm_(system_metadata|coordinate) | prepared_query_execute_remote | rpc_(cross_dc|rate_limit|queries_blocking) | xds | mesh_proxies_closed | leaf_certs_cert_renewal | throttle
-    | raft_(wal_(head|tail|log_entries_read|log_entry_bytes_read)|rpc_installSnapshot|fsm_lastRestore)
+    | storage | raft_(incomplete|wal_(head|tail|log_entries_read|log_entry_bytes_read)|rpc_installSnapshot|fsm_lastRestore)
     | enrollment | local_snapshots | namespace | partition | last_good_(served|missed) | memberlist_(degraded|health|queue) | serf_(member_(left|update)|queue) | state_(connect|differing))""", re.VERBOSE)
 
 
@@ -77,6 +77,37 @@ def start_prometheus(agents):
 
 def test_promtool_accepts_the_rules():
     subprocess.run([program("promtool", "Debian: prometheus"), "check", "rules", RULES], check=True)
+
+
+def assert_alert(tmp_path, name, series, fires):
+    """Evaluates the rules after half an hour. `series` has a value for each minute, in the notation of promtool."""
+    labels = 'job="consul",instance="s1"'
+    check = {"expr": f'count(ALERTS{{alertname="{name}",alertstate="firing"}})', "eval_time": "30m",
+             "exp_samples": [{"labels": "{}", "value": 1}] if fires else []}
+    inputs = [{"series": f"{metric}{{{labels}{more}}}", "values": values} for (metric, more), values in series.items()]
+    test = tmp_path / "test.yml"
+    test.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [{"interval": "1m", "input_series": inputs, "promql_expr_test": [check]}]}))
+    subprocess.run([program("promtool", "Debian: prometheus"), "test", "rules", test], check=True)
+
+
+@pytest.mark.parametrize(("log", "backup", "starts", "fires"), [
+    pytest.param("0x30", "0x30", "0x30", False, id="no damage"),
+    pytest.param("0x9 1x20", "0x30", "0x30", False, id="once"),
+    pytest.param("0x9 1x4 2x15", "0x19 1x10", "0x30", True, id="three times in two kinds of file"),
+    pytest.param("1x9 1x9 1x10", "0x30", "0x9 600x9 1200x10", True, id="at each start"),
+    pytest.param("0x4 2x4 1x20", "0x30", "0x9 600x20", True, id="before and after a restart"),
+    pytest.param("1x9 0x9 0x10", "0x30", "0x9 600x9 1200x10", False, id="restarts without new damage"),
+    pytest.param("2x9 stale _x9 2x10", "0x30", "0x9 stale _x9 0x10", False, id="failed scrapes"),
+])
+def test_a_disk_that_keeps_failing_raises_an_alert(tmp_path, log, backup, starts, fires):
+    found = "consul_storage_damage_found"
+    series = {(found, ',file="log"'): log, (found, ',file="backup"'): backup, ("process_start_time_seconds", ""): starts}
+    assert_alert(tmp_path, "ConsulDiskKeepsFailing", series, fires)
+
+
+@pytest.mark.parametrize(("values", "fires"), [("0x9 1x20", True), ("0x26 1x3", False), ("1x19 0x10", False)])
+def test_damage_that_stays_raises_an_alert(tmp_path, values, fires):
+    assert_alert(tmp_path, "ConsulDamageNotRepaired", {("consul_raft_incomplete", ""): values}, fires)
 
 
 @pytest.mark.duration(70)

@@ -10,6 +10,8 @@ struct MetricDefinition: Sendable {
   var labels: [String]
   /// Whether the agent exposes it from the start. The others appear when the code that records them first runs.
   var isDeclared = true
+  /// The values of its only label, if they are known in advance. Each is then a series from the start.
+  var labelValues: [String] = []
 
   static func counter(_ name: String, _ help: String, unit: Unit = .count, labels: [String] = []) -> Self {
     Self(kind: .counter, name: name, help: help, unit: unit, labels: labels)
@@ -33,6 +35,7 @@ struct MetricDefinition: Sendable {
     ("RPC and gRPC", rpc + undeclared(rpcDetails)),
     ("Raft and the leader", consensus + undeclared(consensusDetails)),
     ("Raft log", log),
+    ("Damage on disk", storage),
     ("State machine", stateMachine + undeclared(stateMachineDetails)),
     ("Gossip", undeclared(gossip)),
     ("Access control", accessControl),
@@ -200,6 +203,9 @@ struct MetricDefinition: Sendable {
     .counter("raft.apply", "Commands that this server submitted to Raft, including its own."),
     .sample("raft.commitTime", "Milliseconds from appending an entry to its commit. Recorded by the leader."),
     .gauge("raft.applied_index", "Index of the last log entry that was applied.", unit: .index),
+    .gauge(
+      "raft.incomplete", "1 while this server lacks entries or votes that it once had, and so does not vote.",
+      unit: .boolean),
     .gauge("raft.last_index", "Index of the last entry of the log.", unit: .index),
     .gauge(
       "raft.leader.oldestLogAge", "Milliseconds since the oldest entry of the log was written.", unit: .milliseconds),
@@ -337,6 +343,18 @@ struct MetricDefinition: Sendable {
     .counter("raft.wal.stable_gets", "Reads of the stored term and vote."),
     .counter("raft.wal.stable_sets", "Writes of the term and vote."),
   ]
+
+  private static let storage: [MetricDefinition] = [
+    damage("found", "Damaged places that this server found on its disk."),
+    damage("repaired", "Damaged places that this server repaired or replaced."),
+    .counter("storage.verified_bytes", "Bytes that this server verified in the background.", unit: .bytes),
+  ]
+
+  private static func damage(_ event: String, _ help: String) -> MetricDefinition {
+    var definition = counter("storage.damage.\(event)", help, labels: ["file"])
+    definition.labelValues = ["log", "snapshot", "term", "commit", "cluster-id", "backup"]
+    return definition
+  }
 
   private static let replication: [MetricDefinition] =
     ["acl-policies", "acl-roles", "acl-tokens", "config-entries", "federation-state"].flatMap {

@@ -160,15 +160,20 @@ package final class MetricsRegistry: Sendable {
   /// Declares metrics with their help texts before they have values.
   func declare(_ definitions: [MetricDefinition]) {
     for definition in definitions {
-      switch definition.kind {
-      case .counter: _ = counter(definition.name)
-      case .sample: _ = sample(definition.name)
-      case .gauge: _ = gauge(definition.name)
-      }
-      state.withLock {
-        $0.entries[MetricKey(kind: definition.kind, name: definition.name, labels: [])]?.isDeclared = true
-        $0.help[definition.name] = definition.help
-      }
+      let known = definition.labels.prefix(1).flatMap { name in definition.labelValues.map { [MetricLabel(name, $0)] } }
+      for labels in known.isEmpty ? [[]] : known { declare(definition, labels) }
+    }
+  }
+
+  private func declare(_ definition: MetricDefinition, _ labels: [MetricLabel]) {
+    switch definition.kind {
+    case .counter: _ = counter(definition.name, labels)
+    case .sample: _ = sample(definition.name, labels)
+    case .gauge: _ = gauge(definition.name, labels)
+    }
+    state.withLock {
+      $0.entries[MetricKey(kind: definition.kind, name: definition.name, labels: labels)]?.isDeclared = true
+      $0.help[definition.name] = definition.help
     }
   }
 
