@@ -10,9 +10,11 @@ package final class ArchiveFolder: Sendable {
     var description: String { "the copy differs from the original file" }
   }
 
+  private static let damagedSuffix = ".damaged"
+
   package let folder: String
-  /// The archives that have passed verification, so that each is read only once.
-  private let verified = Mutex<Set<StoredArchive>>([])
+  /// Whether each archive passed its last verification, so that retention reads it only once.
+  private let verdicts = Mutex<[StoredArchive: Bool]>([:])
 
   package init(_ folder: String) { self.folder = folder }
 
@@ -57,17 +59,46 @@ package final class ArchiveFolder: Sendable {
       else { return nil }
       return StoredArchive(id: id, size: status.size)
     }
-    verified.withLock { $0.formIntersection(found) }
+    let present = Set(found)
+    verdicts.withLock { $0 = $0.filter { present.contains($0.key) } }
     return found
   }
 
   package func isWhole(_ archive: StoredArchive) -> Bool {
     // An encrypted archive cannot be verified without the key. It was verified before it got its final name.
     if archive.id.isEncrypted { return archive.size > 0 }
-    if verified.withLock({ $0.contains(archive) }) { return true }
+    if let verdict = verdicts.withLock({ $0[archive] }) { return verdict }
+    // A failure is not remembered, since its cause may pass.
     guard (try? Self.verify(place(of: archive.id))) != nil else { return false }
-    verified.withLock { _ = $0.insert(archive) }
+    record(archive, isWhole: true)
     return true
+  }
+
+  package func record(_ archive: StoredArchive, isWhole: Bool) { verdicts.withLock { $0[archive] = isWhole } }
+
+  package func isKnownToBeDamaged(_ archive: StoredArchive) -> Bool { verdicts.withLock { $0[archive] == false } }
+
+  /// The position that an archive claims at its beginning; nil if it is encrypted or cannot be read.
+  package func position(of archive: StoredArchive) -> ArchivePosition? {
+    guard !archive.id.isEncrypted, var reading = try? ArchiveReading(nil, state: { _ in }) else { return nil }
+    try? Files.forEachPiece(of: place(of: archive.id)) { piece in
+      // Small slices, because all that is consumed is also decompressed and hashed.
+      for start in stride(from: 0, to: piece.count, by: 1024) {
+        try reading.consumeBeginning(Array(piece[start...].prefix(1024)))
+      }
+    }
+    return reading.claimedPosition
+  }
+
+  /// Gives damaged archives a name that no archive has, and deletes those that were set aside before.
+  package func setAside(_ damaged: Set<ArchiveID>) throws {
+    for name in try FileSystem.names(in: folder) where name.hasSuffix(Self.damagedSuffix) {
+      guard ArchiveID(fileName: name.dropLast(Self.damagedSuffix.count)) != nil else { continue }
+      try? FileSystem.removeFile("\(folder)/\(name)")
+    }
+    for path in damaged.map(place(of:)) where FileSystem.kind(of: path) == .regular {
+      try FileSystem.move(path, to: path + Self.damagedSuffix)
+    }
   }
 
   /// Reads an unencrypted archive to its end.

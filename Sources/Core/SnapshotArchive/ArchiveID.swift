@@ -49,21 +49,40 @@ package struct ArchiveRetention: Equatable {
   package private(set) var kept: [ArchiveID] = []
   /// The archives to delete, which are older than all kept ones.
   package private(set) var surplus: [ArchiveID] = []
+  /// Archives that stay although their date is too old, because a kept one with a later date has an earlier state.
+  package private(set) var spared: [ArchiveID] = []
   /// Archives that are dated in the future, or damaged, do not count as kept, and are not deleted.
   package private(set) var future: [ArchiveID] = []
   package private(set) var damaged: [ArchiveID] = []
 
-  package init(_ stored: [StoredArchive], keeping count: Int, now: ArchiveID, isWhole: (StoredArchive) -> Bool) {
+  /// - Parameter position: nil if the store cannot tell. An index only ever saves an archive: if it decided alone, a
+  ///   cluster whose disks were rolled back would lose each new archive at once.
+  package init(
+    _ stored: [StoredArchive], keeping count: Int, now: ArchiveID, isWhole: (StoredArchive) -> Bool,
+    position: (StoredArchive) -> ArchivePosition? = { _ in nil }
+  ) {
+    var keptPositions: [ArchivePosition] = []
     for archive in stored.sorted(by: { $0.id > $1.id }) {
       if archive.id > now {
         future.append(archive.id)
       } else if kept.count == count {
-        surplus.append(archive.id)
+        let isLater = position(archive).map { keptPositions.contains(where: $0.follows) } ?? false
+        if isLater, isWhole(archive) { spared.append(archive.id) } else { surplus.append(archive.id) }
       } else if isWhole(archive) {
         kept.append(archive.id)
+        if let known = position(archive) { keptPositions.append(known) }
       } else {
         damaged.append(archive.id)
       }
     }
+  }
+
+  /// The archive from whose date the next one is due; nil if none counts.
+  package static func latest(
+    of stored: [StoredArchive], now: ArchiveID, isWhole: (StoredArchive) -> Bool,
+    position: (StoredArchive) -> ArchivePosition?
+  ) -> ArchiveID? {
+    let retention = ArchiveRetention(stored, keeping: 1, now: now, isWhole: isWhole, position: position)
+    return retention.spared.first ?? retention.kept.first
   }
 }

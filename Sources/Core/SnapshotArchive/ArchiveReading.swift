@@ -6,6 +6,11 @@ package struct ArchiveReading {
     var description: String { "the snapshot is encrypted; add -age-identity-file" }
   }
 
+  private struct BeginningEnded: Error {}
+
+  /// Bytes that hold the metadata of an archive in the usual order, even with the header and first chunk of age.
+  static let beginningSize: Int64 = 128 << 10
+
   private let reader: SnapshotArchiveReader
   private let archive: ([UInt8]) throws -> Void
   private var decryptor: AgeDecryptor?
@@ -32,6 +37,15 @@ package struct ArchiveReading {
     }
     try pass(try decryptor?.consume(piece) ?? piece)
   }
+
+  /// Like `consume`, but ends the reading with an error once `claimedPosition` is known.
+  mutating func consumeBeginning(_ piece: [UInt8]) throws {
+    try consume(piece)
+    if claimedPosition != nil { throw BeginningEnded() }
+  }
+
+  /// Nothing has verified it before `finish`.
+  var claimedPosition: ArchivePosition? { reader.claimedMetadata.map { ArchivePosition($0) } }
 
   package mutating func finish() throws -> SnapshotArchiveMetadata {
     if hasBegun, let rest = try decryptor?.finish() { try pass(rest) }

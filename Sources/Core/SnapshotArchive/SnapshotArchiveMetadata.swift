@@ -2,6 +2,9 @@ package import Model
 
 /// `meta.json` of a snapshot archive (wire/snapshot.md), with the log position of the state.
 package struct SnapshotArchiveMetadata: Record {
+  /// How many indexes a restore skips if the archive is from another cluster.
+  package static let indexesLeftOut: UInt64 = 1_000_000_000
+
   package var version = 1
   /// `<term>-<index>-<milliseconds>`
   package var id = ""
@@ -13,6 +16,9 @@ package struct SnapshotArchiveMetadata: Record {
   package var configurationIndex: UInt64 = 0
   /// Bytes of the state.
   package var size: Int64 = 0
+  /// Our own fields: the cluster's identity, and when it was bootstrapped, in Unix seconds. Unset if it has none.
+  package var clusterID = ""
+  package var clusterCreatedAt: Int64 = 0
 
   package init() {}
 
@@ -42,6 +48,8 @@ package struct SnapshotArchiveMetadata: Record {
     $0.field("Configuration", \.configuration)
     $0.field("ConfigurationIndex", \.configurationIndex)
     $0.field("Size", \.size)
+    $0.field("ClusterID", \.clusterID, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("ClusterCreatedAt", \.clusterCreatedAt, [.omitEmpty, .omitEmptyOnWire])
   }
 
   /// The servers of the cluster.

@@ -48,6 +48,12 @@ package final class SnapshotArchiveReader {
     }
   }
 
+  /// The metadata, if it came before the state. Nothing has verified it before `finish`.
+  var claimedMetadata: SnapshotArchiveMetadata? {
+    guard stateHash != nil, let json = small[SnapshotMember.metadata] else { return nil }
+    return try? SnapshotArchiveMetadata(json: json)
+  }
+
   /// Finishes and verifies the archive.
   ///
   /// - Throws: `SnapshotArchiveError` if anything is missing or damaged.

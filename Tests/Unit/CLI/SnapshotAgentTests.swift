@@ -36,6 +36,16 @@ import ProconsulSnapshotArchive
     #expect(isDue(at: 30))
   }
 
+  @Test func aClockThatWasAheadHidesNoOverdueSnapshotAndPutsOffNoDrill() {
+    var status = BackupStatus(leadingSince: id(9000).time, newest: id(9000))
+    status.drill = (.passing, "")
+    status.drillPassedAt = id(9000).time
+    status.correctTimes(now: id(1).time)
+    #expect(status.metrics.contains("\nconsul_snapshot_agent_last_success_timestamp_seconds 60\n"))
+    #expect(status.check(interval: .hours(1), now: id(200).time)?.status == .critical)
+    #expect(status.isDrillDue(interval: .hours(1), now: id(200).time))
+  }
+
   @Test func aDeletionThatFailsIsAWarning() {
     let saved = Backup.Saved(id: id(0), index: 1, size: 1, deletionFailures: ["Error deleting"])
     let status = BackupStatus(leadingSince: id(0).time, newest: id(0), saved: saved)

@@ -21,6 +21,7 @@ final class LocalSnapshots: Sendable {
   private let server: ServerNode
   private let options: RuntimeConfiguration.LocalSnapshots
   private let folder: ArchiveFolder
+  private let scrubber: BackupScrubber
   private let findings: FindingBoard
   private let loop: any EventLoop
   private let isRequested = Atomic(false)
@@ -32,6 +33,7 @@ final class LocalSnapshots: Sendable {
     self.server = server
     options = configuration.localSnapshots
     folder = ArchiveFolder(options.path.isEmpty ? configuration.dataDirectory + "/backups" : options.path)
+    scrubber = BackupScrubber(folder, serverName: server.settings.member.name, findings: findings, logger: logger)
     self.findings = findings
     self.loop = loop
   }
@@ -42,13 +44,27 @@ final class LocalSnapshots: Sendable {
 
   /// Runs until the task is cancelled.
   func run() async {
-    let newest = try? await NIOThreadPool.singleton.runIfActive { [self] in try retention(keeping: 1).kept.first }
+    await withDiscardingTaskGroup { tasks in
+      tasks.addTask { await self.scrubber.run() }
+      await keepSaving()
+    }
+  }
+
+  private func keepSaving() async {
+    var newest = try? await NIOThreadPool.singleton.runIfActive { [folder] in
+      ArchiveRetention.latest(
+        of: try folder.archives(), now: ArchiveID(nanoseconds: WallClock.nanoseconds), isWhole: folder.isWhole,
+        position: folder.position)
+    }
     var due = max(newest?.time.adding(options.interval) ?? WallClock.now(), WallClock.now())
     var earliest = WallClock.now()
     if let newest { reportSuccess(newest) }
     repeat {
       let now = WallClock.now()
-      if isRequested.exchange(false, ordering: .relaxed) { due = min(due, now) }
+      let isMisdated = newest.map { $0.time > now.adding(Self.retryPause) } ?? false
+      if isRequested.exchange(false, ordering: .relaxed) || isMisdated || !scrubber.awaitingReplacement.isEmpty {
+        due = min(due, now)
+      }
       // The clock may have been set back.
       due = min(due, now.adding(options.interval))
       earliest = min(earliest, now.adding(Self.retryPause))
@@ -56,7 +72,9 @@ final class LocalSnapshots: Sendable {
       // A snapshot of an old or empty state must not replace good snapshots.
       guard now >= due, now >= earliest, server.raft.leader != nil, await server.catchUpWithLeader() else { continue }
       do {
-        reportSuccess(try await save())
+        let saved = try await save()
+        newest = saved
+        reportSuccess(saved)
         due = now.adding(options.interval)
       } catch {
         if Task.isCancelled { return }
@@ -66,15 +84,10 @@ final class LocalSnapshots: Sendable {
     } while (try? await Task.sleep(for: .seconds(1))) != nil
   }
 
-  private func retention(keeping count: Int) throws -> ArchiveRetention {
-    ArchiveRetention(
-      try folder.archives(), keeping: count, now: ArchiveID(nanoseconds: WallClock.nanoseconds), isWhole: folder.isWhole
-    )
-  }
-
   private func save() async throws -> ArchiveID {
     let pool = NIOThreadPool.singleton
     let id = ArchiveID(nanoseconds: WallClock.nanoseconds)
+    let damaged = scrubber.awaitingReplacement
     // The name includes the Raft ID, because servers may share a network volume. A crash leaves one partial file, which
     // the next attempt replaces.
     let partial = "\(folder.folder)/\(server.raftID).partial"
@@ -96,7 +109,10 @@ final class LocalSnapshots: Sendable {
       try output.synchronize()
       try ArchiveFolder.verify(partial)
       try folder.add(partial, as: id)
-      for surplus in try retention(keeping: options.retain).surplus { try folder.remove(surplus) }
+      scrubber.didReplace(damaged)
+      let retention = ArchiveRetention(
+        try folder.archives(), keeping: options.retain, now: id, isWhole: folder.isWhole, position: folder.position)
+      for surplus in retention.surplus { try folder.remove(surplus) }
     }
     return id
   }

@@ -34,8 +34,8 @@ enum FirstServer {
     _ = try DataDirectory.prepare(given)
     var founding = MachineCredentials.Founding()
     founding.managementToken = Secret(Identifier.random())
-    if !given.enrollment.backup.isEmpty { founding.backup = try RecoveryBackup.path(given.enrollment) }
-    let backup = founding.backup.isEmpty ? nil : try RecoveryBackup(at: founding.backup, given)
+    let backup = given.enrollment.backup.isEmpty ? nil : try await RecoveryBackup.choose(given, logger)
+    founding.backup = backup?.path ?? ""
     try await backup?.requireStoppedServers(given)
     var defaults = backup?.enrolled?.settings ?? secureSettings
     if backup?.hasNamespaces == true { defaults.hasTenancy = true }

@@ -1,4 +1,5 @@
 import Basics
+import Logging
 import Model
 import NIOPosix
 import ProconsulAge
@@ -14,6 +15,7 @@ import ProconsulSystem
 
 /// The verified and decrypted snapshot of `-restore`, with the facts that the first server needs before restoring it.
 struct RecoveryBackup: Sendable {
+  let path: String
   /// The snapshot archive, in the format that servers accept.
   let archive: SpoolFile
   /// The datacenter's enrollment data; nil if it did not use enrollment.
@@ -22,18 +24,48 @@ struct RecoveryBackup: Sendable {
   /// The RPC addresses of the servers in the snapshot.
   let servers: [String]
 
-  /// Resolves the value of `-restore` to a snapshot file.
-  static func path(_ options: RuntimeConfiguration.Enrollment) throws(AgentError) -> String {
-    guard FileSystem.kind(of: options.backup) == .directory else { return options.backup }
-    let folder = ArchiveFolder(options.backup)
-    guard let newest = (try? folder.archives())?.map(\.id).max() else {
-      throw .configuration("-restore: there is no snapshot named consul-….snap in \(options.backup)")
+  /// Reads the snapshot that `-restore` names, or the newest one in that directory. Like `snapshot restore -newest`, it
+  /// never falls back to an earlier state.
+  static func choose(_ configuration: RuntimeConfiguration, _ logger: Logger) async throws(AgentError) -> RecoveryBackup
+  {
+    let path = configuration.enrollment.backup
+    guard FileSystem.kind(of: path) == .directory else { return try RecoveryBackup(at: path, configuration) }
+    let newest = try await newest(in: ArchiveFolder(path), identityFile: configuration.enrollment.backupIdentityFile)
+    for warning in newest.warnings { logger.warning("\(warning)") }
+    var failures: [String] = []
+    for copy in newest.copies {
+      do {
+        let backup = try RecoveryBackup(at: copy.place, configuration)
+        for failure in failures { logger.warning("\(failure)") }
+        return backup
+      } catch {
+        failures.append("\(error)")
+      }
     }
-    return folder.place(of: newest)
+    throw .configuration("\(failures.joined(separator: "; ")). This is the newest snapshot. \(fallbackAdvice)")
+  }
+
+  private static let fallbackAdvice = "To recover from an earlier one, pass its file to -restore"
+
+  private static func newest(in folder: ArchiveFolder, identityFile: String) async throws(AgentError) -> NewestArchive {
+    do {
+      let stored = try folder.archives().map { StoredSnapshot($0, in: folder) }
+      return try await NewestArchive(among: stored, decryptor(identityFile), now: WallClock.now())
+    } catch NewestArchive.Failure.noArchive {
+      throw .configuration("-restore: there is no snapshot named consul-….snap in \(folder.folder)")
+    } catch NewestArchive.Failure.unreadable(let snapshot, let cause) {
+      throw .configuration(
+        "cannot restore \(snapshot.place): \(cause). It may be the newest snapshot. \(fallbackAdvice)")
+    } catch NewestArchive.Failure.twoClusters(let text) {
+      throw .configuration("-restore: \(text)")
+    } catch {
+      throw .configuration("cannot restore from \(folder.folder): \(error)")
+    }
   }
 
   /// Reads the whole file, and so must not run on an event loop.
   init(at path: String, _ configuration: RuntimeConfiguration) throws(AgentError) {
+    self.path = path
     let state: StateSnapshot
     do {
       let archive = try SpoolFile(in: configuration.dataDirectory)
@@ -76,14 +108,17 @@ struct RecoveryBackup: Sendable {
     }
   }
 
-  private static func read(_ path: String, into archive: SpoolFile, identityFile: String) throws -> StateSnapshot {
-    var decryptor: AgeDecryptor?
-    if !identityFile.isEmpty {
-      guard let keys = try SmallFile.read(identityFile) else {
-        throw AgentError.unusableFile(path: identityFile, reason: "it does not exist")
-      }
-      decryptor = AgeDecryptor(with: try AgeIdentity.all(in: keys))
+  /// Nil without a file.
+  private static func decryptor(_ identityFile: String) throws -> AgeDecryptor? {
+    guard !identityFile.isEmpty else { return nil }
+    guard let keys = try SmallFile.read(identityFile) else {
+      throw AgentError.unusableFile(path: identityFile, reason: "it does not exist")
     }
+    return AgeDecryptor(with: try AgeIdentity.all(in: keys))
+  }
+
+  private static func read(_ path: String, into archive: SpoolFile, identityFile: String) throws -> StateSnapshot {
+    let decryptor = try decryptor(identityFile)
     var decoder: SnapshotDecoder? = SnapshotDecoder(Subjects.snapshotFormat)
     var reading = try ArchiveReading(
       decryptor, archive: { try $0.withUnsafeBytes { try archive.write($0) } }, state: { try decoder?.consume($0) })

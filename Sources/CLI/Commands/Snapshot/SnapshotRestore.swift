@@ -59,20 +59,21 @@ extension SnapshotCommands {
   /// listed, or if the newest archive has no intact copy.
   private static func newestArchive(_ invocation: Invocation) async throws -> [UInt8] {
     try invocation.requireArguments(atMost: 0)
-    guard let limit = invocation[before].isEmpty ? StoredSnapshot.present : Timestamp(invocation[before]) else {
+    let limit = invocation[before].isEmpty ? nil : Timestamp(invocation[before])
+    guard limit != nil || invocation[before].isEmpty else {
       throw CommandFailure("-before must be a time such as 2026-03-01T02:40:00Z")
     }
     let settings = try SnapshotAgentFlags.settings(invocation)
     let decryptor = try settings.encryption.decryptor()
     let stores = try settings.stores(variables: invocation.environment.all)
-    var found: [StoredSnapshot] = []
-    for store in stores {
-      if let newest = try await StoredSnapshot.newest(in: store, by: limit) { found.append(newest) }
+    func advice(_ damaged: StoredSnapshot) -> String {
+      "Nothing was restored. To restore the previous snapshot instead, add -before=\(damaged.takenAt)"
     }
-    guard let latest = found.max(by: { $0.archive.id < $1.archive.id }) else {
+    guard let latest = try await NewestArchive.find(in: stores, by: limit, decryptor, advice: advice) else {
       throw CommandFailure("No snapshot found in \(stores.map(\.name).joined(separator: ", "))")
     }
-    for copy in found where copy.archive.id == latest.archive.id {
+    for warning in latest.warnings { invocation.console.err("Warning: \(warning)") }
+    for copy in latest.copies {
       do {
         let content = try await copy.content(decryptor)
         invocation.console.out("Restoring \(copy.place), taken at \(copy.takenAt)")
@@ -81,8 +82,7 @@ extension SnapshotCommands {
         invocation.console.err(describe(error))
       }
     }
-    throw CommandFailure(
-      "Nothing was restored. To restore the previous snapshot instead, add -before=\(latest.takenAt)")
+    throw CommandFailure(advice(latest.first))
   }
 
   static var drill: Command {

@@ -38,7 +38,7 @@ extension ServerNode: SnapshotBackend {
       case .failure(let error): answer = .failure(ServerError(error))
       case .success(let reader):
         do throws(SnapshotArchiveError) {
-          let archive: any SnapshotArchiveStream = try ArchiveProduction(reader)
+          let archive: any SnapshotArchiveStream = try ArchiveProduction(reader, cluster: members.ownCluster?.id ?? "")
           answer = .success(withMetadata(Answer(value: archive, index: reader.metadata.index)))
         } catch {
           answer = .failure(.storage(error.description))
@@ -90,10 +90,9 @@ extension ServerNode: SnapshotBackend {
     let own = store.current.historyID
     let isOwn =
       !own.isEmpty && content.lastIndex <= raft.lastIndex && (try? content.streaming.state())?.snapshot.historyID == own
-    return isOwn ? content.lastIndex : content.lastIndex + min(Self.indexesLeftOut, .max - content.lastIndex)
+    let gap = min(SnapshotArchiveMetadata.indexesLeftOut, .max - content.lastIndex)
+    return isOwn ? content.lastIndex : content.lastIndex + gap
   }
-
-  private static let indexesLeftOut: UInt64 = 1_000_000_000
 
   private func refusal(datacenter: String, needsLeader: Bool) -> ServerError? {
     if !datacenter.isEmpty, datacenter != settings.datacenter { return .noPathToDatacenter(datacenter) }
@@ -153,8 +152,9 @@ private final class ArchiveProduction: SnapshotArchiveStream {
   private let writer: Mutex<SnapshotArchiveWriter>
   private let worker = WorkerThread(name: "archive")
 
-  init(_ reader: any SnapshotReader) throws(SnapshotArchiveError) {
-    writer = Mutex(try SnapshotArchiveWriter(reader, size: reader.metadata.size, at: reader.metadata.position))
+  init(_ reader: any SnapshotReader, cluster: String) throws(SnapshotArchiveError) {
+    writer = Mutex(
+      try SnapshotArchiveWriter(reader, size: reader.metadata.size, at: reader.metadata.position, cluster: cluster))
   }
 
   func next(
@@ -173,16 +173,18 @@ private final class ArchiveProduction: SnapshotArchiveStream {
 }
 
 extension SnapshotArchiveWriter {
-  convenience init(_ state: any SnapshotContent, size: UInt64, at position: SnapshotPosition)
+  convenience init(_ state: any SnapshotContent, size: UInt64, at position: SnapshotPosition, cluster: String = "")
     throws(SnapshotArchiveError)
   {
     let milliseconds = WallClock.nanoseconds / 1_000_000
     let servers = position.configuration.servers.map {
       SnapshotArchiveMetadata.Server(id: $0.id, address: $0.address, isVoter: $0.suffrage == .voter)
     }
-    let metadata = SnapshotArchiveMetadata(
+    var metadata = SnapshotArchiveMetadata(
       index: position.index, term: position.term, servers: servers, configurationIndex: position.configurationIndex,
       size: Int64(clamping: size), milliseconds: milliseconds)
+    metadata.clusterID = cluster
+    metadata.clusterCreatedAt = HistoryIdentity.creationTime(of: cluster) ?? 0
     try self.init(metadata, modified: milliseconds / 1000) { try state.read(into: $0) }
   }
 }

@@ -96,6 +96,13 @@ package final class OpenFile: Sendable {
     return done
   }
 
+  /// Asks the system to forget its copy of the content, so that the next reads come from the disk. Only Linux can.
+  package func dropCachedPages() {
+    #if os(Linux)
+      _ = posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
+    #endif
+  }
+
   package func rewind() throws(SystemError) { try systemCall("seek", path) { lseek(descriptor, 0, SEEK_SET) } }
 
   // MARK: Writing

@@ -81,7 +81,8 @@ struct Backup: Sendable {
   }
 
   private static func newest(in store: any SnapshotStore, now: ArchiveID) async -> ArchiveID? {
-    ArchiveRetention((try? await store.archives()) ?? [], keeping: 1, now: now, isWhole: store.isWhole).kept.first
+    let archives = (try? await store.archives()) ?? []
+    return ArchiveRetention.latest(of: archives, now: now, isWhole: store.isWhole, position: store.position)
   }
 
   /// Retries for one store must not fill the others with archives that push out their older ones.
@@ -103,7 +104,8 @@ struct Backup: Sendable {
     var failures: [String] = []
     do {
       let retention = ArchiveRetention(
-        try await store.archives(), keeping: schedule.retain, now: new, isWhole: store.isWhole)
+        try await store.archives(), keeping: schedule.retain, now: new, isWhole: store.isWhole, position: store.position
+      )
       for (ids, reason) in [(retention.future, "is dated in the future"), (retention.damaged, "cannot be read")] {
         for id in ids {
           logger.warning("A snapshot \(reason) and does not count", metadata: ["file": "\(store.place(of: id))"])

@@ -17,6 +17,19 @@ struct BackupStatus: Sendable {
   var drill: (status: CheckStatus, output: String)?
   var drillPassedAt: Timestamp?
   var drillFailures = 0
+  /// An archive that was named by a clock that ran ahead, and when that was noticed.
+  var misdated: (id: ArchiveID, noticedAt: Timestamp)?
+
+  /// When `newest` was taken, at the latest.
+  private var newestTime: Timestamp? { misdated?.id == newest ? misdated?.noticedAt : newest?.time }
+
+  /// Pulls the times that are in the future back to the present. After the clock is set back, they would otherwise put
+  /// off drills and hide an overdue snapshot.
+  mutating func correctTimes(now: Timestamp) {
+    leadingSince = leadingSince.map { min($0, now) }
+    drillPassedAt = drillPassedAt.map { min($0, now) }
+    if let newest, let newestTime, newestTime > now { misdated = (newest, now) }
+  }
 
   /// Whether a drill should follow the snapshot that was just saved. A failed drill is repeated after the next
   /// snapshot.
@@ -54,7 +67,7 @@ struct BackupStatus: Sendable {
     if let problem = problem ?? lockProblem { return (.critical, "\(problem)\n\(text)") }
     guard let leadingSince else { return nil }
     // An attempt that hangs reports no error.
-    let waited = now.since(max(newest?.time ?? leadingSince, leadingSince)).duration
+    let waited = now.since(max(newestTime ?? leadingSince, leadingSince)).duration
     if waited > interval.duration * 2 + .seconds(60) { return (.critical, "A snapshot is overdue\n\(text)") }
     if let failure = saved?.deletionFailures.first { return (.warning, "\(failure)\n\(text)") }
     return (newest == nil ? .warning : .passing, text)
@@ -72,7 +85,7 @@ struct BackupStatus: Sendable {
       ("leader", "gauge", "Whether this instance has the lock.", leadingSince == nil ? 0 : 1),
       (
         "last_success_timestamp_seconds", "gauge", "When the last good snapshot was taken; 0 if none is known.",
-        newest?.time.unixSeconds ?? 0
+        newestTime?.unixSeconds ?? 0
       ),
       (
         "last_index", "gauge", "Raft index of the last snapshot that this instance saved.",

@@ -143,7 +143,11 @@ final class SnapshotAgent: Sendable {
     // The ids of the checks in the service's current registration.
     var registered: [String] = []
     for await _ in reports.stream {
-      let checks = status.withLock { $0.checks(interval: schedule.interval, now: WallClock.now()) }
+      let checks = status.withLock { status in
+        let now = WallClock.now()
+        status.correctTimes(now: now)
+        return status.checks(interval: schedule.interval, now: now)
+      }
       do {
         if registered != checks.map(\.id) { try await client.agent.register(service(with: checks)) }
         registered = checks.map(\.id)

@@ -123,6 +123,8 @@ struct BucketStore: SnapshotStore {
   /// exists.
   func isWhole(_ archive: StoredArchive) -> Bool { archive.size > 0 }
 
+  func position(of archive: StoredArchive) -> ArchivePosition? { nil }
+
   func remove(_ id: ArchiveID) async throws { try await connect().delete(folder + id.fileName) }
 }
 

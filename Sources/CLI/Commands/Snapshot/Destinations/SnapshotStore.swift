@@ -2,21 +2,19 @@ import ConsulClient
 import ProconsulSnapshotArchive
 
 /// A destination that stores snapshot archives.
-protocol SnapshotStore: Sendable {
+protocol SnapshotStore: ArchiveSource {
   /// The path or URL of the directory that holds the archives.
   var name: String { get }
-  /// The path or URL of an archive in this store.
-  func place(of id: ArchiveID) -> String
   /// Stores a verified archive atomically.
   func add(_ path: String, as id: ArchiveID) async throws
   /// The archives that retention applies to.
   func archives() async throws -> [StoredArchive]
   /// The archives that can be fetched, including one with a static name.
   func restorable() async throws -> [StoredArchive]
-  /// Passes the content of an archive to `take`, piece by piece.
-  func fetch(_ archive: StoredArchive, _ take: ([UInt8]) throws -> Void) async throws
   /// Whether the archive can be restored, as far as the store can determine.
   func isWhole(_ archive: StoredArchive) -> Bool
+  /// Nil if the store cannot tell without a key, or without the permission to read.
+  func position(of archive: StoredArchive) -> ArchivePosition?
   func remove(_ id: ArchiveID) async throws
 }
 

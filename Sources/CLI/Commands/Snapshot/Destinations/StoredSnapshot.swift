@@ -3,24 +3,38 @@ import Model
 import ProconsulAge
 import ProconsulSnapshotArchive
 
-/// An archive in a destination, as restores and drills read it.
-struct StoredSnapshot: Sendable {
-  let archive: StoredArchive
-  let store: any SnapshotStore
+extension NewestArchive {
+  /// The newest archive in `stores`; nil if there is none.
+  ///
+  /// - Parameters:
+  ///   - limit: archives with a later date are left out.
+  ///   - advice: the next step if an archive that may be the newest cannot be read.
+  static func find(
+    in stores: [any SnapshotStore], by limit: Timestamp? = nil, _ decryptor: AgeDecryptor?,
+    advice: (StoredSnapshot) -> String
+  ) async throws -> NewestArchive? {
+    var stored: [StoredSnapshot] = []
+    for store in stores {
+      let all = try await explaining("Error listing \(store.name)") { try await store.restorable() }
+      stored += all.filter { $0.id.time <= limit ?? $0.id.time }.map { StoredSnapshot($0, in: store) }
+    }
+    do throws(Failure) {
+      return try await NewestArchive(among: stored, decryptor, now: WallClock.now())
+    } catch {
+      switch error {
+      case .noArchive: return nil
+      case .twoClusters(let text): throw CommandFailure("Error choosing the newest snapshot: \(text)")
+      case .unreadable(let snapshot, let cause):
+        throw CommandFailure("Error reading \(snapshot.place): \(describe(cause)). \(advice(snapshot))")
+      }
+    }
+  }
+}
 
-  var place: String { store.place(of: archive.id) }
+/// How restores and drills read an archive.
+extension StoredSnapshot {
   /// When the snapshot was taken, in whole seconds.
   var takenAt: Timestamp { Timestamp(seconds: archive.id.time.seconds) }
-
-  /// The latest date that an archive can have and still count as the newest. It is 15 minutes in the future, because
-  /// the clock that named the archive may be ahead of this one.
-  static var present: Timestamp { Timestamp(unixSeconds: WallClock.now().unixSeconds + 900) }
-
-  /// The newest archive in `store` that was taken at or before `limit`; nil if there is none.
-  static func newest(in store: any SnapshotStore, by limit: Timestamp) async throws -> StoredSnapshot? {
-    let all = try await explaining("Error listing \(store.name)") { try await store.restorable() }
-    return all.filter { $0.id.time <= limit }.max { $0.id < $1.id }.map { StoredSnapshot(archive: $0, store: store) }
-  }
 
   /// The verified and decrypted archive, in the form that the servers accept for a restore.
   func content(_ decryptor: AgeDecryptor?) async throws -> [UInt8] {
@@ -40,16 +54,15 @@ struct StoredSnapshot: Sendable {
   }
 
   private func read(_ reading: ArchiveReading) async throws -> SnapshotArchiveMetadata {
-    var reading = reading
-    return try await explaining("Error reading \(place)") {
-      try await store.fetch(archive) { try reading.consume($0) }
-      return try reading.finish()
-    }
+    try await explaining("Error reading \(place)") { try await read(with: reading) }
   }
 }
 
 /// Proves that the newest archive of each destination can be restored.
 struct RestoreDrill: Sendable {
+  /// How far the clock that named an archive may be ahead of this one.
+  private static let clockOffsetMax = GoDuration.seconds(900)
+
   let stores: [any SnapshotStore]
   let encryption: SnapshotAgentSettings.Encryption
   /// The maximum age of the newest archive; zero for no limit.
@@ -67,13 +80,19 @@ struct RestoreDrill: Sendable {
   }
 
   private func drill(_ store: any SnapshotStore) async throws -> String {
-    guard let newest = try await StoredSnapshot.newest(in: store, by: StoredSnapshot.present) else {
-      throw CommandFailure("\(store.name) has no snapshot")
+    let found = try await NewestArchive.find(in: [store], encryption.decryptor()) { _ in
+      "It may be the newest snapshot"
     }
+    guard let found else { throw CommandFailure("\(store.name) has no snapshot") }
+    let newest = found.first
     let metadata = try await newest.rehearse(encryption.decryptor())
-    guard ageMax == .zero || WallClock.now().since(newest.takenAt) <= ageMax else {
+    let now = WallClock.now()
+    let isMisdated = newest.takenAt.since(now) > Self.clockOffsetMax
+    guard ageMax == .zero || now.since(isMisdated ? found.savedAt : newest.takenAt) <= ageMax else {
       throw CommandFailure(
-        "The newest snapshot, \(newest.place), is older than \(ageMax): it was taken at \(newest.takenAt)")
+        isMisdated
+          ? "The newest snapshot, \(newest.place), may be older than \(ageMax): its date is in the future"
+          : "The newest snapshot, \(newest.place), is older than \(ageMax): it was taken at \(newest.takenAt)")
     }
     return "\(newest.place) can be restored: index \(metadata.index), taken at \(newest.takenAt)"
   }
