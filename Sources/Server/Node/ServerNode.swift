@@ -206,6 +206,7 @@ package final class ServerNode: Sendable {
         }
       })
     confirmations = LeaderConfirmations { [raft] in raft.verifyLeader(completion: $0) }
+    tokens?.refuseTokens { [weak raft, hasCaughtUp] in !hasCaughtUp.isSet && raft?.isSetBack == true }
     proposals.start(
       { [raft, members] in raft.propose($0, among: members, completion: $1) },
       resume: { [weak leaderTasks] in leaderTasks?.resume() })

@@ -66,6 +66,8 @@ package struct ServerStats: Record {
   package var lastIndex: UInt64 = 0
   /// It has lost entries that it had acknowledged, and does not vote.
   package var isIncomplete = false
+  /// Names the log entries of which it has found no intact copy on any server; "" if there are none.
+  package var lostEntries = ""
   /// Seconds since it was last caught up with a leader.
   package var lastContact = 0.0
   /// It has not caught up with any leader since it started, so `lastContact` says nothing.
@@ -130,6 +132,7 @@ package struct ServerStats: Record {
     $0.field("Voters", \.voters)
     $0.field("LastIndex", \.lastIndex)
     $0.field("Incomplete", \.isIncomplete)
+    $0.field("LostEntries", \.lostEntries, [.omitEmpty, .omitEmptyOnWire])
     $0.field("LastContact", \.lastContact)
     $0.field("NeverCaughtUp", \.hasNeverCaughtUp, [.omitEmpty, .omitEmptyOnWire])
     $0.field("ServersBehind", \.serversBehind, [.omitEmpty, .omitEmptyOnWire])

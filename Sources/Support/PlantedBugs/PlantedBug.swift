@@ -18,9 +18,17 @@ package enum PlantedBug: String, Sendable {
   case staleToken = "stale-token"
   /// A server does not store the keys below `lost/`.
   case lostWrite = "lost-write"
+  /// Damage at the end of the log passes for a write that was never acknowledged.
+  case damageAsTornWrite = "damage-as-torn-write"
+  /// A server that has lost entries or votes takes part in elections like any other.
+  case forgetfulVoter = "forgetful-voter"
+  /// Servers do not fetch entries from each other while they have no leader.
+  case noRepair = "no-repair"
 
   #if DEBUG
-    private static let planted = CurrentProcess.variable("PROCONSUL_PLANTED_BUG").flatMap(Self.init(rawValue:))
+    /// A simulation plants a bug for its own task.
+    @TaskLocal package static var planted = CurrentProcess.variable("PROCONSUL_PLANTED_BUG").flatMap(
+      Self.init(rawValue:))
 
     package var isActive: Bool { self == Self.planted }
   #else

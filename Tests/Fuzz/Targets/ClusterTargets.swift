@@ -152,7 +152,8 @@ struct RaftTarget: FuzzTarget {
           term: 3, previousIndex: 4, previousTerm: 2,
           entries: [LogEntry(index: 5, term: 3, kind: .command, data: [0, 0x80])], leaderCommitIndex: 4)),
       .requestVote(RequestVoteRequest(term: 4, lastLogIndex: 5, lastLogTerm: 3, leadershipTransfer: true)),
-      .requestPreVote(RequestPreVoteRequest(term: 4, lastLogIndex: 5, lastLogTerm: 3)), .timeoutNow,
+      .requestPreVote(RequestPreVoteRequest(term: 4, lastLogIndex: 5, lastLogTerm: 3)), .timeoutNow, .survey,
+      .fetch(EntryRun(term: 3, first: 5, last: 9, previousTerm: 2)),
     ]
     return requests.map { $0.encoded(from: from) }
   }

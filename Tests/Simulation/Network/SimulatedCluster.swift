@@ -32,6 +32,8 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
   private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
   private(set) var step = 0
   private(set) var snapshotsInstalled = 0
+  /// What `damageDisks` has done.
+  var damages: [String] = []
   private var tokens: [UInt64: Int] = [:]
   private var nextToken: UInt64 = 0
 
@@ -61,7 +63,9 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
     return [random.next(), now.nanoseconds] + servers.map { $0.disk.fingerprint }
   }
 
-  func violation(_ what: String) -> Violation { Violation(seed: seed, step: step, what: what) }
+  func violation(_ what: String) -> Violation {
+    Violation(seed: seed, step: step, what: ([what] + damages).joined(separator: "\n"))
+  }
 
   var running: [SimulatedServer<Machine>] { servers.filter { $0.isRunning } }
   var everyone: [SimulatedServer<Machine>] { strangers.isEmpty ? servers : servers + strangers }
@@ -164,7 +168,9 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
         server.stop()
         server.disk.losePower()
       } else if let failure = replica.failure {
-        guard failure.endsALife || (failure.isFailureOfDisk && layout.faults.mayEndServers) else {
+        // The leader's snapshot was damaged between storing and restoring it.
+        let isExcused = if case .stateMachine = failure { server.hasBeenDamaged } else { false }
+        guard isExcused || failure.endsALife || (failure.isFailureOfDisk && layout.faults.mayEndServers) else {
           throw violation("\(server.id) failed: \(failure)")
         }
         kill(server)
@@ -181,7 +187,7 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
 
   mutating func start(_ position: Int) throws {
     let server = servers[position]
-    let bootstrap = founders.server(server.id) == nil ? nil : founders
+    let bootstrap = founders.server(server.id) == nil || server.hasBeenDamaged ? nil : founders
     do throws(RaftError) {
       let clock = ServerClock(
         origin: now, base: UInt64.random(in: 1...1_000_000_000_000_000, using: &random),
@@ -309,7 +315,7 @@ struct SimulatedCluster<Machine: SimulatedMachine> {
     servers.map { server in
       guard let core = server.replica?.core else { return "\(server.id) is down" }
       return "\(server.id) \(core.role) term \(core.term) log \(core.log.baseIndex)-\(core.log.lastIndex) "
-        + "commit \(core.commitIndex) "
+        + "commit \(core.commitIndex) \(core.lossSummary) "
         + "deadline \(Int64(core.nextDeadline?.nanoseconds ?? 0) - Int64(now.nanoseconds)) \(core.membership.latest)"
         + " \(core.leadership.map { "\($0)" } ?? "")"
     }.joined(separator: "\n")

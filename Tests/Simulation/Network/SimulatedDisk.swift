@@ -17,6 +17,8 @@ final class SimulatedDisk: Disk {
     var shortage = 0
     /// Pretends to sync, which the checker has to notice.
     var lies = false
+    /// Whether the disk is going to get a `DiskFault`.
+    var keepsHistory = false
 
     /// Whether a running server may fail. A temporary failure to create files is no reason.
     var mayEndServers: Bool { syncFailure > 0 || writeFailure > 0 }
@@ -77,6 +79,10 @@ final class SimulatedDisk: Disk {
     var pending: [PendingWrite] = []
     /// A sync failed: the page cache has data that was never written, until the pages are evicted.
     var hasFailedSync = false
+    /// The latest writes, for `DiskFault`.
+    var history: [(offset: Int, bytes: [UInt8], former: [UInt8])] = []
+    /// Reading these fails until they are written again.
+    var unreadable: [Range<Int>] = []
   }
 
   struct PendingWrite: Sendable {
@@ -117,7 +123,7 @@ final class SimulatedDisk: Disk {
   /// Ends all faults.
   func heal() {
     state.withLock { state in
-      state.faults = Faults()
+      state.faults = Faults(keepsHistory: state.faults.keepsHistory)
       state.shortageLeft = 0
       state.crashCountdown = nil
     }
@@ -220,6 +226,7 @@ final class SimulatedDisk: Disk {
           state.files[id]?.content = []
           state.files[id]?.durable = []
           state.files[id]?.pending = []
+          state.files[id]?.unreadable = []
         }
         return id
       }
@@ -249,6 +256,8 @@ final class SimulatedDisk: Disk {
   func remove(_ path: String) throws(DiskError) {
     try perform(.remove, path) { state in
       if state.names[path] != nil { state.change(parent(of: path), .clear(path)) }
+      // They must not reach a later directory of this name.
+      state.pendingNames[path] = nil
     }
   }
 
@@ -305,7 +314,8 @@ extension [String: SimulatedDisk.Entry] {
   fileprivate mutating func apply(_ change: SimulatedDisk.NameChange) {
     switch change {
     case .set(let path, let entry): self[path] = entry
-    case .clear(let path): self[path] = nil
+    case .clear(let path):
+      if removeValue(forKey: path) == .directory { self = filter { !$0.key.hasPrefix(path + "/") } }
     case .move(let from, let to):
       for path in keys.filter({ $0 == from || $0.hasPrefix(from + "/") }) {
         let entry = removeValue(forKey: path)
@@ -411,6 +421,13 @@ private final class SimulatedFile: DiskFile {
       var written = copy[...]
       let fails = state.chance(state.faults.writeFailure)
       if fails { written = copy.prefix(Int.random(in: 0...copy.count, using: &state.random)) }
+      if state.faults.keepsHistory {
+        let former = Array(inode.content.dropFirst(Int(offset)).prefix(written.count))
+        inode.history = inode.history.suffix(20)
+        inode.history.append(
+          (Int(offset), Array(written), former + repeatElement(0, count: written.count - former.count)))
+        inode.unreadable.removeAll { $0.overlaps(Int(offset)..<Int(offset) + written.count) }
+      }
       inode.content.place(written, at: Int(offset))
       inode.pending.append(SimulatedDisk.PendingWrite(offset: Int(offset), bytes: Array(written)))
       guard fails else { return nil }
@@ -422,11 +439,15 @@ private final class SimulatedFile: DiskFile {
 
   func read(into buffer: UnsafeMutableRawBufferPointer, at offset: UInt64) throws(DiskError) -> Int {
     let wanted = buffer.count
-    let bytes = try disk.perform(.read, path, generation: generation) { state -> [UInt8] in
+    let bytes = try disk.perform(.read, path, generation: generation) { state -> [UInt8]? in
+      if state.files[id]?.unreadable.contains(where: { $0.overlaps(Int(offset)..<Int(offset) + wanted) }) == true {
+        return nil
+      }
       let content = state.files[id]?.content ?? []
       let start = min(Int(offset), content.count)
       return Array(content[start..<min(start + wanted, content.count)])
     }
+    guard let bytes else { throw DiskError(.read, path, code: EIO, message: "Input/output error") }
     buffer.copyBytes(from: bytes)
     return bytes.count
   }

@@ -51,6 +51,7 @@ final class SimulatedServer<Machine: SimulatedMachine> {
   private(set) var machine: Machine
   private let makeMachine: (ServerID, ServerClock) -> Machine
   private var installations = 1
+  private var lastConfigurations: [RecoveredLog.ConfigurationEntry] = []
   /// Its clock since the last start.
   private(set) var clock = ServerClock()
   private(set) var replica: Replica?
@@ -73,6 +74,11 @@ final class SimulatedServer<Machine: SimulatedMachine> {
   private var inbox: [(Replica, MonotonicInstant) -> Void] = []
   /// When a message of another server was handled last.
   private(set) var heardAt = MonotonicInstant(nanoseconds: 0)
+  var limits = RaftLimits()
+  /// After that it finds a cluster, and must not bootstrap one.
+  var hasBeenDamaged = false
+  /// The life in which files were deleted under it.
+  var unlinkedInLife: Int?
   /// Its wall clock, on which nothing may depend.
   var wallClock: @Sendable () -> WallTime = { .unset }
 
@@ -106,6 +112,10 @@ final class SimulatedServer<Machine: SimulatedMachine> {
     self.snapshots = snapshots
   }
 
+  /// The configuration entries in its log, as of its last stop if it is not running.
+  var storedConfigurations: [RecoveredLog.ConfigurationEntry] {
+    storage?.log.recovered().configurations ?? lastConfigurations
+  }
   var isRunning: Bool { replica != nil }
   /// Since its last start.
   var proposalsWithoutResult: Int { unanswered.count.load(ordering: .relaxed) }
@@ -145,7 +155,7 @@ final class SimulatedServer<Machine: SimulatedMachine> {
         machine.leadershipChanged(change)
       })
     let options = RaftOptions(
-      id: id, address: address, settings: settings, snapshots: snapshots, bootstrap: bootstrap,
+      id: id, address: address, settings: settings, snapshots: snapshots, limits: limits, bootstrap: bootstrap,
       logger: Self.quiet, wallClock: wallClock, seed: seed)
     replica = try Replica(
       options: options, storage: storage, machine: machine, progress: progress, now: clock.local(now),
@@ -154,11 +164,13 @@ final class SimulatedServer<Machine: SimulatedMachine> {
 
   /// Ends the process; the caller decides about the disk.
   func stop() {
+    lastConfigurations = storedConfigurations
     replica = nil
     storage = nil
   }
 
   func closeInOrder() {
+    replica?.storeLastCommit()
     storage?.close()
     stop()
   }

@@ -75,9 +75,6 @@ enum ServerSetup {
       let migration = dataDirectory.map { ConsulMigration(configuration: configuration, dataDirectory: $0) }
       try migration?.moveStateAside()
       let storage = try dataDirectory.map { try RaftStorage.open(dataDirectory: $0) } ?? .memory()
-      if storage.hasLostLog {
-        settings.logger.error("the files of the Raft log in raft/log are missing. \(ServerNode.lostLogRemedy)")
-      }
       try migration?.warnWhileWaiting(storage)
       if let dataDirectory {
         try PeersFile(dataDirectory: dataDirectory).consume { (peers) throws(RaftError) in

@@ -126,6 +126,7 @@ extension ServerStats {
         .map { members.server(id: $0.id)?.rpcAddress ?? $0.address }
       lastIndex = status.lastLogIndex
       isIncomplete = status.isIncomplete
+      lostEntries = status.lostEntries?.entriesText ?? ""
       lastContact = status.lastContact.map { GoDuration($0).inSeconds } ?? 0
       hasNeverCaughtUp = status.lastContact == nil
     }

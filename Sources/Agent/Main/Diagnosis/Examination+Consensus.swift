@@ -99,9 +99,17 @@ extension Examination {
         """
       )
     }
+    if let lost = answering.compactMap(\.vitals?.lostEntries).first(where: { !$0.isEmpty }) {
+      return critical("No leader: no server has an intact copy of \(lost).", ServerNode.lostLogRemedy)
+    }
     let incomplete = servers.filter { $0.vitals?.isIncomplete == true }.map(\.name)
     if !incomplete.isEmpty, ableVoters.count <= voters.count / 2 {
-      return critical("No leader: the Raft log of \(list(incomplete)) is lost.", ServerNode.lostLogRemedy)
+      return critical(
+        "No leader: the Raft log of \(list(incomplete)) is incomplete, and may have had writes that the others lack.",
+        """
+        Start all other servers with their data directories; the servers then repair each other. If one is permanently \
+        lost, follow raft/peers.info in the data directory of the server with the longest log.
+        """)
     }
     if voters.isEmpty {
       return critical("No leader: the servers have not formed a cluster. \(bootstrap.0)", bootstrap.1)
@@ -177,8 +185,8 @@ extension Examination {
     return measured.filter { !$0.agent.address.isEmpty }.compactMap { server, vitals in
       if vitals.isIncomplete {
         return Finding(
-          "servers", .warning, "\(server.name) has lost its log and does not vote.",
-          remedy: "It votes again once a leader has brought it up to date. Take no other server down until then.")
+          "servers", .warning, "\(server.name) has an incomplete log and does not vote.",
+          remedy: "It votes once the others have brought it up to date. Take no other server down until then.")
       }
       guard let lead else { return nil }
       let trailing = lead.lastIndex - min(vitals.lastIndex, lead.lastIndex)

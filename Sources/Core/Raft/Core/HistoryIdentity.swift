@@ -94,6 +94,8 @@ extension RaftCore {
       return isOwnCluster && request.isFromLeader ? .join(sender) : .accept
     }
     if sender.id == own.id { return .accept }
+    // A server that looks for entries may itself have been left behind, and have the configuration from before.
+    if request.isPartOfRepair { return .refuse }
     // A server that a recovery has left behind may follow it if it could have voted for the recovered server. That server
     // then has all of its committed entries, also those that it does not know to be committed (the paper, section 5.4.1).
     guard let fork = sender.predecessor, fork.id == own.id,
@@ -107,7 +109,7 @@ extension RaftCore {
   /// a recovery, the servers that it left behind could elect a second leader.
   mutating func abstain(now: MonotonicInstant) {
     becomeFollower(term: term, now: now)
-    hardState.votedFor = HardState.incompleteLog
+    hardState.record(.everything)
   }
 }
 
@@ -115,7 +117,14 @@ extension RaftRequest {
   var isFromLeader: Bool {
     switch self {
     case .appendEntries, .installSnapshot, .timeoutNow: true
-    case .requestVote, .requestPreVote: false
+    case .requestVote, .requestPreVote, .survey, .fetch: false
+    }
+  }
+
+  var isPartOfRepair: Bool {
+    switch self {
+    case .survey, .fetch: true
+    default: false
     }
   }
 }

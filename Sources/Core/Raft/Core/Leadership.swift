@@ -40,9 +40,18 @@ struct Candidacy: Sendable {
   var phase: Phase
   /// The term of the election; during a pre-vote, the current term plus one.
   var term: Term
-  var granted: Set<ServerID>
+  var granted: Set<ServerID> = []
+  var yielded: Set<ServerID> = []
   /// Voters that refused their vote or could not be reached.
   var refused: Set<ServerID> = []
   /// The leader asked this server to take over (TimeoutNow).
   var isTransfer: Bool
+
+  mutating func count(_ ballot: Ballot, of voter: ServerID) {
+    switch ballot {
+    case .granted: granted.insert(voter)
+    case .yielded: yielded.insert(voter)
+    case .refused: refused.insert(voter)
+    }
+  }
 }

@@ -40,6 +40,7 @@ struct LogView: Sendable, Equatable {
   }
 
   var lastTerm: Term { runs.last?.term ?? baseTerm }
+  var lastPosition: LogPosition { LogPosition(index: lastIndex, term: lastTerm) }
 
   /// The term of an index, or nil if it was compacted away or does not exist yet.
   func term(at index: LogIndex) -> Term? {

@@ -7,6 +7,8 @@ package struct RaftHeader: Sendable, Equatable {
   package var address: ServerAddress
   /// The `HistoryIdentity.text` of the sender; "" if it has none.
   package var cluster: String
+  /// Whether the sender understands yields, and readmits followers when it leads.
+  package var repairs = false
 
   package init(protocolVersion: Int = 3, id: ServerID, address: ServerAddress, cluster: String = "") {
     self.cluster = cluster
@@ -26,6 +28,10 @@ package struct AppendEntriesRequest: Sendable, Equatable {
   package var previousTerm: Term
   package var entries: [LogEntry]
   package var leaderCommitIndex: LogIndex
+  /// Empty if they have not changed.
+  package var acknowledged: AcknowledgedIndexes = [:]
+  /// Only in heartbeats.
+  package var readmission: Readmission?
 
   package init(
     term: Term, previousIndex: LogIndex = 0, previousTerm: Term = 0, entries: [LogEntry] = [],
@@ -51,6 +57,10 @@ package struct AppendEntriesResponse: Sendable, Equatable {
   package var success: Bool
   /// `lastLog` tells the leader where to continue, so it need not back off.
   package var noRetryBackoff: Bool
+  /// Whether the responder has lost entries or votes, and has not made up for that yet.
+  package var isIncomplete = false
+  /// See `RaftCore.awaitsReadmission`.
+  package var awaitsReadmission = false
 
   package init(term: Term, lastLog: LogIndex, success: Bool, noRetryBackoff: Bool = false) {
     self.term = term
@@ -66,6 +76,7 @@ package struct RequestVoteRequest: Sendable, Equatable {
   package var lastLogTerm: Term
   /// The leader asked the candidate to take over, so voters grant the vote although they know a leader.
   package var leadershipTransfer: Bool
+  package var acknowledged: AcknowledgedIndexes = [:]
 
   package init(term: Term, lastLogIndex: LogIndex, lastLogTerm: Term, leadershipTransfer: Bool) {
     self.term = term
@@ -80,6 +91,7 @@ package struct RequestPreVoteRequest: Sendable, Equatable {
   package var term: Term
   package var lastLogIndex: LogIndex
   package var lastLogTerm: Term
+  package var acknowledged: AcknowledgedIndexes = [:]
 
   package init(term: Term, lastLogIndex: LogIndex, lastLogTerm: Term) {
     self.term = term
@@ -91,12 +103,17 @@ package struct RequestPreVoteRequest: Sendable, Equatable {
 /// Response to a vote or pre-vote request.
 package struct VoteResponse: Sendable, Equatable {
   package var term: Term
-  package var granted: Bool
+  package var ballot: Ballot
+  /// Whether the voter has lost entries or votes, so that the candidate should look for entries that it lacks.
+  package var isIncomplete = false
+  package var acknowledged: AcknowledgedIndexes = [:]
 
   package init(term: Term, granted: Bool) {
     self.term = term
-    self.granted = granted
+    ballot = granted ? .granted : .refused
   }
+
+  package var granted: Bool { ballot == .granted }
 }
 
 /// Header of a snapshot; `size` bytes of content follow.
@@ -143,6 +160,10 @@ package enum RaftRequest: Sendable, Equatable {
   case installSnapshot(InstallSnapshotRequest)
   /// Tells the receiver to start an election immediately.
   case timeoutNow
+  /// Asks which entries the receiver can supply.
+  case survey
+  /// Asks for the first entries of a run.
+  case fetch(EntryRun)
 }
 
 package enum RaftResponse: Sendable, Equatable {
@@ -151,6 +172,8 @@ package enum RaftResponse: Sendable, Equatable {
   case requestPreVote(VoteResponse)
   case installSnapshot(InstallSnapshotResponse)
   case timeoutNow
+  case survey(LogInventory)
+  case fetch([LogEntry])
   /// The request was not looked at. Unlike a rejection, this neither confirms a leader nor tells it a term.
   case error(String)
 }
@@ -169,7 +192,7 @@ extension RaftResponse {
   /// Whether the response names its sender (wire/raft.md, part A).
   package var namesResponder: Bool {
     switch self {
-    case .appendEntries, .requestVote, .requestPreVote: true
+    case .appendEntries, .requestVote, .requestPreVote, .survey, .fetch: true
     case .installSnapshot, .timeoutNow, .error: false
     }
   }
@@ -182,6 +205,7 @@ extension RaftResponse {
     case .requestPreVote: .requestPreVote(VoteResponse(term: term, granted: false))
     case .installSnapshot: .installSnapshot(InstallSnapshotResponse(term: term, success: false))
     case .timeoutNow: .timeoutNow
+    case .survey, .fetch: .error("this server cannot supply entries")
     }
   }
 }

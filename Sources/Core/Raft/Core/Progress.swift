@@ -51,6 +51,15 @@ struct Progress: Sendable, Equatable {
   var idleAppendAt: MonotonicInstant
   /// Latest verification round that the peer acknowledged.
   var ackedRound: UInt64 = 0
+  /// See `AppendEntriesResponse.isIncomplete`.
+  var isIncomplete = false
+  /// When the follower first said that it awaits readmission.
+  var awaitsReadmissionSince: MonotonicInstant?
+  /// The value of `awaitsReadmissionSince` for which a readmission has been sent.
+  var readmittedSince: MonotonicInstant?
+  /// What the follower was told last, and when it may be told again.
+  var reported: AcknowledgedIndexes = [:]
+  var reportAt: MonotonicInstant
 
   init(server: RaftServer, nextIndex: LogIndex, now: MonotonicInstant) {
     self.server = server
@@ -59,7 +68,11 @@ struct Progress: Sendable, Equatable {
     lastContact = now
     heartbeatAt = now
     idleAppendAt = now
+    reportAt = now
   }
+
+  /// Whether the server's responses count towards a quorum.
+  var isCounted: Bool { server.suffrage == .voter && awaitsReadmissionSince == nil }
 
   /// Whether the removal of the server is committed.
   var isRemovalCommitted: Bool { removal?.deadline != nil }

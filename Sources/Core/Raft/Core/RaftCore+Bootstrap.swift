@@ -3,8 +3,7 @@
 extension RaftCore {
   /// Whether this server never voted or committed anything: at most an earlier bootstrap was interrupted.
   var isUntouched: Bool {
-    log.lastIndex == 0 && log.snapshotIndex == 0 && membership.latest.servers.isEmpty && hardState.term <= 1
-      && hardState.votedFor == nil
+    log.lastIndex == 0 && log.snapshotIndex == 0 && membership.latest.servers.isEmpty && hardState.isUntouched
   }
 
   /// Writes the first configuration: entry 1 of term 1. Every server of a new cluster may do so if all use the same

@@ -9,6 +9,7 @@ extension RaftCore {
       return
     }
     setLeader(nil)
+    if hardState.isIncomplete || lacksEntries { beginRepair(now: now) }
     guard mayBecomeCandidate else {
       // Without a configuration, or as a non-voter, wait for a leader to make contact.
       electionDeadline = now + random.timeout(timing.heartbeat)
@@ -19,6 +20,7 @@ extension RaftCore {
 
   mutating func electionTimerFired(now: MonotonicInstant) {
     guard let deadline = electionDeadline, deadline <= now else { return }
+    guard !isHeldBack else { return becomeFollower(term: term, now: now) }
     becomeCandidate(isTransfer: false, now: now)
   }
 
@@ -35,33 +37,39 @@ extension RaftCore {
   /// A voter whose removal is not known to be committed may still become a candidate: its log may be the only one complete
   /// enough to win (the dissertation, section 4.2.2). Its own vote does not count then.
   private var mayBecomeCandidate: Bool {
-    !hardState.isIncomplete && (isVoter || (!membership.isCommitted && membership.committed.isVoter(id)))
+    !isHeldBack && (isVoter || (!membership.isCommitted && membership.committed.isVoter(id)))
   }
 
-  private var ownVote: Set<ServerID> { isVoter ? [id] : [] }
+  private func candidacy(_ phase: Candidacy.Phase, term: Term, isTransfer: Bool) -> Candidacy {
+    var candidacy = Candidacy(phase: phase, term: term, isTransfer: isTransfer)
+    if isVoter { candidacy.count(ballot(for: log.lastPosition), of: id) }
+    return candidacy
+  }
 
   mutating func becomeCandidate(isTransfer: Bool, now: MonotonicInstant) {
     role = .candidate
     setLeader(nil)
     electionDeadline = now + random.timeout(timing.election)
     if settings.preVote && !isTransfer {
-      candidacy = Candidacy(phase: .preVote, term: term + 1, granted: ownVote, isTransfer: false)
-      let request = RequestPreVoteRequest(term: term + 1, lastLogIndex: log.lastIndex, lastLogTerm: log.lastTerm)
+      candidacy = candidacy(.preVote, term: term + 1, isTransfer: false)
+      var request = RequestPreVoteRequest(term: term + 1, lastLogIndex: log.lastIndex, lastLogTerm: log.lastTerm)
+      request.acknowledged = acknowledged
       sendToOtherVoters(.preVote(request), context: .preVote(term: term + 1))
-      concludePreVote(now: now)
+      concludeCandidacy(now: now)
     } else {
       beginElection(isTransfer: isTransfer, now: now)
     }
   }
 
   private mutating func beginElection(isTransfer: Bool, now: MonotonicInstant) {
-    hardState = HardState(term: term + 1, votedFor: id)
-    candidacy = Candidacy(phase: .vote, term: term, granted: ownVote, isTransfer: isTransfer)
+    hardState = HardState(term: term + 1, votedFor: id, loss: hardState.loss)
+    candidacy = candidacy(.vote, term: term, isTransfer: isTransfer)
     electionDeadline = now + random.timeout(timing.election)
-    let request = RequestVoteRequest(
+    var request = RequestVoteRequest(
       term: term, lastLogIndex: log.lastIndex, lastLogTerm: log.lastTerm, leadershipTransfer: isTransfer)
+    request.acknowledged = acknowledged
     sendToOtherVoters(.vote(request), context: .vote(term: term))
-    concludeElection(now: now)
+    concludeCandidacy(now: now)
   }
 
   private mutating func sendToOtherVoters(_ body: OutgoingRequest.Body, context: RequestContext) {
@@ -70,20 +78,26 @@ extension RaftCore {
     }
   }
 
-  private mutating func concludePreVote(now: MonotonicInstant) {
-    guard let candidacy, candidacy.phase == .preVote else { return }
-    if candidacy.granted.count >= membership.latest.quorum {
-      beginElection(isTransfer: false, now: now)
-    } else if isLost(candidacy) {
-      // Other voters still hear from the leader, or have not noticed its failure yet.
-      retrySoon(within: timing.election / 4...timing.election / 2, now: now)
+  mutating func concludeCandidacy(now: MonotonicInstant) {
+    guard let candidacy else { return }
+    switch candidacy.phase {
+    case .preVote where hasWon(candidacy): beginElection(isTransfer: false, now: now)
+    case .vote where hasWon(candidacy):
+      // Empty servers elect the first leader of a cluster in this way, too.
+      if candidacy.granted.count < membership.latest.quorum, log.lastIndex > 1, !isOnlyVoter { emit(.electedByConsent) }
+      becomeLeader(now: now)
+    // Other voters still hear from the leader, or have not noticed its failure yet.
+    case .preVote where isLost(candidacy): retrySoon(within: timing.election / 4...timing.election / 2, now: now)
+    case .vote where isLost(candidacy): retrySoon(within: timing.election / 20...timing.election / 4, now: now)
+    default: break
     }
   }
 
   /// Whether so many voters refused or are unreachable that the rest cannot form a majority. With one of three servers down,
   /// the remaining two may have split the vote.
   private func isLost(_ candidacy: Candidacy) -> Bool {
-    candidacy.refused.count > membership.latest.voters.count - membership.latest.quorum
+    !candidacy.refused.isEmpty
+      && candidacy.refused.count + candidacy.yielded.count > membership.latest.voters.count - membership.latest.quorum
   }
 
   /// Retries without waiting for the rest of the election timeout. The random delay separates candidates that split the vote.
@@ -92,88 +106,85 @@ extension RaftCore {
     electionDeadline = electionDeadline.map { min($0, retryAt) } ?? retryAt
   }
 
-  private mutating func concludeElection(now: MonotonicInstant) {
-    guard let candidacy, candidacy.phase == .vote else { return }
-    if candidacy.granted.count >= membership.latest.quorum {
-      becomeLeader(now: now)
-    } else if isLost(candidacy) {
-      retrySoon(within: timing.election / 20...timing.election / 4, now: now)
-    }
-  }
-
   mutating func receivePreVoteResponse(
     _ result: Result<RaftResponse, PeerFailure>, from peer: ServerID, term asked: Term, now: MonotonicInstant
   ) {
     guard role == .candidate, candidacy?.phase == .preVote, candidacy?.term == asked else { return }
     switch result {
     case .success(.requestPreVote(let response)):
-      if response.term > asked, isNewer(response.term) {
-        becomeFollower(term: response.term, now: now)
-        return
-      }
-      if response.granted { candidacy?.granted.insert(peer) } else { candidacy?.refused.insert(peer) }
-    case .failure(.unsupported):
-      // A server that does not support pre-votes counts as granting one.
-      candidacy?.granted.insert(peer)
-    case .failure: candidacy?.refused.insert(peer)
+      if response.term > asked, isNewer(response.term) { becomeFollower(term: response.term, now: now) }
+      count(response, of: peer, now: now)
+    // A server that does not support pre-votes counts as granting one.
+    case .failure(.unsupported): candidacy?.count(.granted, of: peer)
+    case .failure: candidacy?.count(.refused, of: peer)
     default: return
     }
-    concludePreVote(now: now)
+    concludeCandidacy(now: now)
   }
 
   mutating func receiveVoteResponse(
     _ result: Result<RaftResponse, PeerFailure>, from peer: ServerID, term asked: Term, now: MonotonicInstant
   ) {
-    var isGranted = false
-    switch result {
-    case .success(.requestVote(let response)):
-      if isNewer(response.term) {
-        becomeFollower(term: response.term, now: now)
-        return
-      }
-      isGranted = response.granted
-    case .failure: break
-    default: return
+    if case .success(.requestVote(let response)) = result, isNewer(response.term) {
+      return becomeFollower(term: response.term, now: now)
     }
     guard role == .candidate, candidacy?.phase == .vote, candidacy?.term == asked, asked == term else { return }
-    if isGranted { candidacy?.granted.insert(peer) } else { candidacy?.refused.insert(peer) }
-    concludeElection(now: now)
+    switch result {
+    case .success(.requestVote(let response)): count(response, of: peer, now: now)
+    case .failure: candidacy?.count(.refused, of: peer)
+    default: return
+    }
+    concludeCandidacy(now: now)
+  }
+
+  private mutating func count(_ response: VoteResponse, of peer: ServerID, now: MonotonicInstant) {
+    candidacy?.count(response.ballot, of: peer)
+    learn(response.acknowledged, replacing: false, now: now)
+    if response.isIncomplete { beginRepair(now: now) }
+    if role == .candidate, lacksEntries, isHeldBack { becomeFollower(term: term, now: now) }
   }
 
   mutating func receiveVoteRequest(
     _ request: RequestVoteRequest, from: RaftHeader, token: UInt64, now: MonotonicInstant
   ) {
-    func answer(_ granted: Bool) {
-      emit(.reply(token: token, .requestVote(VoteResponse(term: term, granted: granted))))
-    }
+    func answer(_ ballot: Ballot) { emit(.reply(token: token, .requestVote(response(ballot, term: term)))) }
     let position = LogPosition(index: request.lastLogIndex, term: request.lastLogTerm)
-    guard mayRequestVote(from, position) else { return answer(false) }
-    if hearsAnotherLeader(than: from), !request.leadershipTransfer { return answer(false) }
-    guard isCurrent(request.term) else { return answer(false) }
+    guard mayRequestVote(from, position) else { return answer(.refused) }
+    if hearsAnotherLeader(than: from), !request.leadershipTransfer { return answer(.refused) }
+    guard isCurrent(request.term) else { return answer(.refused) }
+    let isFounding = foundsCluster(from, at: position)
     if request.term > term { becomeFollower(term: request.term, now: now) }
-    guard isEligible(from, position) else { return answer(false) }
-    if let vote = hardState.votedFor {
-      // One vote per term; a repeated request from the same candidate gets the same response.
-      if vote == from.candidate { lastContact = now }
-      return answer(vote == from.candidate)
+    if isFounding { hardState.loss = nil }
+    guard isEligible(from, position) else { return answer(.refused) }
+    learn(request.acknowledged, replacing: false, now: now)
+    // One vote per term; a repeated request from the same candidate gets the same response.
+    guard hardState.votedFor ?? from.candidate == from.candidate else { return answer(.refused) }
+    let ballot = ballot(for: position)
+    if ballot != .refused {
+      hardState.votedFor = from.candidate
+      lastContact = now
     }
-    guard position >= lastPosition else { return answer(false) }
-    hardState.votedFor = from.candidate
-    lastContact = now
-    answer(true)
+    answer(ballot)
   }
 
-  mutating func receivePreVoteRequest(_ request: RequestPreVoteRequest, from: RaftHeader, token: UInt64) {
+  mutating func receivePreVoteRequest(
+    _ request: RequestPreVoteRequest, from: RaftHeader, token: UInt64, now: MonotonicInstant
+  ) {
     let position = LogPosition(index: request.lastLogIndex, term: request.lastLogTerm)
-    let granted =
-      mayRequestVote(from, position)
-      && !hearsAnotherLeader(than: from)
-      && isCurrent(request.term)
-      && isEligible(from, position)
-      && position >= lastPosition
-      && !hardState.isIncomplete
-    let response = VoteResponse(term: max(term, request.term), granted: granted)
-    emit(.reply(token: token, .requestPreVote(response)))
+    var answer = Ballot.refused
+    if mayRequestVote(from, position), !hearsAnotherLeader(than: from), isEligible(from, position) {
+      learn(request.acknowledged, replacing: false, now: now)
+      if isCurrent(request.term) { answer = foundsCluster(from, at: position) ? .granted : ballot(for: position) }
+    }
+    emit(.reply(token: token, .requestPreVote(response(answer, term: max(term, request.term)))))
+  }
+
+  private func response(_ ballot: Ballot, term: Term) -> VoteResponse {
+    var response = VoteResponse(term: term, granted: false)
+    response.ballot = ballot
+    response.isIncomplete = hardState.isIncomplete || ballot == .yielded
+    response.acknowledged = acknowledged
+    return response
   }
 
   private func hearsAnotherLeader(than peer: RaftHeader) -> Bool {
@@ -186,28 +197,17 @@ extension RaftCore {
   /// their own configuration).
   private func mayRequestVote(_ peer: RaftHeader, _ position: LogPosition) -> Bool {
     let latest = membership.latest
-    return peer.id.isEmpty || latest.servers.isEmpty || latest.server(peer.id) != nil || position > lastPosition
+    return peer.id.isEmpty || latest.servers.isEmpty || latest.server(peer.id) != nil || position > log.lastPosition
   }
 
   private func isEligible(_ peer: RaftHeader, _ position: LogPosition) -> Bool {
     let latest = membership.latest
-    return peer.id.isEmpty || latest.servers.isEmpty || latest.isVoter(peer.id) || position > lastPosition
+    return peer.id.isEmpty || latest.servers.isEmpty || latest.isVoter(peer.id) || position > log.lastPosition
   }
-
-  private var lastPosition: LogPosition { LogPosition(index: log.lastIndex, term: log.lastTerm) }
 
   mutating func receiveTimeoutNow(token: UInt64, now: MonotonicInstant) {
     emit(.reply(token: token, .timeoutNow))
     guard isVoter, role != .leader, !hardState.isIncomplete else { return }
     becomeCandidate(isTransfer: true, now: now)
   }
-}
-
-/// The last entry of a log. A candidate whose log is at least as up to date as those of a majority contains all committed
-/// entries (the paper, section 5.4.1).
-private struct LogPosition: Comparable {
-  var index: LogIndex
-  var term: Term
-
-  static func < (left: Self, right: Self) -> Bool { (left.term, left.index) < (right.term, right.index) }
 }

@@ -4,10 +4,11 @@ extension RaftCore {
   mutating func receiveAppend(
     _ request: AppendEntriesRequest, from: RaftHeader, token: UInt64, now: MonotonicInstant
   ) {
-    var response = AppendEntriesResponse(term: term, lastLog: log.lastIndex, success: false)
-    guard isCurrent(request.term) else { return emit(.reply(token: token, .appendEntries(response))) }
+    guard isCurrent(request.term) else { return emit(.reply(token: token, .appendEntries(appendRefusal))) }
     follow(from, term: request.term, now: now)
-    response.term = term
+    learn(request.acknowledged, replacing: true, now: now)
+    if let readmission = request.readmission, awaitsReadmission { readmit(readmission) }
+    var response = appendRefusal
     guard isWellFormed(request) else { return emit(.reply(token: token, .appendEntries(response))) }
     if hasCommittedConflict(with: request) {
       // An unknown sender is not a newer leader of this cluster; it leads another cluster.
@@ -30,6 +31,7 @@ extension RaftCore {
       let ownCommit = log.term(at: commitIndex) == term ? commitIndex : nil
       lag.heard(leaderCommit: request.leaderCommitIndex, ownCommit: ownCommit, now: now)
       if pendingReplies.isEmpty || keptUpAt == nil { noteKeptUp() }
+      if !from.repairs { readmitIfCaughtUp(withCommit: request.leaderCommitIndex) }
     }
     response.success = true
     if matched <= log.durableIndex || request.isHeartbeat {
@@ -37,6 +39,14 @@ extension RaftCore {
     } else {
       pendingReplies.append((matched, token, response))
     }
+  }
+
+  /// The response to an append, before it has succeeded.
+  var appendRefusal: AppendEntriesResponse {
+    var response = AppendEntriesResponse(term: term, lastLog: log.lastIndex, success: false)
+    response.isIncomplete = hardState.isIncomplete || isUntouched
+    response.awaitsReadmission = awaitsReadmission || isUntouched
+    return response
   }
 
   private mutating func follow(_ from: RaftHeader, term newTerm: Term, now: MonotonicInstant) {
@@ -63,12 +73,6 @@ extension RaftCore {
       || request.entries.lazy.prefix { $0.index <= commitIndex }.contains { differs($0.index, $0.term) }
   }
 
-  /// A committed entry of the current term follows everything committed before it, so the log is complete again.
-  mutating func checkCompleteness() {
-    guard hardState.isIncomplete, log.term(at: commitIndex) == term else { return }
-    hardState.votedFor = HardState.spentVote
-  }
-
   /// Checks that the entries have no gaps and that their terms never decrease.
   private func isWellFormed(_ request: AppendEntriesRequest) -> Bool {
     guard request.previousIndex < LogIndex.max / 2 else { return false }
@@ -84,7 +88,7 @@ extension RaftCore {
 
   /// Appends new entries and truncates conflicting ones.
   /// - Returns: false, with nothing changed, if an entry cannot be decoded.
-  private mutating func adopt(_ entries: [LogEntry]) -> Bool {
+  mutating func adopt(_ entries: [LogEntry]) -> Bool {
     let isKnown = { [log, commitIndex] (entry: LogEntry) in
       entry.index <= commitIndex || log.term(at: entry.index) == entry.term
     }
@@ -113,8 +117,8 @@ extension RaftCore {
   /// Rejects the pending appends whose entries were truncated.
   private mutating func rejectAppends(from index: LogIndex) {
     for pending in pendingReplies where pending.index >= index {
-      let refusal = AppendEntriesResponse(
-        term: term, lastLog: log.lastIndex, success: false, noRetryBackoff: true)
+      var refusal = appendRefusal
+      refusal.noRetryBackoff = true
       emit(.reply(token: pending.token, .appendEntries(refusal)))
     }
     pendingReplies.removeAll { $0.index >= index }
@@ -157,7 +161,6 @@ extension RaftCore {
     log.reset(snapshotIndex: request.lastLogIndex, term: request.lastLogTerm)
     membership.reset(request.configuration, index: request.configurationIndex)
     commitIndex = request.lastLogIndex
-    checkCompleteness()
     emit(.adoptSnapshot(index: request.lastLogIndex, term: request.lastLogTerm))
     emit(.reset(next: request.lastLogIndex + 1))
     emit(.membershipChanged)

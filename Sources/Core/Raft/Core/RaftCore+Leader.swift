@@ -11,7 +11,9 @@ extension RaftCore {
     setLeader(RaftServer(id: id, address: address, suffrage: membership.latest.server(id)?.suffrage ?? .voter))
     emit(.becameLeader(term: term))
     updateReplication(now: now)
-    appendOwn([LogEntry(index: 0, term: 0, kind: .noop)], now: now)
+    appendOwn([.termStart(after: log.lastTerm)], now: now)
+    // Whatever this log lacks was never committed, or has no copy left.
+    readmit(Readmission(lastIndex: log.lastIndex, commit: .start))
   }
 
   mutating func propose(_ entries: [LogEntry], now: MonotonicInstant) {
@@ -56,7 +58,7 @@ extension RaftCore {
     let configuration = membership.latest
     if leadership.progress.isEmpty { return isVoter ? log.durableIndex : 0 }
     var stored: [LogIndex] = isVoter ? [log.durableIndex] : []
-    for progress in leadership.progress where progress.server.suffrage == .voter { stored.append(progress.matchIndex) }
+    for progress in leadership.progress where progress.isCounted { stored.append(progress.matchIndex) }
     let quorum = configuration.quorum
     guard stored.count >= quorum else { return 0 }
     stored.sort(by: >)
@@ -67,7 +69,6 @@ extension RaftCore {
     precondition(index <= log.lastIndex, "only entries that exist are committed")
     commitIndex = index
     emit(.commit(through: index))
-    checkCompleteness()
     guard membership.commit(through: index) else { return }
     emit(.membershipChanged)
     // A leader that the committed configuration removed steps down here (the paper, section 6).
@@ -105,7 +106,7 @@ extension RaftCore {
     guard let leadership, let due = leadership.leaseCheckAt, due <= now else { return }
     var fresh = isVoter ? 1 : 0
     var largestAge: UInt64 = 0
-    for progress in leadership.progress where progress.server.suffrage == .voter {
+    for progress in leadership.progress where progress.isCounted {
       let age = now.since(progress.lastContact)
       guard age <= timing.lease else { continue }
       fresh += 1
@@ -130,7 +131,7 @@ extension RaftCore {
         return emit(.refused(.invalidTransferTarget(target)))
       }
       chosen = target
-    } else if let best = voters.filter({ $0.answers(within: timing.lease, now: now) }).max(by: {
+    } else if let best = voters.filter({ !$0.isIncomplete && $0.answers(within: timing.lease, now: now) }).max(by: {
       ($0.matchIndex, $0.lastContact) < ($1.matchIndex, $1.lastContact)
     }) {
       chosen = best.server.id

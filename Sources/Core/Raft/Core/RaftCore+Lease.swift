@@ -7,7 +7,7 @@ extension RaftCore {
     guard let leadership else { return nil }
     let needed = membership.latest.quorum - (isVoter ? 1 : 0)
     if needed <= 0 { return .never }
-    let contacts = leadership.progress.lazy.filter { $0.server.suffrage == .voter }.map(\.lastContact)
+    let contacts = leadership.progress.lazy.filter(\.isCounted).map(\.lastContact)
     return contacts.filter { contact in contacts.count { $0 >= contact } >= needed }.max()
   }
 

@@ -37,9 +37,10 @@ extension RaftCore {
     progress.inFlight += 1
     progress.idleAppendAt = now + random.timeout(timing.commit)
     if progress.mode == .pipeline { progress.nextIndex = last + 1 }
+    let indexes = acknowledgedIndexes(for: &progress, now: now)
     leadership?.progress[position] = progress
     let body = OutgoingRequest.Body.append(
-      previousTerm: previousTerm, first: previous + 1, last: last, commit: commitIndex)
+      previousTerm: previousTerm, first: previous + 1, last: last, commit: commitIndex, indexes)
     emit(.send(OutgoingRequest(to: progress.server, term: term, body: body, context: context)))
   }
 
@@ -52,8 +53,10 @@ extension RaftCore {
       return stepDown(to: response.term, of: peer, now: now)
     }
     guard isLeader, sent.term == term, let position = leadership?.position(of: peer),
-      var progress = leadership?.progress[position], sentAt >= progress.begunAt
+      let begunAt = leadership?.progress[position].begunAt, sentAt >= begunAt
     else { return }
+    noteLoss(result, at: position, sentAt: sentAt, now: now)
+    guard var progress = leadership?.progress[position] else { return }
     let isCurrent = sent.sequence == progress.sequence
     if isCurrent { progress.inFlight = max(0, progress.inFlight - 1) }
     switch result {
@@ -75,6 +78,8 @@ extension RaftCore {
       progress.noteContact(sentAt: sentAt)
       guard isCurrent else { break }
       progress.restart(at: min(sent.previous, response.lastLog &+ 1))
+      // The follower may have lost entries.
+      progress.matchIndex = min(progress.matchIndex, response.lastLog)
       if response.noRetryBackoff {
         progress.failures = 0
       } else {
@@ -109,7 +114,8 @@ extension RaftCore {
       progress.heartbeatsInFlight += 1
       let round = leadership?.round ?? 0
       let context = RequestContext.heartbeat(term: term, round: round, sentAt: now)
-      emit(.send(OutgoingRequest(to: progress.server, term: term, body: .heartbeat, context: context)))
+      let body = OutgoingRequest.Body.heartbeat(readmission(of: progress))
+      emit(.send(OutgoingRequest(to: progress.server, term: term, body: body, context: context)))
     }
     leadership?.progress[position] = progress
   }
@@ -121,9 +127,9 @@ extension RaftCore {
     if case .success(.appendEntries(let response)) = result, isNewer(response.term) {
       return stepDown(to: response.term, of: peer, now: now)
     }
-    guard isLeader, sentTerm == term, let position = leadership?.position(of: peer),
-      var progress = leadership?.progress[position]
-    else { return }
+    guard isLeader, sentTerm == term, let position = leadership?.position(of: peer) else { return }
+    noteLoss(result, at: position, sentAt: sentAt, now: now)
+    guard var progress = leadership?.progress[position] else { return }
     progress.heartbeatsInFlight = max(0, progress.heartbeatsInFlight - 1)
     if case .success(.appendEntries(let response)) = result, response.success {
       progress.noteContact(sentAt: sentAt)
@@ -135,6 +141,7 @@ extension RaftCore {
       progress.heartbeatFailures += 1
     }
     leadership?.progress[position] = progress
+    hastenReadmissions(now: now)
     concludeVerification(now: now)
     advanceTransfer(now: now)
   }

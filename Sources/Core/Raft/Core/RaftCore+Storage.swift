@@ -6,24 +6,31 @@ extension RaftCore {
   func mayNeedStorage(_ event: RaftEvent) -> Bool {
     switch event {
     case .tick: !isLeader
-    case .bootstrap, .abstain, .snapshotInstalled, .finishRestore(success: true): true
-    // A commit may mark the log as complete, and that flag is stored in place of the vote.
-    case .request(.appendEntries(let request), _, _): request.term > term || hardState.isIncomplete
+    case .bootstrap, .abstain, .endLoss, .snapshotInstalled, .finishRestore(success: true): true
+    // It may reveal a loss, or bound one.
+    case .request(.appendEntries(let request), _, _):
+      request.term > term || hardState.isIncomplete || request.acknowledged[id] ?? 0 > log.lastIndex
     case .request(.installSnapshot(let request), _, _): request.term > term
-    case .request(.requestVote, _, _), .request(.timeoutNow, _, _): true
-    case .response(.success(let response), _, _): role == .candidate || response.term ?? 0 > term
-    case .response(.failure, _, _): role == .candidate
+    case .request(.requestVote, _, _), .request(.requestPreVote, _, _), .request(.timeoutNow, _, _): true
+    case .response(_, _, .survey), .response(_, _, .fetch), .response(_, _, .vote), .response(_, _, .preVote): true
+    case .response(.success(let response), _, _): response.term ?? 0 > term
     default: false
     }
   }
 
   /// A candidate must persist its term first: wait before trying again.
   mutating func postponeElection(now: MonotonicInstant) {
-    if !isLeader { electionDeadline = now + random.timeout(timing.election) }
+    guard !isLeader else { return }
+    electionDeadline = now + random.timeout(timing.election)
+    repair?.surveyAt = now + timing.election
+    repair?.resumeAt = nil
   }
 
   /// The response to a request that cannot be executed.
-  func refusal(of request: RaftRequest) -> RaftResponse { .refusal(of: request, term: term, lastLog: log.lastIndex) }
+  func refusal(of request: RaftRequest) -> RaftResponse {
+    guard case .appendEntries = request else { return .refusal(of: request, term: term, lastLog: log.lastIndex) }
+    return .appendEntries(appendRefusal)
+  }
 
   /// The log has no room for the entries from `index` on. A follower responds once it has. A leader without peers withdraws
   /// them: nobody else has seen them, so their indexes can be reused. The noop of its term stays, and so does a configuration,
@@ -47,7 +54,7 @@ extension RaftResponse {
     case .appendEntries(let response): response.term
     case .requestVote(let response), .requestPreVote(let response): response.term
     case .installSnapshot(let response): response.term
-    case .timeoutNow, .error: nil
+    case .timeoutNow, .survey, .fetch, .error: nil
     }
   }
 }

@@ -48,7 +48,7 @@ extension RaftCore {
   mutating func concludeVerification(now: MonotonicInstant) {
     guard let leadership, !leadership.verifying.isEmpty else { return }
     let confirming = leadership.progress.compactMap {
-      $0.server.suffrage == .voter && $0.ackedRound >= leadership.round ? $0.server.id : nil
+      $0.isCounted && $0.ackedRound >= leadership.round ? $0.server.id : nil
     }
     guard confirming.count + (isVoter ? 1 : 0) >= membership.latest.quorum else { return }
     emit(.verified(ids: leadership.verifying))

@@ -12,6 +12,9 @@ struct RaftCore: Sendable {
     var membership = Membership()
     /// The index up to which the log is known to be committed, if that is beyond the snapshot.
     var commitIndex: LogIndex = 0
+    var acknowledged: AcknowledgedIndexes = [:]
+    var salvaged: [EntryRun] = []
+    var contacts: [RaftServer] = []
   }
 
   let id: ServerID
@@ -37,6 +40,12 @@ struct RaftCore: Sendable {
   var electionDeadline: MonotonicInstant?
   var candidacy: Candidacy?
   var leadership: Leadership?
+  var acknowledged: AcknowledgedIndexes
+  /// The intact entries in damaged files.
+  var salvaged: [EntryRun]
+  var repair: Repair?
+  /// Servers to ask for entries besides those of the configuration, which is outdated in a log that damage has shortened.
+  var contacts: [RaftServer]
   /// Successful appends to acknowledge once durable: (last index, token, response).
   var pendingReplies: [(index: LogIndex, token: UInt64, response: AppendEntriesResponse)] = []
 
@@ -68,11 +77,15 @@ struct RaftCore: Sendable {
     persistedHardState = restored.hardState
     log = restored.log
     membership = restored.membership
+    acknowledged = restored.acknowledged
+    salvaged = restored.salvaged
+    contacts = restored.contacts
     commitIndex = max(restored.log.snapshotIndex, restored.commitIndex)
     if restored.commitIndex > 0 { _ = membership.commit(through: commitIndex) }
     log.markDurable(log.lastIndex, term: log.lastTerm)
     // A server without peers need not wait before it becomes leader.
     electionDeadline = isOnlyVoter ? now : now + random.timeout(timing.heartbeat)
+    if hardState.isIncomplete { beginRepair(now: now) }
   }
 
   var term: Term { hardState.term }
@@ -109,6 +122,9 @@ struct RaftCore: Sendable {
     case .tick: tick(now: now)
     case .bootstrap(let configuration): bootstrap(configuration, now: now)
     case .abstain: abstain(now: now)
+    case .joinedCluster: acknowledged = [:]
+    case .endLoss: if hasMadeUpForLoss { hardState.loss = nil }
+    case .salvaged(let runs): salvaged = runs
     case .propose(let entries): propose(entries, now: now)
     case .changeConfiguration(let change, let expected, let appendedAt):
       changeConfiguration(change, expectedIndex: expected, appendedAt: appendedAt, now: now)
@@ -149,6 +165,7 @@ struct RaftCore: Sendable {
       guard let instant else { return }
       next = next.map { min($0, instant) } ?? instant
     }
+    consider(repair?.nextDeadline)
     if let leadership {
       consider(leadership.transfer?.deadline)
       consider(leadership.unasked?.at)
@@ -163,6 +180,7 @@ struct RaftCore: Sendable {
   }
 
   private mutating func tick(now: MonotonicInstant) {
+    repairTimerFired(now: now)
     switch role {
     case .follower: heartbeatTimerFired(now: now)
     case .candidate: electionTimerFired(now: now)
@@ -178,9 +196,11 @@ struct RaftCore: Sendable {
     switch request {
     case .appendEntries(let append): receiveAppend(append, from: from, token: token, now: now)
     case .requestVote(let vote): receiveVoteRequest(vote, from: from, token: token, now: now)
-    case .requestPreVote(let vote): receivePreVoteRequest(vote, from: from, token: token)
+    case .requestPreVote(let vote): receivePreVoteRequest(vote, from: from, token: token, now: now)
     case .installSnapshot(let install): receiveInstallSnapshot(install, from: from, token: token, now: now)
     case .timeoutNow: receiveTimeoutNow(token: token, now: now)
+    case .survey: receiveSurvey(from: from, token: token)
+    case .fetch(let run): emit(run.isValid ? .supply(run, token: token) : .reply(token: token, refusal(of: request)))
     }
   }
 
@@ -198,6 +218,8 @@ struct RaftCore: Sendable {
     case .snapshot(let term, let index):
       receiveSnapshotResponse(result, from: peer, term: term, index: index, now: now)
     case .timeoutNow: break
+    case .survey: receiveInventory(result, from: peer, now: now)
+    case .fetch(let run): receiveEntries(result, of: run, from: peer, now: now)
     }
   }
 
@@ -205,7 +227,7 @@ struct RaftCore: Sendable {
   mutating func becomeFollower(term newTerm: Term, now: MonotonicInstant) {
     precondition(newTerm >= term, "terms never decrease")
     if newTerm > term {
-      hardState = HardState(term: newTerm, votedFor: hardState.isIncomplete ? HardState.incompleteLog : nil)
+      hardState = HardState(term: newTerm, loss: isUntouched ? .everything : hardState.loss)
     }
     let wasLeading = leadership
     if let confirmed = quorumContact { keptUpAt = min(confirmed, now) }
@@ -238,6 +260,10 @@ struct RaftCore: Sendable {
   mutating func setLeader(_ server: RaftServer?) {
     guard leader?.id != server?.id || leader?.address != server?.address else { return }
     leader = server
+    if server != nil {
+      repair = nil
+      contacts = []
+    }
     emit(.leaderChanged(server))
   }
 }

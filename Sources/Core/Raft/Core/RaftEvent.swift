@@ -6,6 +6,12 @@ enum RaftEvent: Sendable {
   case bootstrap(RaftConfiguration)
   /// Take no part in elections until a leader has brought the log up to date.
   case abstain
+  /// This server has become part of another cluster, whose log may be shorter.
+  case joinedCluster
+  /// See `RaftCore.hasMadeUpForLoss`.
+  case endLoss
+  /// The entries that can still be read from damaged files have changed.
+  case salvaged([EntryRun])
   /// Entries proposed by clients; index and term are not assigned yet.
   case propose([LogEntry])
   case changeConfiguration(ConfigurationChange, expectedIndex: LogIndex?, appendedAt: WallTime)
@@ -73,6 +79,14 @@ enum RaftEffect: Sendable {
   case restoreReserved(index: LogIndex, term: Term)
   /// Entries committed here conflict with those of the cluster: discard the log and follow the leader.
   case discardLog
+  /// Answer with entries of this run, from the log or from those salvaged.
+  case supply(EntryRun, token: UInt64)
+  /// These entries came from a repair.
+  case fetched(ClosedRange<LogIndex>, from: ServerID)
+  /// This server has won its election only because all voters have consented, so entries may have been lost unnoticed.
+  case electedByConsent
+  /// Other servers know that this one had stored the entries through this index.
+  case rolledBack(from: LogIndex)
   /// The event was rejected.
   case refused(RaftError)
 
@@ -88,14 +102,17 @@ enum RaftEffect: Sendable {
 /// A request with the context to interpret its response.
 struct OutgoingRequest: Sendable {
   enum Body: Sendable {
-    case heartbeat
+    case heartbeat(Readmission?)
     /// Entries `first ... last` (none if `last < first`), read from the log when sent.
-    case append(previousTerm: Term, first: LogIndex, last: LogIndex, commit: LogIndex)
+    case append(previousTerm: Term, first: LogIndex, last: LogIndex, commit: LogIndex, AcknowledgedIndexes)
     case vote(RequestVoteRequest)
     case preVote(RequestPreVoteRequest)
     /// The newest snapshot at the time of sending.
     case snapshot
     case timeoutNow
+    case survey
+    /// Also to this server itself, for the entries that it has salvaged.
+    case fetch(EntryRun)
   }
 
   var to: RaftServer
@@ -112,29 +129,6 @@ enum RequestContext: Sendable, Equatable {
   case preVote(term: Term)
   case snapshot(term: Term, index: LogIndex)
   case timeoutNow(term: Term)
-}
-
-/// Term and vote, which must survive restarts (the paper, figure 2, "persistent state").
-package struct HardState: Sendable, Equatable {
-  package var term: Term
-  /// Id of the candidate that received this term's vote. An address would not do: another candidate may take it over and win
-  /// the same term. (Earlier releases stored the address; it matches no id, so that vote counts as used.)
-  package var votedFor: ServerID?
-
-  package init(term: Term = 0, votedFor: ServerID? = nil) {
-    self.term = term
-    self.votedFor = votedFor
-  }
-
-  // Markers stored instead of a candidate after `RaftEffect.discardLog`:
-
-  /// Log and snapshots must be discarded before use.
-  static let discardsLog = "(discards its log)"
-  /// They were discarded, so entries that this server acknowledged may be missing: it neither votes nor becomes a candidate, in
-  /// any term, until its log is complete again.
-  static let incompleteLog = "(log is incomplete)"
-  /// The log is complete again, but the server may have voted in this term before.
-  static let spentVote = "(vote is spent)"
-
-  var isIncomplete: Bool { votedFor == Self.incompleteLog }
+  case survey
+  case fetch(EntryRun)
 }

@@ -26,6 +26,16 @@ enum RaftMetrics {
   static let termReads = registry.counter("raft.wal.stable_gets")
   static let termWrites = registry.counter("raft.wal.stable_sets")
 
+  static let verifiedBytes = registry.counter("storage.verified_bytes")
+
+  static func damageFound(in file: StorageDamage.File) -> MetricCounter {
+    registry.counter("storage.damage.found", [MetricLabel("file", file.rawValue)])
+  }
+
+  static func damageRepaired(in file: StorageDamage.File) -> MetricCounter {
+    registry.counter("storage.damage.repaired", [MetricLabel("file", file.rawValue)])
+  }
+
   private static let heartbeat = registry.sample("raft.rpc.processHeartbeat")
   private static let append = registry.sample("raft.rpc.appendEntries")
 
@@ -48,7 +58,7 @@ enum RaftMetrics {
     case .appendEntries(let request): request.isHeartbeat ? heartbeat : append
     case .requestVote: registry.sample("raft.rpc.requestVote")
     case .installSnapshot: registry.sample("raft.rpc.installSnapshot")
-    case .requestPreVote, .timeoutNow: nil
+    case .requestPreVote, .timeoutNow, .survey, .fetch: nil
     }
   }
 
@@ -59,7 +69,7 @@ enum RaftMetrics {
       case .heartbeat: "raft.replication.heartbeat"
       case .append: "raft.replication.appendEntries.rpc"
       case .snapshot: "raft.replication.installSnapshot"
-      case .vote, .preVote, .timeoutNow: nil
+      case .vote, .preVote, .timeoutNow, .survey, .fetch: nil
       }
     return name.map { registry.sample($0, [MetricLabel("peer_id", peer)]) }
   }

@@ -197,6 +197,7 @@ extension RaftNode {
   private func end(_ replica: Replica, _ loop: inout ConsensusLoop) {
     busy.end()
     if loop.hasWriter { writer.stop() }
+    replica.storeLastCommit()
     replica.fail(.shutDown)
     executor.submit(replica.takeApplyWork())
     publish(replica)

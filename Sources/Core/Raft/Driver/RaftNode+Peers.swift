@@ -57,6 +57,7 @@ extension RequestContext {
     case .heartbeat: .heartbeat
     case .append, .snapshot: .append
     case .vote, .preVote, .timeoutNow: .vote
+    case .survey, .fetch: .repair
     }
   }
 }

@@ -47,6 +47,7 @@ package final class RaftNode: Sendable {
   let leaderObservers = Mutex<[@Sendable (RaftServer?) -> Void]>([])
   let cluster: Mutex<(identity: HistoryIdentity?, observer: (@Sendable (HistoryIdentity?) -> Void)?)>
   let threads: Mutex<[SystemThread]>
+  private let formerCommitIndex: LogIndex
 
   /// Opens the stores, restores the state machine and starts.
   ///
@@ -69,6 +70,7 @@ package final class RaftNode: Sendable {
     let post: @Sendable (ReplicaInput) -> Void = { Self.post($0, to: inbox) }
     let replica = try Replica(
       options: options, storage: storage, machine: machine, progress: progress, now: SystemClock.now(), post: post)
+    formerCommitIndex = replica.formerCommitIndex
     published = Mutex(replica.publishedStatus)
     cluster = Mutex((replica.cluster, nil))
     executor = ApplyExecutor(
@@ -271,6 +273,9 @@ package final class RaftNode: Sendable {
   package var hasCaughtUpAsFollower: Bool {
     published.withLock { $0.contact.firstCaughtUpIndex }.map { appliedIndex >= $0 } ?? false
   }
+
+  /// Whether damage may have set the state back behind what this server had applied before, and no leader has corrected that.
+  package var isSetBack: Bool { appliedIndex < formerCommitIndex && !hasCaughtUpAsFollower }
 
   package var isIncomplete: Bool { published.withLock { $0.status.isIncomplete } }
   package var term: Term { published.withLock { $0.status.term } }

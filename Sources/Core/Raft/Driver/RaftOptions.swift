@@ -74,6 +74,9 @@ package struct RaftLimits: Sendable, Equatable {
   package var applyBytesMax: Int
   /// Bytes of recent entries kept in memory for followers.
   package var cacheBytesMax: Int
+  /// The pace at which stored files are verified, and the pause between two passes.
+  package var scrubBytesPerSecond = 2 << 20
+  package var scrubInterval = Duration.seconds(30)
 
   package init(
     batchEntriesMax: Int = 1024, batchBytesMax: Int = 4 << 20, entryBytesMax: Int = 256 << 20,

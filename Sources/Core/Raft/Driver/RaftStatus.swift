@@ -30,6 +30,8 @@ package struct RaftStatus: Sendable, Equatable {
   package var snapshots = SnapshotPolicy()
   /// Entries that this server acknowledged are missing, so it does not vote until it has caught up.
   package var isIncomplete = false
+  /// Entries of which no server has an intact copy, so that no leader can be elected.
+  package var lostEntries: ClosedRange<LogIndex>?
   package var protocolVersion: Int { 3 }
   package var protocolVersionMin: Int { 0 }
   package var protocolVersionMax: Int { 3 }
@@ -84,4 +86,6 @@ package struct PeerStatus: Sendable, Equatable {
   /// Index of the last entry known to be in its log.
   package var matchIndex: LogIndex
   package var matchTerm: Term
+  /// See `RaftStatus.isIncomplete`.
+  package var isIncomplete = false
 }

@@ -11,8 +11,11 @@ package struct RaftStorage: Sendable {
   private(set) var cluster: ClusterFile?
   /// Locks the files against other processes.
   private var lock: (any DiskLock)?
-  /// Whether `open` found that the files of the log are gone.
-  package private(set) var hasLostLog = false
+  /// What `open` has found.
+  package private(set) var damage: [StorageDamage] = []
+  private(set) var torn: ClosedRange<LogIndex>?
+  /// Nil unless damaged files have been put aside.
+  private(set) var salvage: Salvage?
 
   package init(log: any LogStorage, term: any TermStorage, snapshots: any SnapshotStorage) {
     self.log = log
@@ -25,12 +28,12 @@ package struct RaftStorage: Sendable {
     RaftStorage(log: MemoryLog(), term: MemoryTermStorage(), snapshots: MemorySnapshots())
   }
 
-  /// Opens `<dataDirectory>/raft`, creating it on a first start.
+  /// Opens `<dataDirectory>/raft`, creating it on a first start. Damage is repaired as far as that needs no other server.
   ///
   ///     raft/LOCK  raft/term  raft/commit  raft/cluster-id  raft/log/…0001.log
-  ///     raft/snapshots/<term>-<index>-<n>/{meta,state.bin}
+  ///     raft/snapshots/<term>-<index>-<n>/{meta,state.bin}  raft/damaged-log-<n>/
   ///
-  /// - Throws: if another process uses it, if it is damaged, or if it holds Consul's state (see `ForeignState`). Nothing is
+  /// - Throws: if another process uses it, or if it holds Consul's state (see `ForeignState`). Nothing is
   ///   changed then.
   package static func open(
     dataDirectory: String, disk: any Disk = FileSystemDisk(), log options: FileLog.Options? = nil
@@ -42,36 +45,29 @@ package struct RaftStorage: Sendable {
     }
     if let path = try ForeignState.path(in: directory, disk) { throw .foreign(path: path) }
     let term = FileTermStorage(disk: disk, directory: directory)
-    let hasLostLog = try markIfLogIsLost(directory + "/log", term, disk)
     let options =
       options
       ?? FileLog.Options(seed: UInt64.random(in: 0...UInt64.max)) { work in
         SystemThread.detached(name: "raft-prepare", work)
       }
-    var storage = RaftStorage(
-      log: try FileLog(disk: disk, directory: directory + "/log", options: options), term: term,
-      snapshots: try FileSnapshots(disk: disk, directory: directory + "/snapshots"))
-    storage.commit = CommitFile(disk: disk, directory: directory)
+    let snapshots = try FileSnapshots(disk: disk, directory: directory + "/snapshots")
+    let commit = CommitFile(disk: disk, directory: directory)
+    var inspection = try StartupInspection(disk: disk, directory: directory)
+    let log = try inspection.openLog(options, term: term, snapshots: snapshots, commit: commit)
+    var storage = RaftStorage(log: log, term: term, snapshots: snapshots)
+    storage.commit = commit
     storage.cluster = ClusterFile(disk: disk, directory: directory)
     storage.lock = lock
-    storage.hasLostLog = hasLostLog
+    storage.damage = inspection.damage
+    storage.torn = inspection.torn
+    storage.salvage = inspection.salvage.folders.isEmpty ? nil : inspection.salvage
     return storage
   }
 
-  /// The last segment that was written to is never removed. So a term without a segment means that entries are gone which this
-  /// server may have acknowledged: it must not vote, or lead with the state of its last snapshot.
-  private static func markIfLogIsLost(
-    _ directory: String, _ term: FileTermStorage, _ disk: any Disk
-  ) throws(StorageError) -> Bool {
-    let names = try onDisk { () throws(DiskError) in try disk.exists(directory) ? disk.list(directory) : [] }
-    guard !names.contains(where: { LogSegment.sequence(ofName: $0) != nil }), let state = try term.load() else {
-      return false
-    }
-    if state.isIncomplete || state.votedFor == HardState.discardsLog { return false }
-    // No leader has a term that low: a bootstrap was interrupted.
-    if state.term <= 1 { return false }
-    try term.store(HardState(term: state.term, votedFor: HardState.incompleteLog))
-    return true
+  /// Puts away what tells of a longer log than the one that is about to replace it.
+  func forgetFormerLog() throws(StorageError) {
+    try commit?.remove()
+    try salvage?.retire()
   }
 
   /// Whether this server lost its state and waits for a leader to send it.

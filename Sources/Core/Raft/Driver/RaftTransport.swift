@@ -22,6 +22,7 @@ package enum RaftLane: Sendable, Hashable {
   case heartbeat
   case append
   case vote
+  case repair
 }
 
 /// Receives requests from a transport.

@@ -2,10 +2,8 @@
 struct Recovery {
   private(set) var restored = RaftCore.Restored()
   private(set) var snapshot: SnapshotMetadata?
-  /// Damaged snapshots that were skipped.
-  private(set) var warnings: [StorageError] = []
-  /// Why the stored commit index was ignored, if its file is damaged.
-  private(set) var commitProblem: (path: String, error: StorageError)?
+  /// Nil if the file is missing or damaged.
+  private(set) var commit: CommitFile.Content?
 
   /// - Parameter identity: that of a cluster which this server bootstraps alone. Several servers agree on one through
   ///   the log.
@@ -17,18 +15,17 @@ struct Recovery {
       // If this is interrupted, the next start repeats it.
       try storage.log.write(LogBatch([.reset(next: 1, previousTerm: 0)]))
       try storage.snapshots.removeAll()
-      let state = HardState(term: found.term, votedFor: HardState.incompleteLog)
+      try storage.forgetFormerLog()
+      let state = HardState(term: found.term, loss: .everything)
       try storage.term.store(state)
       hardState = state
       log = RecoveredLog()
     }
-    let (newest, skipped) = try storage.snapshots.newestUsable()
-    snapshot = newest
-    warnings = skipped
+    snapshot = try storage.snapshots.newestUsable().snapshot
     let snapshotIndex = snapshot?.index ?? 0
     let snapshotTerm = snapshot?.term ?? 0
 
-    if log.isEmpty, snapshot == nil, log.baseIndex == 0, Self.isUntouched(hardState) {
+    if log.isEmpty, snapshot == nil, log.baseIndex == 0, hardState?.isUntouched ?? true {
       try storage.cluster?.remove()
       if let bootstrap {
         if let identity, bootstrap.servers.count == 1 { try storage.cluster?.store(identity) }
@@ -47,34 +44,50 @@ struct Recovery {
         file: "term", offset: 16, reason: "term \(hardState.term) is older than term \(log.lastTerm) of the log")
     }
     guard log.baseIndex <= snapshotIndex else {
-      if let reason = warnings.first { throw .noUsableSnapshot(directory: "snapshots", reason: reason.description) }
       throw .gap(file: "log", expected: snapshotIndex + 1, found: log.baseIndex + 1)
     }
-    // A snapshot from the leader or an operator was stored, but the log was not replaced yet.
-    if snapshotIndex > log.lastIndex || log.term(at: snapshotIndex) != snapshotTerm {
-      try storage.log.write(LogBatch([.reset(next: snapshotIndex + 1, previousTerm: snapshotTerm)]))
+    if log.term(at: snapshotIndex) != snapshotTerm {
+      try storage.log.continue(after: LogPosition(index: snapshotIndex, term: snapshotTerm))
       log = RecoveredLog(baseIndex: snapshotIndex, baseTerm: snapshotTerm)
     }
     restored.hardState = hardState
     restored.log = LogView(log, snapshotIndex: snapshotIndex, snapshotTerm: snapshotTerm)
     restored.membership = try Self.membership(snapshot, log)
-    var commit: (index: LogIndex, term: Term)?
-    if let file = storage.commit {
-      do { commit = try file.load() } catch { commitProblem = (file.path, error) }
+    do { commit = try storage.commit?.load() } catch { guard error.isDamage else { throw error } }
+    restored.acknowledged = commit?.acknowledged ?? [:]
+    if hardState.isIncomplete, let salvage = storage.salvage {
+      restored.salvaged = salvage.runs
+      restored.contacts = salvage.configuration?.servers.servers ?? []
     }
     // The log may have been replaced since the commit was stored. If it contains this entry, all earlier entries match
     // too (the paper, section 5.3).
-    if let commit, commit.index > snapshotIndex,
-      restored.log.term(at: commit.index) == commit.term
+    if let position = commit?.position, position.index > snapshotIndex,
+      restored.log.term(at: position.index) == position.term
     {
-      restored.commitIndex = commit.index
+      restored.commitIndex = position.index
     }
   }
 
-  /// Whether this server never voted or committed anything: at most an earlier bootstrap was interrupted.
-  private static func isUntouched(_ hardState: HardState?) -> Bool {
-    guard let hardState else { return true }
-    return hardState.term <= 1 && hardState.votedFor == nil
+  /// How far the server may have come before, if damage keeps it from applying that much now; else 0.
+  var formerCommitIndex: LogIndex {
+    if let position = commit?.position { return position > restored.log.lastPosition ? position.index : 0 }
+    // Nothing is committed in the first term.
+    return restored.hardState.term > 1 ? max(restored.log.lastIndex, restored.hardState.loss?.certain.index ?? 0) : 0
+  }
+
+  /// - Throws: `lost` if entries are missing and this is the only server, so that waiting would not help.
+  func requireEntries(ifAlone id: ServerID, _ storage: RaftStorage) throws(StorageError) {
+    let log = restored.log
+    guard let loss = restored.hardState.loss, log.lastPosition < loss.certain || loss.possible == .unknown else {
+      return
+    }
+    // What is left of the log may end before other servers were added.
+    let configuration = storage.salvage?.configuration.flatMap { $0.position > log.lastPosition ? $0.servers : nil }
+    let servers = (configuration ?? restored.membership.latest).servers.map(\.id) + restored.acknowledged.keys
+    guard Set(servers) == [id], commit != nil || !loss.includesVotes else { return }
+    let needed = loss.possible == .unknown ? .max : max(loss.certain.index, log.lastIndex + 1)
+    guard let gap = RepairPlan.gap(after: log.lastIndex, upTo: needed, runs: restored.salvaged) else { return }
+    throw .lost(entries: gap, cause: storage.damage.first?.error.description)
   }
 
   private static func bootstrapLog(

@@ -16,7 +16,13 @@ extension Replica {
       return true
     case .join(let identity):
       // A candidate has this server in its configuration, and needs its vote.
-      if !request.isFromLeader || step(.abstain) == nil, join(identity) { return true }
+      guard !request.isFromLeader || step(.abstain) == nil, (try? storage.commit?.remove()) != nil, join(identity)
+      else {
+        break
+      }
+      storedCommit = StoredCommit(content: CommitFile.Content(), exists: false, nextWriteAt: now)
+      step(.joinedCluster)
+      return true
     case .refuse: break
     }
     emit(.reply(token: token, .error("server \(options.id) belongs to another cluster")))

@@ -48,6 +48,19 @@ extension Replica {
       } catch {
         fail(.storage(error))
       }
+    case .supply(let run, let token): emit(.reply(token: token, supply(run)))
+    case .fetched(let entries, let source):
+      options.logger.info("fetched \(entries.entriesText)", metadata: ["from": "\(source)"])
+    case .electedByConsent:
+      options.logger.warning(
+        """
+        most voters have lost some of their state, so the cluster continues with all that is left; a write that only they \
+        had would be gone
+        """, metadata: ["last_index": "\(core.log.lastIndex - 1)"])
+    case .rolledBack(let index):
+      options.logger.error(
+        "this server once had a longer log: its data directory is an old copy. It does not vote until it has caught up",
+        metadata: ["last_index": "\(core.log.lastIndex)", "former_index": "\(index)"])
     case .refused(let error): refusal = error
     }
   }
@@ -77,17 +90,27 @@ extension Replica {
   func send(_ request: OutgoingRequest) {
     let message: RaftRequest
     switch request.body {
-    case .heartbeat: message = .appendEntries(AppendEntriesRequest(term: request.term))
-    case .append(let previousTerm, let first, let last, let commit):
+    case .heartbeat(let readmission):
+      var heartbeat = AppendEntriesRequest(term: request.term)
+      heartbeat.readmission = readmission
+      message = .appendEntries(heartbeat)
+    case .append(let previousTerm, let first, let last, let commit, let acknowledged):
       do throws(StorageError) {
-        let entries = last < first ? [] : try load(first: first, last: last)
-        message = .appendEntries(
-          AppendEntriesRequest(
-            term: request.term, previousIndex: first - 1, previousTerm: previousTerm, entries: entries,
-            leaderCommitIndex: commit))
+        var append = AppendEntriesRequest(
+          term: request.term, previousIndex: first - 1, previousTerm: previousTerm,
+          entries: last < first ? [] : try load(first: first, last: last), leaderCommitIndex: commit)
+        append.acknowledged = acknowledged
+        message = .appendEntries(append)
       } catch {
-        return fail(.storage(error))
+        guard error.isDamage else { return fail(.storage(error)) }
+        // The follower gets a snapshot instead, once that has replaced the damaged entries.
+        if scrubbing.mendAt == nil { mendSoon() }
+        return post(.response(.failure(.unreachable(error.description)), from: request.to.id, request.context))
       }
+    case .survey: message = .survey
+    case .fetch(let run) where request.to.id == options.id:
+      return post(.response(.success(supply(run)), from: options.id, request.context))
+    case .fetch(let run): message = .fetch(run)
     case .vote(let vote): message = .requestVote(vote)
     case .preVote(let vote): message = .requestPreVote(vote)
     case .timeoutNow: message = .timeoutNow
@@ -97,19 +120,22 @@ extension Replica {
   }
 
   /// Reads entries from the cache if possible, else from storage.
-  func load(first: LogIndex, last: LogIndex) throws(StorageError) -> [LogEntry] {
+  ///
+  /// - Parameter bytesMax: no further entries are read once there are so many bytes.
+  func load(first: LogIndex, last: LogIndex, bytesMax: Int? = nil) throws(StorageError) -> [LogEntry] {
     var entries: [LogEntry] = []
-    entries.reserveCapacity(Int(last - first) + 1)
+    if bytesMax == nil { entries.reserveCapacity(Int(last - first) + 1) }
+    var budget = bytesMax ?? .max
     var next = first
-    while next <= last {
-      let cached = cache.entries(first: next, last: last)
-      if cached.isEmpty {
+    while next <= last, budget > 0 {
+      var found = cache.entries(first: next, last: last)
+      if found.isEmpty {
         let end = min(last, cache.firstIndex.map { $0 > next ? $0 - 1 : last } ?? last)
-        entries += try storage.log.entries(first: next, last: end, bytesMax: .max)
-      } else {
-        entries += cached
+        found = try storage.log.entries(first: next, last: end, bytesMax: budget)[...]
       }
-      guard let reached = entries.last?.index, reached >= next else { throw .missing(path: "log entry \(next)") }
+      guard let reached = found.last?.index, reached >= next else { throw .missing(path: "log entry \(next)") }
+      if bytesMax != nil { budget -= found.reduce(0) { $0 + $1.cost } }
+      entries += found
       next = reached + 1
     }
     return entries

@@ -98,13 +98,23 @@ extension Replica {
     case .success where index < membership.committedIndex:
       finishSnapshot(
         .failure(.snapshotBelowConfiguration(applied: index, configuration: membership.committedIndex)))
-    case .success where index == latestSnapshot?.index && term == latestSnapshot?.term:
-      if let latest = latestSnapshot { finishSnapshot(.success(latest)) }
     case .success(let writer):
       let position = SnapshotPosition(
         index: index, term: term, configuration: membership.committed,
         configurationIndex: membership.committedIndex)
-      emit(job: { [storage, post] in
+      let isSame = index == latestSnapshot?.index && term == latestSnapshot?.term && !storage.snapshots.hasCondemned
+      emit(job: { [storage, post, same = isSame ? latestSnapshot : nil] in
+        do {
+          if let same {
+            try storage.snapshots.open(same).verify()
+            return post(.snapshotWritten(.success(same)))
+          }
+        } catch {
+          if let same, let error = error as? StorageError, error.isDamage {
+            storage.snapshots.condemn(same.name)
+            post(.snapshotDamaged(same.name, error))
+          }
+        }
         let start = MetricClock.now
         post(.snapshotWritten(Self.write(writer, position: position, to: storage.snapshots)))
         RaftMetrics.snapshotPersistence.record(since: start)
@@ -132,10 +142,11 @@ extension Replica {
   }
 
   func snapshotWritten(_ result: Result<SnapshotMetadata, RaftError>) {
-    if case .success(let metadata) = result {
+    if case .success(let metadata) = result, metadata != latestSnapshot {
       options.logger.info(
         "snapshot complete up to", metadata: ["index": "\(metadata.index)", "size": "\(metadata.size)"])
-      if metadata.index > latestSnapshot?.index ?? 0 { latestSnapshot = metadata }
+      if metadata.index >= latestSnapshot?.index ?? 0 { latestSnapshot = metadata }
+      if scrubbing.mendAt != nil { mendSoon() }
       if metadata.index > core.log.snapshotIndex {
         step(.snapshotTaken(index: metadata.index, term: metadata.term, compactThrough: compactionIndex))
       }
@@ -146,6 +157,7 @@ extension Replica {
   private func finishSnapshot(_ result: Result<SnapshotMetadata, RaftError>) {
     isSnapshotting = false
     if case .failure(let error) = result {
+      if case .snapshotFailed = error { snapshotFailedAt = now }
       options.logger.warning("failed to take snapshot", metadata: ["reason": "\(error)"])
     }
     let waiters = snapshotWaiters
@@ -154,7 +166,7 @@ extension Replica {
       // Open it here, before a later snapshot replaces it.
       let readers = waiters.map { _ in
         result.flatMap { metadata -> Result<any SnapshotReader, RaftError> in
-          do throws(StorageError) { return .success(try storage.snapshots.open(metadata)) } catch {
+          do throws(StorageError) { return .success(try openSnapshot(metadata)) } catch {
             return .failure(.storage(error))
           }
         }
@@ -177,11 +189,11 @@ extension Replica {
         metadata: ["peer": "\(request.to.id)"])
       return post(.response(.failure(.unreachable("damaged state")), from: request.to.id, request.context))
     }
-    guard let latest = latestSnapshot, latest.index == core.log.snapshotIndex else {
+    guard let latest = latestSnapshot, latest.index == core.log.snapshotIndex, !scrubbing.isSnapshotDamaged else {
       return post(.response(.failure(.unreachable("no snapshot")), from: request.to.id, request.context))
     }
     do throws(StorageError) {
-      let reader = try storage.snapshots.open(latest)
+      let reader = try openSnapshot(latest)
       let message = InstallSnapshotRequest(
         term: request.term, lastLogIndex: latest.index, lastLogTerm: latest.term,
         configuration: latest.position.configuration, configurationIndex: latest.position.configurationIndex,

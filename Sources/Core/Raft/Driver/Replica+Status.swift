@@ -36,7 +36,7 @@ extension Replica {
         $0 + ($1.suffrage == .voter && $1.id != options.id ? 1 : 0)
       },
       peers: peers, lastContact: contact, snapshots: options.snapshots,
-      isIncomplete: core.hardState.isIncomplete, failure: failure)
+      isIncomplete: core.hardState.isIncomplete, lostEntries: reportedLostEntries, failure: failure)
   }
 
   var role: RaftStatus.State {
@@ -52,7 +52,7 @@ extension Replica {
     return leadership.progress.filter { $0.removal == nil }.map {
       PeerStatus(
         id: $0.server.id, lastContact: now.duration(since: $0.lastContact),
-        matchIndex: $0.matchIndex, matchTerm: core.log.term(at: $0.matchIndex) ?? 0)
+        matchIndex: $0.matchIndex, matchTerm: core.log.term(at: $0.matchIndex) ?? 0, isIncomplete: $0.isIncomplete)
     }
   }
 }

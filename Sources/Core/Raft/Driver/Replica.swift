@@ -72,10 +72,13 @@ final class Replica {
   var transferCompletion: (@Sendable (Result<Void, RaftError>) -> Void)?
 
   // Snapshots, see Replica+Snapshots.swift
-  var latestSnapshot: SnapshotMetadata?
+  var latestSnapshot: SnapshotMetadata? {
+    didSet { scrubbing.isSnapshotDamaged = false }
+  }
   var snapshotCheckAt: MonotonicInstant
   var snapshotRandom: SeededRandom
   var isSnapshotting = false
+  var snapshotFailedAt: MonotonicInstant?
   var snapshotWaiters: [@Sendable (Result<any SnapshotReader, RaftError>) -> Void] = []
   var snapshotQueue: [@Sendable (Result<any SnapshotReader, RaftError>) -> Void] = []
   var incomingContent: [UInt64: any SnapshotContent] = [:]
@@ -83,6 +86,13 @@ final class Replica {
   var adoptedSink: (any SnapshotSink)?
   var adopted: SnapshotPosition?
   var restore: OperatorRestore?
+
+  // Damage, see Replica+Repair.swift and Replica+Scrubbing.swift
+  var salvage: Salvage?
+  var reportedLostEntries: ClosedRange<LogIndex>?
+  var scrubbing = Scrubbing()
+  /// See `Recovery.formerCommitIndex`.
+  let formerCommitIndex: LogIndex
 
   /// Recovers the stored state and restores the state machine from the newest snapshot and the entries that are known to be
   /// committed. Later entries wait for a leader.
@@ -97,13 +107,12 @@ final class Replica {
     self.post = post
     self.now = now
     let recovery: Recovery
+    var clusterDamage: StorageDamage?
     do {
       let new = HistoryIdentity(createdAt: options.wallClock(), random: options.seed)
       recovery = try Recovery(storage, bootstrap: options.bootstrap, as: new)
-      cluster = try storage.cluster?.loadUnlessDamaged { error in
-        options.logger.warning(
-          "ignoring a damaged file; this server learns the ID of its cluster again", metadata: ["reason": "\(error)"])
-      }
+      try recovery.requireEntries(ifAlone: options.id, storage)
+      cluster = try storage.cluster?.loadUnlessDamaged { clusterDamage = StorageDamage(file: .clusterID, error: $0) }
       if let snapshot = recovery.snapshot {
         let reader = try storage.snapshots.open(snapshot)
         do { try machine.restore(from: reader, prepared: nil) } catch { throw RaftError.stateMachine("\(error)") }
@@ -118,23 +127,35 @@ final class Replica {
     } catch {
       throw .stateMachine("\(error)")
     }
-    for warning in recovery.warnings {
-      options.logger.error("skipping damaged snapshot", metadata: ["error": "\(warning)"])
-    }
-    if let (path, error) = recovery.commitProblem {
-      options.logger.warning(
-        "ignoring a damaged file; until it has a leader, this server has only the state of its last snapshot",
-        metadata: ["file": "\(path)", "reason": "\(error)"])
-    }
     header = RaftHeader(id: options.id, address: options.address, cluster: cluster?.text ?? "")
+    header.repairs = true
     latestSnapshot = recovery.snapshot
     submittedIndex = max(recovery.snapshot?.index ?? 0, recovery.restored.commitIndex)
-    storedCommit = StoredCommit(index: submittedIndex, nextWriteAt: now)
+    let commit = recovery.commit ?? CommitFile.Content()
+    storedCommit = StoredCommit(content: commit, exists: recovery.commit != nil, nextWriteAt: now)
+    formerCommitIndex = storage.commit == nil ? 0 : recovery.formerCommitIndex
+    salvage = recovery.restored.hardState.isIncomplete ? storage.salvage : nil
     snapshotRandom = SeededRandom(seed: options.seed ^ 0x5eed)
     snapshotCheckAt = now + snapshotRandom.timeout(options.snapshots.interval.clampedNanoseconds)
     core = RaftCore(
       id: options.id, address: options.address, settings: options.settings, restored: recovery.restored,
       seed: options.seed, now: now)
+    cacheUnappliedEntries()
+    if storage.commit != nil { scrubbing.nextPieceAt = now + options.limits.scrubInterval.clampedNanoseconds }
+    reportStart()
+    if let clusterDamage { found(clusterDamage) }
+    endLossIfDue()
+  }
+
+  /// With these in memory, too, later damage to the log costs this process nothing.
+  private func cacheUnappliedEntries() {
+    let last = core.log.lastIndex
+    guard last > submittedIndex,
+      let entries = try? storage.log.entries(
+        first: submittedIndex + 1, last: last, bytesMax: options.limits.applyBytesMax),
+      entries.last?.index == last
+    else { return }
+    cache.append(entries)
   }
 
   // MARK: Driving
@@ -142,7 +163,8 @@ final class Replica {
   /// When `tick` is due.
   var nextDeadline: MonotonicInstant? {
     guard failure == nil else { return nil }
-    var next = min(snapshotCheckAt, inspect { $0.nextDeadline } ?? snapshotCheckAt)
+    var next = min(
+      snapshotCheckAt, inspect { $0.nextDeadline } ?? .never, scrubbing.nextDeadline, storedCommit.nextDeadline)
     if let retryAt = logRetryAt { next = min(next, retryAt) }
     if let retryAt = restoreRetryAt { next = min(next, retryAt) }
     return next
@@ -153,6 +175,7 @@ final class Replica {
     self.now = max(now, self.now)
     if let deadline = inspect({ $0.nextDeadline }), deadline <= self.now { step(.tick) }
     checkSnapshotPolicy()
+    if failure == nil { scrubIfDue() }
     settle()
   }
 
@@ -182,7 +205,12 @@ final class Replica {
     case .connectionLost(let peer): step(.connectionLost(peer))
     case .logWritten(let batch, let result): logWritten(batch, result)
     case .applied: break
-    case .commitStored: storedCommit.isBeingWritten = false
+    case .commitStored(let hasSucceeded):
+      storedCommit.isBeingWritten = false
+      if hasSucceeded { storedCommit.exists = true }
+    case .scrubbed(let scrubber, let findings): scrubbed(scrubber, findings)
+    case .snapshotDamaged(let name, let error): snapshotDamaged(name, error)
+    case .salvaged(let runs): step(.salvaged(runs))
     case .snapshotCaptured(let writer, let index, let term): snapshotCaptured(writer, index: index, term: term)
     case .snapshotWritten(let result): snapshotWritten(result)
     case .snapshotReceived(let token, let request, let result): snapshotReceived(token: token, request, result)
@@ -274,8 +302,8 @@ final class Replica {
     guard isStorageFailing else { return }
     isStorageFailing = false
     options.logger.info("raft storage works again, taking part in elections")
-    let response = AppendEntriesResponse(
-      term: core.term, lastLog: core.log.lastIndex, success: false, noRetryBackoff: true)
+    var response = core.appendRefusal
+    response.noRetryBackoff = true
     for token in unansweredAppends { emit(.reply(token: token, .appendEntries(response))) }
     unansweredAppends = []
   }
@@ -318,6 +346,7 @@ final class Replica {
       waitingChanges = []
     }
     submitCommitted()
+    endLossIfDue()
     storeCommitIfDue()
     advanceRestore()
   }

@@ -28,7 +28,10 @@ enum ReplicaInput: Sendable {
   case logWritten(LogBatch, Result<Void, StorageError>)
   /// The state machine caught up, as requested with `isAwaited`.
   case applied
-  case commitStored
+  case commitStored(hasSucceeded: Bool)
+  case scrubbed(Scrubber, [Scrubber.Finding])
+  case snapshotDamaged(String, StorageError)
+  case salvaged([EntryRun])
   case snapshotCaptured(Result<any StateSnapshotWriter, RaftError>, LogIndex, Term)
   case snapshotWritten(Result<SnapshotMetadata, RaftError>)
   case snapshotReceived(token: UInt64, InstallSnapshotRequest, Result<any SnapshotSink, RaftError>)

@@ -39,12 +39,24 @@ package struct CRC32C: Sendable {
     withUnsafeBytes(of: value.littleEndian) { update($0) }
   }
 
+  /// How far from the end of the input a single bit lies whose change alters the checksum in these bits; 1 for the last bit.
+  static func distance(ofBitThatCauses difference: UInt32, within bits: Int) -> Int? {
+    var effect: UInt32 = 1
+    for distance in stride(from: 1, through: bits, by: 1) {
+      effect = shifted(effect)
+      if effect == difference { return distance }
+    }
+    return nil
+  }
+
+  private static func shifted(_ crc: UInt32) -> UInt32 { crc & 1 == 1 ? crc >> 1 ^ 0x82f6_3b78 : crc >> 1 }
+
   /// `tables[n × 256 + b]`: effect of byte `b` followed by `n` zero bytes.
   private static let tables: [UInt32] = {
     var tables = [UInt32](repeating: 0, count: 2048)
     for byte in 0..<256 {
       var crc = UInt32(byte)
-      for _ in 0..<8 { crc = crc & 1 == 1 ? crc >> 1 ^ 0x82f6_3b78 : crc >> 1 }
+      for _ in 0..<8 { crc = shifted(crc) }
       tables[byte] = crc
     }
     for position in 256..<2048 {

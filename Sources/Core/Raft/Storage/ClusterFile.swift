@@ -29,7 +29,7 @@ struct ClusterFile: Sendable {
     do {
       return try load()
     } catch {
-      guard case .corrupt = error else { throw error }
+      guard error.isDamage else { throw error }
       report(error)
       return nil
     }
@@ -40,11 +40,7 @@ struct ClusterFile: Sendable {
   }
 
   func remove() throws(StorageError) {
-    try onDisk { () throws(DiskError) in
-      guard try disk.exists(path) else { return }
-      try disk.remove(path)
-      try disk.synchronizeDirectory(directory)
-    }
+    try onDisk { () throws(DiskError) in try disk.removeDurably(path, in: directory) }
   }
 
   private static func encode(_ identity: HistoryIdentity) -> [UInt8] {

@@ -36,6 +36,8 @@ package protocol DiskFile: AnyObject, Sendable {
   /// Makes all writes durable. After a failure, every write since the last success is in doubt, and a later success proves
   /// nothing about them.
   func synchronize() throws(DiskError)
+  /// Makes the next read of this range come from the disk, and not from the system's memory.
+  func dropCache(offset: UInt64, count: Int)
   func close()
 }
 
@@ -70,6 +72,8 @@ package struct DiskError: Error, Sendable, Equatable, CustomStringConvertible {
 }
 
 extension DiskFile {
+  package func dropCache(offset: UInt64, count: Int) {}
+
   package func write(_ bytes: [UInt8], at offset: UInt64) throws(DiskError) {
     let result = bytes.withUnsafeBytes { buffer in
       Result { () throws(DiskError) in try write(buffer, at: offset) }
@@ -102,6 +106,7 @@ extension Disk {
   func replace(_ path: String, in directory: String, with bytes: [UInt8]) throws(DiskError) {
     let temporary = path + ".tmp"
     do {
+      try createDirectory(directory)
       let file = try open(temporary, .create)
       try file.write(bytes, at: 0)
       try file.synchronize()
@@ -111,5 +116,17 @@ extension Disk {
       try? remove(temporary)
       throw error
     }
+  }
+
+  func removeDurably(_ path: String, in directory: String) throws(DiskError) {
+    guard try exists(path) else { return }
+    try remove(path)
+    try synchronizeDirectory(directory)
+  }
+
+  /// Removes a directory that contains only files.
+  func removeFolder(_ path: String) throws(DiskError) {
+    for name in try list(path) { try remove(path + "/" + name) }
+    try remove(path)
   }
 }

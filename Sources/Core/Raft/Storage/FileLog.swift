@@ -29,12 +29,12 @@ package final class FileLog: LogStorage {
     }
   }
 
-  private let disk: any Disk
+  let disk: any Disk
   private let directory: String
   private let options: Options
   private let preparation: SegmentPreparation
   private let writer: Mutex<Writer>
-  private let table: Mutex<SegmentTable>
+  let table: Mutex<SegmentTable>
 
   /// Only used by the thread that writes.
   private struct Writer {
@@ -44,6 +44,7 @@ package final class FileLog: LogStorage {
     var nextSequence: UInt64
     var buffer: [UInt8] = []
     var failure: String?
+    var lastPosition: LogPosition { LogPosition(index: lastIndex, term: lastTerm) }
     /// Prepared segments that are not in use yet, oldest first.
     var spares: [Segment]
     /// The file of an obsolete segment that could not be removed yet.
@@ -55,12 +56,18 @@ package final class FileLog: LogStorage {
   /// Opens the log in `directory`, creating it if it does not exist.
   ///
   /// - Throws: `corrupt`, `gap` or `newerFormat` if acknowledged entries are missing or damaged; nothing is changed then.
-  package init(disk: any Disk, directory: String, options: Options) throws(StorageError) {
+  package convenience init(disk: any Disk, directory: String, options: Options) throws(StorageError) {
+    try self.init(disk: disk, directory: directory, options: options, found: nil)
+  }
+
+  /// - Parameter found: the log in `directory`, if it has been read already.
+  init(disk: any Disk, directory: String, options: Options, found: LoadedLog?) throws(StorageError) {
     self.disk = disk
     self.directory = directory
     self.options = options
     try onDisk { () throws(DiskError) in try disk.createDirectory(directory) }
-    let found = try LoadedLog(disk: disk, directory: directory)
+    var found = if let found { found } else { try LoadedLog(disk: disk, directory: directory) }
+    try found.cleanUp(disk, directory: directory)
     preparation = SegmentPreparation()
     var random = SeededRandom(seed: options.seed)
     var nextSequence = (found.spares.last ?? found.table.segments.last).map { $0.sequence + 1 } ?? 1
@@ -97,8 +104,7 @@ package final class FileLog: LogStorage {
 
   private func write(_ batch: LogBatch, _ writer: inout Writer) throws(StorageError) {
     if let failure = writer.failure { throw .failedBefore(failure) }
-    if let size = Self.encodedBytes(batch) {
-      let target = try makeRoom(for: size, of: batch, &writer)
+    if let target = try target(of: batch, &writer) {
       do {
         try append(batch, to: target, &writer)
       } catch {
@@ -107,6 +113,18 @@ package final class FileLog: LogStorage {
       }
     }
     compact(batch, &writer)
+  }
+
+  /// Nil if there is nothing to write.
+  private func target(of batch: LogBatch, _ writer: inout Writer) throws(StorageError) -> Segment? {
+    let size = Self.encodedBytes(batch)
+    // The spares may have the same damage. If there is no room, the caller asks again later.
+    if batch.beginsSegment, (try? disk.createDirectory(directory)) != nil {
+      takePrepared(&writer)
+      if let fresh = try? createSegment(for: size ?? 0, &writer) { return fresh }
+    }
+    guard let size else { return nil }
+    return try makeRoom(for: size, of: batch, &writer)
   }
 
   private func makeRoom(
@@ -133,7 +151,7 @@ package final class FileLog: LogStorage {
       case .append(let entries):
         for entry in entries { size = (size ?? 0) + LogRecord.bytes(of: entry) }
       case .truncate, .reset: size = (size ?? 0) + LogRecord.headerBytes
-      case .compact: break
+      case .compact, .beginSegment: break
       }
     }
     return size
@@ -151,6 +169,11 @@ package final class FileLog: LogStorage {
       writer.spares.removeFirst()
       return found
     }
+    return try createSegment(for: size, &writer)
+  }
+
+  private func createSegment(for size: Int, _ writer: inout Writer) throws(DiskError) -> Segment {
+    let needed = LogSegment.recordsStart + LogRecord.headerBytes + size
     let header = LogSegment.Header(
       sequence: writer.nextSequence, size: UInt64(max(options.segmentBytes, LogRecord.aligned(needed))),
       salt: writer.random.next())
@@ -190,8 +213,15 @@ package final class FileLog: LogStorage {
     let buffer = encoder.buffer
     precondition(origin + buffer.count <= segment.size, "a batch never crosses the end of its segment")
     let start = MetricClock.now
+    let mark = SegmentMark(
+      salt: segment.salt, batch: origin..<origin + buffer.count, before: writer.lastPosition,
+      after: LogPosition(index: encoder.lastIndex, term: encoder.lastTerm))
+    let previous = isFresh ? table.withLock { $0.segments.last(where: \.isUsed) } : nil
     try onDisk { () throws(DiskError) in
+      // Otherwise the log would look complete without the new segment.
+      try previous?.storeMark(syncedAt: mark.before, successor: segment.sequence)
       try segment.file.write(buffer, at: UInt64(origin))
+      try mark.write(to: segment.file, sequence: segment.sequence)
       if !PlantedBug.missingSync.isActive { try segment.file.synchronize() }
     }
     RaftMetrics.diskWrite.record(since: start)
@@ -284,7 +314,13 @@ package final class FileLog: LogStorage {
       }
       var reader = SegmentReader(stretch)
       while next <= stretch.last, budget > 0 {
-        let entry = try reader.next(index: next)
+        let entry: LogEntry
+        do {
+          entry = try reader.next(index: next)
+        } catch {
+          noteDamage(error, inSegment: stretch.sequence)
+          throw error
+        }
         if entry.cost > budget, !found.isEmpty { return found }
         budget -= entry.cost
         found.append(entry)
@@ -299,7 +335,7 @@ package final class FileLog: LogStorage {
     writer.withLock { writer in
       takePrepared(&writer)
       guard writer.failure == nil, let segment = table.withLock({ $0.segments.last }),
-        segment.hasRoom(LogRecord.headerBytes)
+        segment.isUsed
       else { return }
       var encoder = BatchEncoder(
         buffer: [], origin: segment.writeOffset, nonce: UInt32(truncatingIfNeeded: writer.random.next() >> 40),
@@ -307,70 +343,14 @@ package final class FileLog: LogStorage {
         lastTerm: writer.lastTerm)
       encoder.addControl(.closed, next: writer.lastIndex + 1, previousTerm: writer.lastTerm)
       do throws(DiskError) {
-        try segment.file.write(encoder.buffer, at: UInt64(segment.writeOffset))
-        try segment.file.synchronize()
+        if segment.hasRoom(LogRecord.headerBytes) {
+          try segment.file.write(encoder.buffer, at: UInt64(segment.writeOffset))
+        }
+        try segment.storeMark(syncedAt: writer.lastPosition)
       } catch {
-        // Only the mark is missing; the next start then treats the end like after a crash.
+        // The next start then treats the end like after a crash.
       }
       writer.failure = "the log is closed"
     }
-  }
-}
-
-/// Encodes operations as the bytes of one batch and collects the matching changes of the segment table.
-struct BatchEncoder {
-  private(set) var buffer: [UInt8]
-  private(set) var changes: [SegmentTable.Change] = []
-  private(set) var lastIndex: LogIndex
-  private(set) var lastTerm: Term
-  let origin: Int
-  let nonce: UInt32
-  let salt: UInt64
-
-  init(buffer: [UInt8], origin: Int, nonce: UInt32, salt: UInt64, lastIndex: LogIndex, lastTerm: Term) {
-    self.buffer = buffer
-    self.origin = origin
-    self.nonce = nonce
-    self.salt = salt
-    self.lastIndex = lastIndex
-    self.lastTerm = lastTerm
-  }
-
-  mutating func addControl(_ control: LogRecord.Control, next: LogIndex, previousTerm: Term) {
-    LogRecord.append(
-      to: &buffer, origin: origin, batch: UInt32(origin), nonce: nonce, salt: salt, kind: control.rawValue, index: next,
-      term: previousTerm)
-  }
-
-  mutating func add(_ operation: LogBatch.Operation) throws(StorageError) {
-    switch operation {
-    case .append(let entries):
-      for entry in entries {
-        precondition(entry.index == lastIndex + 1 && entry.term >= lastTerm, "entries are appended in order")
-        changes.append(
-          .append(
-            index: entry.index, term: entry.term, offset: origin + buffer.count,
-            configuration: entry.kind == .configuration ? entry.data : nil))
-        LogRecord.append(
-          to: &buffer, origin: origin, batch: UInt32(origin), nonce: nonce, salt: salt, kind: entry.kind.rawValue,
-          index: entry.index, term: entry.term, appendedAt: entry.appendedAt, extensions: entry.extensions,
-          data: entry.data)
-        lastIndex = entry.index
-        lastTerm = entry.term
-      }
-    case .truncate(let next, let term), .reset(let next, let term):
-      addControl(.jump, next: next, previousTerm: term)
-      changes.append(.jump(next: next, previousTerm: term))
-      lastIndex = next - 1
-      lastTerm = term
-    case .compact: break
-    }
-  }
-
-  mutating func takeEmptyBuffer() -> [UInt8] {
-    var empty = buffer
-    buffer = []
-    empty.removeAll(keepingCapacity: true)
-    return empty
   }
 }

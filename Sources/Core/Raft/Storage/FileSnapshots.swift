@@ -15,6 +15,8 @@ package final class FileSnapshots: SnapshotStorage {
     var nextNumber: UInt64
     /// Names of unusable snapshots.
     var bad: Set<String> = []
+    /// The snapshot that `newestUsable` has read to its end. A start asks more than once.
+    var verified: String?
   }
 
   /// Opens the snapshots in `directory`, creating it if it does not exist, and removes unfinished ones.
@@ -32,7 +34,7 @@ package final class FileSnapshots: SnapshotStorage {
       if let parsed = SnapshotName(name) {
         nextNumber = max(nextNumber, parsed.number &+ 1)
       } else if name.hasSuffix(Self.temporarySuffix) {
-        try onDisk { () throws(DiskError) in try Self.removeTree(disk, directory + "/" + name) }
+        try onDisk { () throws(DiskError) in try disk.removeFolder(directory + "/" + name) }
       }
     }
     state = Mutex(State(nextNumber: nextNumber))
@@ -43,23 +45,20 @@ package final class FileSnapshots: SnapshotStorage {
     for name in try names() {
       do {
         let metadata = try load(name)
-        try verify(metadata)
+        if state.withLock({ $0.verified }) != name { try open(metadata).verify() }
+        state.withLock { $0.verified = name }
         return (metadata, skipped)
       } catch {
-        if case .newerFormat = error { throw error }
-        if case .disk(let problem) = error, problem.isShortage { throw error }
+        let error = StorageError(reading: error)
+        guard error.isDamage else { throw error }
         skipped.append(error)
-        state.withLock { _ = $0.bad.insert(name) }
+        condemn(name)
       }
     }
-    if let last = skipped.last {
-      throw .noUsableSnapshot(directory: directory, reason: last.description)
-    }
-    return (nil, [])
+    return (nil, skipped)
   }
 
-  /// Names of finished snapshots, newest first.
-  private func names() throws(StorageError) -> [String] {
+  package func names() throws(StorageError) -> [String] {
     let names = try onDisk { () throws(DiskError) in try disk.list(directory) }
     return names.compactMap { name in SnapshotName(name).map { (name, $0) } }
       .sorted { $0.1 > $1.1 }.map { $0.0 }
@@ -75,13 +74,13 @@ package final class FileSnapshots: SnapshotStorage {
     }
   }
 
-  /// Reads the content once; the reader throws on a mismatch.
-  private func verify(_ metadata: SnapshotMetadata) throws(StorageError) {
-    let reader = try FileReader(disk: disk, directory: directory + "/" + metadata.name, metadata: metadata)
-    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 128 << 10, alignment: 16)
-    defer { buffer.deallocate() }
-    while try reader.readChecked(into: buffer) > 0 {}
+  package func openUncached(_ name: String) throws(StorageError) -> any SnapshotReader {
+    try FileReader(disk: disk, directory: directory + "/" + name, metadata: try load(name), isCached: false)
   }
+
+  package func condemn(_ name: String) { state.withLock { _ = $0.bad.insert(name) } }
+
+  package var hasCondemned: Bool { state.withLock { !$0.bad.isEmpty } }
 
   package func open(_ snapshot: SnapshotMetadata) throws(StorageError) -> any SnapshotReader {
     try FileReader(disk: disk, directory: directory + "/" + snapshot.name, metadata: snapshot)
@@ -122,14 +121,10 @@ package final class FileSnapshots: SnapshotStorage {
         try disk.rename(directory + "/" + name, to: doomed)
         // Remove the final name first, then the files.
         try disk.synchronizeDirectory(directory)
-        try Self.removeTree(disk, doomed)
+        try disk.removeFolder(doomed)
       }
     }
-  }
-
-  fileprivate static func removeTree(_ disk: any Disk, _ path: String) throws(DiskError) {
-    for name in try disk.list(path) { try disk.remove(path + "/" + name) }
-    try disk.remove(path)
+    state.withLock { $0.bad.subtract(bad) }
   }
 }
 
@@ -264,7 +259,7 @@ private final class FileSink: SnapshotSink {
     // Files that cannot be removed are removed at the next start. Remove the final name first, then the files.
     do throws(DiskError) {
       if progress.withLock({ $0.wasNamed }) { try storage.disk.synchronizeDirectory(storage.directory) }
-      try FileSnapshots.removeTree(storage.disk, temporary)
+      try storage.disk.removeFolder(temporary)
     } catch {}
   }
 }
@@ -275,7 +270,7 @@ private final class FileReader: SnapshotReader {
   private let path: String
   private let progress = Mutex<(offset: UInt64, sum: CRC32C)>((0, CRC32C()))
 
-  init(disk: any Disk, directory: String, metadata: SnapshotMetadata) throws(StorageError) {
+  init(disk: any Disk, directory: String, metadata: SnapshotMetadata, isCached: Bool = true) throws(StorageError) {
     self.metadata = metadata
     let path = directory + "/state.bin"
     self.path = path
@@ -284,19 +279,18 @@ private final class FileReader: SnapshotReader {
     guard size == metadata.size else {
       throw .corrupt(file: path, offset: size, reason: "expected a file of \(metadata.size) bytes")
     }
+    if !isCached { file.dropCache(offset: 0, count: Int(clamping: size)) }
     self.file = file
   }
 
-  func read(into buffer: UnsafeMutableRawBufferPointer) throws -> Int { try readChecked(into: buffer) }
-
-  func readChecked(into buffer: UnsafeMutableRawBufferPointer) throws(StorageError) -> Int {
+  func read(into buffer: UnsafeMutableRawBufferPointer) throws -> Int {
     var (offset, sum) = progress.withLock { $0 }
     let count = try onDisk { () throws(DiskError) in try file.read(into: buffer, at: offset) }
     sum.update(UnsafeRawBufferPointer(rebasing: buffer[0..<count]))
     offset += UInt64(count)
     if count < buffer.count || offset >= metadata.size {
       guard offset == metadata.size, sum.value == metadata.checksum else {
-        throw .corrupt(file: path, offset: offset, reason: "the content's checksum does not match")
+        throw StorageError.corrupt(file: path, offset: offset, reason: "the content's checksum does not match")
       }
     }
     progress.withLock { $0 = (offset, sum) }

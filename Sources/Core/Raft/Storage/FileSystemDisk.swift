@@ -80,6 +80,8 @@ private final class SystemFile: DiskFile, DiskLock {
     try perform(.synchronize) { () throws(SystemError) in try file.synchronizeData() }
   }
 
+  func dropCache(offset: UInt64, count: Int) { file.dropCachedPages(from: offset, count: count) }
+
   /// The descriptor stays open until the last reference is gone, so that no reader uses a reused descriptor.
   func close() {}
 
@@ -97,8 +99,11 @@ extension DiskError {
     self.init(operation, error.path, code: error.code.rawValue, message: error.message)
   }
 
-  /// The process or the system ran out of resources: the file itself may be fine.
-  var isShortage: Bool { SystemError(operation.rawValue, code: Errno(rawValue: code)).isShortage }
+  /// The file is gone, or the disk cannot read it. File systems with checksums report a mismatch as a bad message.
+  var isDamage: Bool {
+    [.open, .list, .size, .read].contains(operation)
+      && [.noSuchFileOrDirectory, .ioError, .badMessage].contains(Errno(rawValue: code))
+  }
 
   /// The device or the quota is full.
   var isOutOfSpace: Bool { [.noSpace, .diskQuotaExceeded].contains(Errno(rawValue: code)) }

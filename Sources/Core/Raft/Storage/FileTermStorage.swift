@@ -1,16 +1,23 @@
 import ProconsulTelemetry
 
 /// Term and vote in a small file that is replaced atomically and therefore never half-written. A checksum mismatch means
-/// damage; starting without the vote could elect two leaders, so it is an error.
+/// damage.
 ///
 ///   0  8 bytes  "PCRAFTTM"
 ///   8  u32      format version
 ///  12  u32      length of the vote; 0xFFFFFFFF for none
 ///  16  u64      term
-///  24           vote (UTF-8), then u32 CRC-32C of everything before
+///  24           vote (UTF-8)
+///               in version 2: index and term of `certain` and of `possible` (u64 each), and u8 `includesVotes`
+///               u32 CRC-32C of everything before
+///
+/// Version 2 is written only while the server has a loss to make up for. Earlier releases refuse it, since they would vote.
 package final class FileTermStorage: TermStorage {
   private static let magic: [UInt8] = Array("PCRAFTTM".utf8)
-  private static let version: UInt32 = 1
+  private static let version: UInt32 = 2
+  private static let lossBytes = 33
+  /// In place of the vote, this stands for `StorageLoss.everything`, which earlier releases understand, too.
+  private static let incompleteLog = "(log is incomplete)"
   private static let noVote = UInt32.max
   private static let voteBytesMax = 4096
 
@@ -31,7 +38,7 @@ package final class FileTermStorage: TermStorage {
     let path = self.path
     guard try onDisk({ () throws(DiskError) in try disk.exists(path) }) else { return nil }
     let bytes = try onDisk { () throws(DiskError) in
-      try disk.open(path, .read).read(Self.voteBytesMax + 64, at: 0)
+      try disk.open(path, .read).read(Self.voteBytesMax + 128, at: 0)
     }
     // A process that crashed after the rename may not have made it durable.
     try onDisk { () throws(DiskError) in try disk.synchronizeDirectory(directory) }
@@ -45,12 +52,20 @@ package final class FileTermStorage: TermStorage {
   }
 
   static func encode(_ state: HardState) -> [UInt8] {
+    let isMarker = state.loss == .everything && state.votedFor == nil
+    let loss = isMarker ? nil : state.loss
+    let vote = (isMarker ? incompleteLog : state.votedFor).map { Array($0.utf8) }
     var bytes = magic
-    let vote = state.votedFor.map { Array($0.utf8) }
-    bytes.appendLittleEndian(version)
+    bytes.appendLittleEndian(loss == nil ? 1 : version)
     bytes.appendLittleEndian(vote.map { UInt32(clamping: $0.count) } ?? noVote)
     bytes.appendLittleEndian(state.term)
     bytes.append(contentsOf: vote ?? [])
+    if let loss {
+      for number in [loss.certain.index, loss.certain.term, loss.possible.index, loss.possible.term] {
+        bytes.appendLittleEndian(number)
+      }
+      bytes.append(loss.includesVotes ? 1 : 0)
+    }
     bytes.appendLittleEndian(bytes.withUnsafeBytes { CRC32C.of($0) })
     return bytes
   }
@@ -60,12 +75,24 @@ package final class FileTermStorage: TermStorage {
       throw .corrupt(file: path, offset: 0, reason: "not a term file")
     }
     try bytes.checkSumAndVersion(supported: Self.version, path: path)
+    let hasLoss = bytes.littleEndian(at: 8, as: UInt32.self) == version
     let voteLength = bytes.littleEndian(at: 12, as: UInt32.self)
-    guard voteLength != noVote else { return HardState(term: bytes.littleEndian(at: 16, as: UInt64.self)) }
-    guard Int(voteLength) == bytes.count - 28 else {
+    let end = 24 + (voteLength == noVote ? 0 : Int(voteLength))
+    guard end + (hasLoss ? lossBytes : 0) == bytes.count - 4 else {
       throw .corrupt(file: path, offset: 12, reason: "the length of the vote is wrong")
     }
-    let vote = String(decoding: bytes[24..<24 + Int(voteLength)], as: UTF8.self)
-    return HardState(term: bytes.littleEndian(at: 16, as: UInt64.self), votedFor: vote)
+    var state = HardState(term: bytes.littleEndian(at: 16, as: UInt64.self))
+    if voteLength != noVote { state.votedFor = String(decoding: bytes[24..<end], as: UTF8.self) }
+    if state.votedFor == incompleteLog { return HardState(term: state.term, loss: .everything) }
+    func position(at offset: Int) -> LogPosition {
+      LogPosition(
+        index: bytes.littleEndian(at: offset, as: UInt64.self),
+        term: bytes.littleEndian(at: offset + 8, as: UInt64.self))
+    }
+    if hasLoss {
+      state.loss = StorageLoss(
+        certain: position(at: end), possible: position(at: end + 16), includesVotes: bytes[end + 32] != 0)
+    }
+    return state
   }
 }

@@ -5,7 +5,7 @@
 ///
 /// Files of this implementation in the same folder are older and move along.
 ///
-/// Afterwards this server has an incomplete log (`HardState.incompleteLog`): entries that it acknowledged are missing, and it
+/// Afterwards this server has an incomplete log (`StorageLoss`): entries that it acknowledged are missing, and it
 /// may have voted. So it neither votes, nor becomes a candidate, nor bootstraps a cluster until it has caught up.
 package struct ForeignState: Sendable {
   /// The path that identifies the state as Consul's.
@@ -52,7 +52,7 @@ package struct ForeignState: Sendable {
     defer { for lock in locks { lock.release() } }
     let target = try Self.asideNames(dataDirectory, disk).free
     try onDisk { () throws(DiskError) in try disk.createDirectory(places.prepared) }
-    try FileTermStorage(disk: disk, directory: places.prepared).store(HardState(votedFor: HardState.incompleteLog))
+    try FileTermStorage(disk: disk, directory: places.prepared).store(HardState(loss: .everything))
     try onDisk { () throws(DiskError) in
       try disk.synchronizeDirectory(dataDirectory)
       try disk.rename(places.current, to: target)

@@ -1,5 +1,7 @@
+import ProconsulPlantedBugs
+
 /// Recovers the log from its directory at startup: reads every segment, checks that together they form a log without gaps, and
-/// cleans up after a crash. Nothing is changed before everything was checked.
+/// cleans up after a crash. Nothing is changed before `cleanUp`.
 ///
 /// Data that can be read may not be on the disk. After a failed sync, the kernel marks pages clean although they were never
 /// written. A restart without a power loss then reads data that the disk does not have: the last batch, or the zeros with which
@@ -7,6 +9,17 @@
 /// the last batch and all free space after it. The end of the log is then always followed by durable zeros, as `LogRecovery`
 /// assumes: anything after the end was written by the last batch or is damage.
 struct LoadedLog {
+  /// An incomplete last batch. Usually a crash tore it, but a disk may also have lost it after it was acknowledged.
+  struct TornBatch {
+    /// Where its intact beginning ends.
+    var offset: Int
+    /// How far the log went with it; nil if no mark tells.
+    var end: LogPosition?
+    /// If valid records follow: the segment's number, its first block, and its bytes from `offset` on.
+    var remains: (sequence: UInt64, start: [UInt8], rest: [UInt8])?
+  }
+
+  private(set) var tornBatch: TornBatch?
   private(set) var table = SegmentTable()
   /// Segments that were prepared but never written to.
   private(set) var spares: [Segment] = []
@@ -14,6 +27,9 @@ struct LoadedLog {
   /// The last complete batch of the log: its segment, offset and bytes.
   private var lastBatch: (position: Int, offset: Int, bytes: [UInt8])?
   private var isClosed = false
+  private var marks: [UInt64: SegmentMark] = [:]
+  /// The last segment whose mark is neither valid nor absent.
+  private var damagedMark: UInt64?
 
   private struct TornEnd {
     var position: Int
@@ -21,8 +37,7 @@ struct LoadedLog {
   }
 
   init(disk: any Disk, directory: String) throws(StorageError) {
-    let names = try onDisk { () throws(DiskError) in try disk.list(directory) }
-    let sequences = names.compactMap(LogSegment.sequence(ofName:)).sorted()
+    let sequences = try LogSegment.sequences(in: directory, on: disk)
     try Self.requireUninterrupted(sequences, in: directory)
 
     var torn: TornEnd?
@@ -33,7 +48,8 @@ struct LoadedLog {
       let position = table.segments.count - 1
       var lastBatchOffset: Int?
       let end = try bytes.withUnsafeBytesTyped { bytes throws(StorageError) in
-        try replay(bytes, path: path) { lastBatchOffset = $0 }
+        let end = try replay(bytes, path: path) { lastBatchOffset = $0 }
+        return try compareWithMark(end, bytes, segment, lastSequence: sequences.last ?? 0)
       }
       let isUnused: Bool
       switch end {
@@ -62,15 +78,75 @@ struct LoadedLog {
         spares.append(table.segments[position])
       }
     }
+    if !table.segments.contains(where: \.isUsed), let first = sequences.first, first > 1 {
+      throw Self.missing(first - 1, in: directory)
+    }
     table.segments.removeLast(spares.count)
-    try cleanUp(disk, directory: directory, names: names)
+    // What has overwritten the mark may be the last batch.
+    if let last = table.segments.last, let damagedMark, damagedMark >= last.sequence, tornBatch == nil {
+      tornBatch = TornBatch(offset: last.writeOffset, end: nil)
+    }
+  }
+
+  /// - Returns: how the segment ends, if its mark is taken into account.
+  private mutating func compareWithMark(
+    _ end: LogRecovery.End, _ bytes: UnsafeRawBufferPointer, _ segment: Segment, lastSequence: UInt64
+  ) throws(StorageError) -> LogRecovery.End {
+    let offset: Int
+    switch end {
+    case .corrupt: return end
+    case .clean(let reached), .torn(let reached): offset = reached
+    }
+    guard !PlantedBug.damageAsTornWrite.isActive else { return end }
+    guard let mark = SegmentMark(in: bytes, sequence: segment.sequence) else {
+      if case .torn = end { noteTear(at: offset, end: nil, bytes, segment) }
+      if SegmentMark.isPresent(in: bytes) { damagedMark = segment.sequence }
+      return end
+    }
+    marks[segment.sequence] = mark
+    guard mark.successor <= lastSequence else {
+      throw .corrupt(
+        file: segment.path, offset: UInt64(offset), reason: "segment \(mark.successor) is missing after it")
+    }
+    guard offset < mark.batch.upperBound else {
+      // The mark of this batch may have been written to the wrong place, and be what has damaged it.
+      if case .torn = end { noteTear(at: offset, end: nil, bytes, segment) }
+      return end
+    }
+    guard offset >= mark.batch.lowerBound,
+      !LogRecord.hasFlippedBit(bytes, at: offset, batchEnd: mark.batch.upperBound, salt: segment.salt)
+    else {
+      throw .corrupt(
+        file: segment.path, offset: UInt64(offset),
+        reason: "the record's checksum does not match, although the log went on to entry \(mark.after.index)")
+    }
+    noteTear(at: offset, end: max(mark.before, mark.after), bytes, segment)
+    return .torn(offset)
+  }
+
+  private mutating func noteTear(at offset: Int, end: LogPosition?, _ bytes: UnsafeRawBufferPointer, _ segment: Segment)
+  {
+    tornBatch = TornBatch(offset: offset, end: end)
+    let content = LogRecovery.endOfContent(bytes, from: offset)
+    var budget = LogRecovery.searchBytesMax
+    guard LogRecovery.nextRecord(bytes, from: offset, end: content, salt: segment.salt, budget: &budget) != nil else {
+      return
+    }
+    // The last record may end in zeros.
+    let last = marks[segment.sequence].map { min(max($0.batch.upperBound, content), bytes.count) } ?? bytes.count
+    tornBatch?.remains = (segment.sequence, Array(bytes[..<LogSegment.recordsStart]), Array(bytes[offset..<last]))
   }
 
   private static func requireUninterrupted(_ sequences: [UInt64], in directory: String) throws(StorageError) {
     for (sequence, next) in zip(sequences, sequences.dropFirst()) where sequence + 1 != next {
-      let missing = directory + "/" + LogSegment.name(sequence: sequence + 1)
-      throw .corrupt(file: missing, offset: 0, reason: "the segment is missing, but later ones exist")
+      throw missing(sequence + 1, in: directory)
     }
+  }
+
+  private static func missing(_ sequence: UInt64, in directory: String) -> StorageError {
+    .corrupt(
+      file: directory + "/" + LogSegment.name(sequence: sequence), offset: 0,
+      reason: "the segment is missing, but later ones exist")
   }
 
   private static func tornBefore(_ torn: TornEnd, _ segments: [Segment]) -> StorageError {
@@ -83,17 +159,8 @@ struct LoadedLog {
     _ disk: any Disk, _ path: String, sequence: UInt64
   ) throws(StorageError) -> (Segment, [UInt8]) {
     let file = try onDisk { () throws(DiskError) in try disk.open(path, .readWrite) }
-    let size = try onDisk { () throws(DiskError) in try file.size() }
-    let start = try onDisk { () throws(DiskError) in try file.read(LogSegment.headerBytes, at: 0) }
-    let header = try start.withUnsafeBytesTyped { bytes throws(StorageError) in
-      try LogSegment.Header(decoding: bytes, file: path)
-    }
-    guard header.sequence == sequence else {
-      throw .corrupt(file: path, offset: 16, reason: "the file belongs to segment \(header.sequence)")
-    }
-    guard header.size == size, size <= UInt64(UInt32.max) else {
-      throw .corrupt(file: path, offset: size, reason: "expected a file of \(header.size) bytes")
-    }
+    let header = try LogSegment.header(of: file, path: path, sequence: sequence)
+    let size = header.size
     let bytes = try onDisk { () throws(DiskError) in try file.read(Int(size), at: 0) }
     guard bytes.count == Int(size) else {
       throw .corrupt(file: path, offset: UInt64(bytes.count), reason: "the file is truncated")
@@ -155,7 +222,7 @@ struct LoadedLog {
     }
   }
 
-  private mutating func cleanUp(_ disk: any Disk, directory: String, names: [String]) throws(StorageError) {
+  mutating func cleanUp(_ disk: any Disk, directory: String) throws(StorageError) {
     try onDisk { () throws(DiskError) in
       if let last = table.segments.last {
         // The batch before the first one of a segment is not in doubt: nothing is written after a failed sync.
@@ -164,6 +231,11 @@ struct LoadedLog {
         }
         if !isClosed { try last.file.writeZeros(from: UInt64(last.writeOffset), to: UInt64(last.size)) }
         try last.file.synchronize()
+        // Only now is all of it on the disk. A successor may be about to be removed.
+        let position = table.log.lastPosition
+        if marks[last.sequence] != SegmentMark(salt: last.salt, syncedTo: last.writeOffset, at: position) {
+          try last.storeMark(syncedAt: position)
+        }
       }
       if !isClosed {
         // Always keep one file: a stored term without a segment would mean that the log was lost.
@@ -175,9 +247,7 @@ struct LoadedLog {
           try spare.file.synchronize()
         }
       }
-      if names.contains(LogSegment.temporaryName) {
-        try disk.remove(directory + "/" + LogSegment.temporaryName)
-      }
+      try disk.remove(directory + "/" + LogSegment.temporaryName)
       try disk.synchronizeDirectory(directory)
     }
   }

@@ -41,6 +41,9 @@ enum LogRecord {
     var extensionsLength: Int
 
     var next: Int { LogRecord.aligned(offset + length) }
+    var isControl: Bool { kind >= Control.resume.rawValue }
+    /// Where the log ends after this record.
+    var logEnd: LogPosition { LogPosition(index: isControl ? max(index, 1) - 1 : index, term: term) }
   }
 
   static func aligned(_ count: Int) -> Int { (count + 7) & ~7 }
@@ -77,7 +80,7 @@ enum LogRecord {
     for _ in length..<aligned(length) { buffer.append(0) }
   }
 
-  private static func checksum(_ record: UnsafeRawBufferPointer, salt: UInt64, offset: Int) -> UInt32 {
+  static func checksum(_ record: UnsafeRawBufferPointer, salt: UInt64, offset: Int) -> UInt32 {
     var sum = CRC32C()
     sum.update(salt)
     sum.update(UInt64(offset))

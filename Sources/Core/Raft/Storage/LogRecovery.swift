@@ -1,7 +1,7 @@
 /// Reads the records of one segment and determines how it ends. Pure: no I/O.
 ///
 /// A crash can leave the last batch in any state: each of its sectors may be written or not. Everything before it was synced
-/// and must be intact. So an invalid record is a torn write, and harmless, exactly if no later batch follows; each record names
+/// and must be intact. So an invalid record can be a torn write only if no later batch follows; each record names
 /// its batch to make that visible. (Leftovers of a torn batch are wiped before another one is written in its place, see
 /// `LoadedLog`.)
 enum LogRecovery {
@@ -55,23 +55,33 @@ enum LogRecovery {
     return end
   }
 
-  /// Limit on the bytes checksummed in search of a later batch. Random bytes that look like records need far less; values
+  /// Limit on the bytes checksummed in search of valid records. Random bytes that look like records need far less; values
   /// crafted to look like records must not delay the start.
-  private static let evidenceBytesMax = 256 << 20
+  static let searchBytesMax = 256 << 20
 
   /// Offset of a valid record whose batch began after `position`.
   private static func laterBatch(_ bytes: UnsafeRawBufferPointer, after position: Int, end: Int, salt: UInt64) -> Int? {
-    var candidate = LogRecord.aligned(position + 1)
-    var budget = evidenceBytesMax
-    while candidate < end, budget > 0 {
-      // Cheap test first: the batch must lie between the damage and the record.
-      if bytes.count - candidate >= LogRecord.headerBytes {
-        let batch = UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: candidate + 8, as: UInt32.self))
-        if batch > position, batch <= candidate {
-          if LogRecord.parse(bytes, at: candidate, salt: salt) != nil { return candidate }
-          let length = Int(UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: candidate, as: UInt32.self)))
-          if length <= bytes.count - candidate { budget -= length }
-        }
+    var offset = position + 1
+    var budget = searchBytesMax
+    while let record = nextRecord(bytes, from: offset, end: end, salt: salt, budget: &budget) {
+      if record.batch > position { return record.offset }
+      offset = record.next
+    }
+    return nil
+  }
+
+  /// The first valid record that begins in `start ..< end`.
+  static func nextRecord(_ bytes: UnsafeRawBufferPointer, from start: Int, end: Int, salt: UInt64, budget: inout Int)
+    -> LogRecord.Parsed?
+  {
+    var candidate = LogRecord.aligned(start)
+    while candidate < end, bytes.count - candidate >= LogRecord.headerBytes, budget > 0 {
+      // Cheap test first: the batch must begin before the record.
+      let batch = bytes.littleEndian(at: candidate + 8, as: UInt32.self)
+      if batch >= LogSegment.recordsStart, batch <= candidate {
+        if let record = LogRecord.parse(bytes, at: candidate, salt: salt) { return record }
+        let length = Int(bytes.littleEndian(at: candidate, as: UInt32.self))
+        if length <= bytes.count - candidate { budget -= length }
       }
       candidate += 8
     }

@@ -9,7 +9,8 @@
 //  32  u64      salt of all checksums in the file
 //  40  u8×20    0
 //  60  u32      CRC-32C of bytes 0 ..< 60
-//  4096         records; the gap keeps later writes away from the header
+// 512           `SegmentMark`
+//  4096         records
 //
 // A file gets its final name only when header and zeros are durable. So a damaged header is never caused by a crash.
 
@@ -77,6 +78,25 @@ enum LogSegment {
     return UInt64(name.dropLast(suffix.count))
   }
 
+  static func sequences(in directory: String, on disk: any Disk) throws(StorageError) -> [UInt64] {
+    try onDisk { () throws(DiskError) in try disk.list(directory) }.compactMap(sequence(ofName:)).sorted()
+  }
+
+  /// - Throws: unless the header is valid, and matches the name and the size of the file.
+  static func header(of file: any DiskFile, path: String, sequence: UInt64) throws(StorageError) -> Header {
+    let size = try onDisk { () throws(DiskError) in try file.size() }
+    let start = try onDisk { () throws(DiskError) in try file.read(headerBytes, at: 0) }
+    let header = try start.withUnsafeBytesTyped { bytes throws(StorageError) in try Header(decoding: bytes, file: path)
+    }
+    guard header.sequence == sequence else {
+      throw .corrupt(file: path, offset: 16, reason: "the file belongs to segment \(header.sequence)")
+    }
+    guard header.size == size, size <= UInt64(UInt32.max) else {
+      throw .corrupt(file: path, offset: size, reason: "expected a file of \(header.size) bytes")
+    }
+    return header
+  }
+
   /// Creates a segment that is ready for writing; the file and its name are durable. After a failure the same number can be
   /// reused, whether or not the file exists.
   static func create(on disk: any Disk, directory: String, header: Header) throws(DiskError) -> any DiskFile {
@@ -85,6 +105,7 @@ enum LogSegment {
       let file = try disk.open(temporary, .create)
       try file.writeZeros(from: 0, to: header.size)
       try file.write(header.encoded(), at: 0)
+      try SegmentMark(salt: header.salt, syncedTo: recordsStart, at: .start).write(to: file, sequence: header.sequence)
       try file.synchronize()
       try disk.rename(temporary, to: directory + "/" + name(sequence: header.sequence))
       try disk.synchronizeDirectory(directory)
@@ -98,11 +119,14 @@ enum LogSegment {
 }
 
 extension DiskFile {
+  /// A page at a time. After larger writes, Linux keeps the file in larger units, and each sync of a record takes a tenth longer.
   func writeZeros(from start: UInt64, to end: UInt64) throws(DiskError) {
-    let zeros = [UInt8](repeating: 0, count: 256 << 10)
-    for offset in stride(from: start, to: end, by: zeros.count) {
-      let count = Int(min(UInt64(zeros.count), end - offset))
-      try writePaced(Array(zeros.prefix(count)), at: offset)
+    let page = [UInt8](repeating: 0, count: 4096)
+    var offset = start
+    while offset < end {
+      let count = Int(min(UInt64(page.count) - offset % UInt64(page.count), end - offset))
+      try writePaced(count == page.count ? page : Array(page.prefix(count)), at: offset)
+      offset += UInt64(count)
     }
   }
 }

@@ -11,7 +11,22 @@ package protocol LogStorage: AnyObject, Sendable {
   func entries(first: LogIndex, last: LogIndex, bytesMax: Int) throws(StorageError) -> [LogEntry]
   /// Bytes that the entries occupy.
   var retainedBytes: Int { get }
+  /// Checks the stored bytes from `cursor` on, and deducts them from `budget`. `damage` tells the result.
+  ///
+  /// - Returns: where to go on; nil at the end.
+  func verify(from cursor: LogCursor, budget: inout Int) -> LogCursor?
+  /// Nil unless reading has met damage that is still there.
+  var damage: LogDamage? { get }
   func close()
+}
+
+extension LogStorage {
+  /// Replaces the log unless it contains the end of this snapshot. A crash can come between storing a snapshot from the leader
+  /// or an operator, and replacing the log.
+  func `continue`(after snapshot: LogPosition) throws(StorageError) {
+    guard recovered().term(at: snapshot.index) != snapshot.term else { return }
+    try write(LogBatch([.reset(next: snapshot.index + 1, previousTerm: snapshot.term)]))
+  }
 }
 
 /// The operations of one write.
@@ -24,6 +39,8 @@ package struct LogBatch: Sendable {
     case reset(next: LogIndex, previousTerm: Term)
     /// Entries up to and including this one are obsolete. They are durable.
     case compact(through: LogIndex)
+    /// Writes this batch and later ones to a new file, if there is room for one.
+    case beginSegment
 
     var isCompaction: Bool {
       if case .compact = self { true } else { false }
@@ -34,6 +51,7 @@ package struct LogBatch: Sendable {
   /// Number and bytes of appended entries.
   package private(set) var entryCount = 0
   package private(set) var bytes = 0
+  private(set) var beginsSegment = false
 
   package init(_ operations: [Operation] = []) {
     self.operations = []
@@ -45,6 +63,7 @@ package struct LogBatch: Sendable {
       entryCount += entries.count
       for entry in entries { bytes &+= entry.cost }
     }
+    if case .beginSegment = operation { beginsSegment = true }
     operations.append(operation)
   }
 
@@ -96,6 +115,7 @@ package struct RecoveredLog: Sendable, Equatable {
 
   package var isEmpty: Bool { lastIndex == baseIndex }
   package var lastTerm: Term { terms.last?.term ?? baseTerm }
+  var lastPosition: LogPosition { LogPosition(index: lastIndex, term: lastTerm) }
 
   mutating func append(index: LogIndex, term: Term, configuration: [UInt8]?) {
     lastIndex = index

@@ -48,9 +48,8 @@ package enum ManualRecovery {
           .reset(next: position.index + 1, previousTerm: position.term),
         ]))
       // This state becomes authoritative, even if the cluster had not committed it.
-      if let state = try storage.term.load(),
-        state.votedFor == HardState.discardsLog || state.votedFor == HardState.incompleteLog
-      {
+      try storage.forgetFormerLog()
+      if let state = try storage.term.load(), state.votedFor == HardState.discardsLog || state.isIncomplete {
         try storage.term.store(HardState(term: state.term, votedFor: HardState.spentVote))
       }
       try renewIdentity(storage, position)

@@ -16,6 +16,10 @@ package final class MemoryLog: LogStorage {
 
   package var retainedBytes: Int { state.withLock { $0.bytes } }
 
+  package var damage: LogDamage? { nil }
+
+  package func verify(from cursor: LogCursor, budget: inout Int) -> LogCursor? { nil }
+
   package func close() {}
 
   package func write(_ batch: LogBatch) throws(StorageError) {
@@ -34,6 +38,7 @@ package final class MemoryLog: LogStorage {
           state = State(baseIndex: next - 1)
         case .compact(let through):
           state.compact(through: through)
+        case .beginSegment: break
         }
       }
     }

@@ -17,6 +17,14 @@ package final class MemorySnapshots: SnapshotStorage {
 
   package func removeAll() { newest.withLock { $0 = nil } }
 
+  package func names() -> [String] { [] }
+
+  package func openUncached(_ name: String) throws(StorageError) -> any SnapshotReader { throw .missing(path: name) }
+
+  package func condemn(_ name: String) {}
+
+  package var hasCondemned: Bool { false }
+
   package func create(_ position: SnapshotPosition) throws(StorageError) -> any SnapshotSink {
     MemorySink(position: position, storage: self)
   }

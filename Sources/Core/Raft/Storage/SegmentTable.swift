@@ -3,6 +3,8 @@ struct SegmentTable: Sendable {
   /// Oldest first; writes go to the last one.
   var segments: [Segment] = []
   var log = RecoveredLog()
+  /// The newest segment in which damage was found since the log was opened.
+  var damage: (sequence: UInt64, error: StorageError)?
 
   enum Change: Sendable {
     case append(index: LogIndex, term: Term, offset: Int, configuration: [UInt8]?)
@@ -24,10 +26,10 @@ struct SegmentTable: Sendable {
 
   mutating func finishBatch(end: Int) { segments[segments.count - 1].writeOffset = end }
 
-  /// Removes the oldest segment from the table if it has no entries after `index`.
+  /// Removes the oldest segment from the table if it has no entries after `index`, and is not the last one in use.
   /// - Returns: the path of its file.
   mutating func takeObsolete(through index: LogIndex) -> String? {
-    guard segments.count > 1, let oldest = segments.first else { return nil }
+    guard let oldest = segments.first, segments.dropFirst().contains(where: \.isUsed) else { return nil }
     if let live = oldest.live, live.upperBound > index { return nil }
     segments.removeFirst()
     if let live = segments.first(where: { $0.live != nil })?.live, live.lowerBound > log.baseIndex + 1 {
@@ -37,6 +39,7 @@ struct SegmentTable: Sendable {
   }
 
   struct Stretch {
+    var sequence: UInt64
     var file: any DiskFile
     var path: String
     var salt: UInt64
@@ -57,7 +60,8 @@ struct SegmentTable: Sendable {
     // The next mark may come after voided records: read only up to it.
     let limit = position + 1 < segment.marks.count ? segment.marks[position + 1].index - 1 : live.upperBound
     return Stretch(
-      file: segment.file, path: segment.path, salt: segment.salt, offset: mark.offset, end: segment.writeOffset,
+      sequence: segment.sequence, file: segment.file, path: segment.path, salt: segment.salt, offset: mark.offset,
+      end: segment.writeOffset,
       first: mark.index, last: min(limit, last))
   }
 }
@@ -106,6 +110,8 @@ struct Segment: Sendable {
     self.file = file
   }
 
+  var isUsed: Bool { writeOffset > LogSegment.recordsStart }
+
   func hasRoom(_ count: Int) -> Bool { count <= size - writeOffset }
 
   mutating func note(index: LogIndex, offset: Int) {
@@ -134,7 +140,7 @@ struct SegmentReader {
   private let stretch: SegmentTable.Stretch
   private var window: [UInt8] = []
   private var windowStart: Int
-  private var offset: Int
+  private(set) var offset: Int
 
   private static let windowBytes = 64 << 10
 
@@ -144,25 +150,35 @@ struct SegmentReader {
     offset = stretch.offset
   }
 
+  init(_ segment: Segment, file: any DiskFile, from offset: Int) {
+    self.init(
+      SegmentTable.Stretch(
+        sequence: segment.sequence, file: file, path: segment.path, salt: segment.salt, offset: offset,
+        end: segment.writeOffset, first: 0, last: .max))
+  }
+
   /// The entry with this index; indexes must not decrease between calls.
   mutating func next(index: LogIndex) throws(StorageError) -> LogEntry {
     while true {
-      try fill(LogRecord.headerBytes)
-      let length = window.withUnsafeBytes {
-        Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: offset - windowStart, as: UInt32.self)))
-      }
-      guard length >= LogRecord.headerBytes, length <= stretch.end - offset else { throw damaged }
-      try fill(length)
-      let parsed = window.withUnsafeBytes {
-        LogRecord.parse($0, at: offset - windowStart, origin: windowStart, salt: stretch.salt)
-      }
-      guard let parsed else { throw damaged }
-      defer { offset = parsed.next }
-      guard parsed.kind < 0x80, parsed.index >= index else { continue }
+      let parsed = try nextRecord()
+      guard !parsed.isControl, parsed.index >= index else { continue }
       let entry = window.withUnsafeBytes { LogRecord.entry(parsed, in: $0, origin: windowStart) }
       guard let entry, entry.index == index else { throw damaged }
       return entry
     }
+  }
+
+  mutating func nextRecord() throws(StorageError) -> LogRecord.Parsed {
+    try fill(LogRecord.headerBytes)
+    let length = window.withUnsafeBytes { Int($0.littleEndian(at: offset - windowStart, as: UInt32.self)) }
+    guard length >= LogRecord.headerBytes, length <= stretch.end - offset else { throw damaged }
+    try fill(length)
+    let parsed = window.withUnsafeBytes {
+      LogRecord.parse($0, at: offset - windowStart, origin: windowStart, salt: stretch.salt)
+    }
+    guard let parsed else { throw damaged }
+    offset = parsed.next
+    return parsed
   }
 
   private var damaged: StorageError {

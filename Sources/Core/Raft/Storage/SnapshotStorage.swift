@@ -1,13 +1,19 @@
 /// Storage for snapshots of the state machine.
 package protocol SnapshotStorage: AnyObject, Sendable {
-  /// The newest intact snapshot, and the errors of newer ones.
-  /// - Throws: `noUsableSnapshot` if there are snapshots but none can be used.
+  /// The newest intact snapshot, and the errors of newer ones, which are condemned.
   func newestUsable() throws(StorageError) -> (snapshot: SnapshotMetadata?, skipped: [StorageError])
   /// Begins a snapshot. It is invisible until `publish`.
   func create(_ position: SnapshotPosition) throws(StorageError) -> any SnapshotSink
   func open(_ snapshot: SnapshotMetadata) throws(StorageError) -> any SnapshotReader
   /// Removes all snapshots. Durable on return.
   func removeAll() throws(StorageError)
+  /// The names of the snapshots, newest first.
+  func names() throws(StorageError) -> [String]
+  /// Reads metadata and content from the disk, whatever the system has in memory.
+  func openUncached(_ name: String) throws(StorageError) -> any SnapshotReader
+  /// Has a damaged snapshot removed when the next one is published.
+  func condemn(_ name: String)
+  var hasCondemned: Bool { get }
 }
 
 /// The log position of a snapshot.
@@ -75,6 +81,13 @@ package protocol SnapshotReader: SnapshotContent {
 }
 
 extension SnapshotContent {
+  /// Reads to the end, where a stored snapshot throws if it is damaged.
+  func verify() throws {
+    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 128 << 10, alignment: 16)
+    defer { buffer.deallocate() }
+    while try read(into: buffer) > 0 {}
+  }
+
   /// Copies exactly `size` bytes into `sink`.
   func copy(to sink: any SnapshotSink, size: Int64) throws {
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 << 10, alignment: 16)

@@ -14,8 +14,8 @@ package enum StorageError: Error, Sendable, Equatable, CustomStringConvertible {
   case newerFormat(file: String, version: UInt32, supported: UInt32)
   /// Entries between `expected` and `found` are missing.
   case gap(file: String, expected: LogIndex, found: LogIndex)
-  /// The newest snapshots are unusable, and the log no longer reaches back to the last usable one.
-  case noUsableSnapshot(directory: String, reason: String)
+  /// No server has an intact copy of these entries. The upper bound is the maximum if the end of the log is unknown.
+  case lost(entries: ClosedRange<LogIndex>, cause: String?)
   /// The directory holds Consul's state, which is neither read nor overwritten.
   case foreign(path: String)
   /// An earlier write or sync failed. Only a restart can tell what is on disk.
@@ -27,9 +27,21 @@ package enum StorageError: Error, Sendable, Equatable, CustomStringConvertible {
     self = error.isOutOfSpace ? .full(error) : .disk(error)
   }
 
+  /// The error of a stored snapshot's reader.
+  init(reading error: any Error) { self = error as? StorageError ?? .failedBefore("\(error)") }
+
   /// Whether the operation can be retried later as if it had never been attempted.
   var leavesLogIntact: Bool {
     if case .noSegment = self { true } else { false }
+  }
+
+  /// Whether stored content is wrong or gone, as opposed to a disk that is full, or a process without permission.
+  var isDamage: Bool {
+    switch self {
+    case .corrupt, .gap: true
+    case .disk(let error): error.isDamage
+    default: false
+    }
   }
 
   package var description: String {
@@ -43,7 +55,8 @@ package enum StorageError: Error, Sendable, Equatable, CustomStringConvertible {
       "\(file) has format version \(version); this release reads up to version \(supported)"
     case .gap(let file, let expected, let found):
       "\(file): log entries are missing: expected index \(expected), found \(found)"
-    case .noUsableSnapshot(let directory, let reason): "no usable snapshot in \(directory): \(reason)"
+    case .lost(let entries, let cause):
+      (cause.map { "\($0); " } ?? "") + "no server has an intact copy of \(entries.entriesText)"
     case .foreign(let path):
       "\(path) holds the state of Consul; move the data with a snapshot or by joining its cluster"
     case .failedBefore(let reason): "storage failed earlier (\(reason)); restart to recover"

@@ -18,6 +18,7 @@ extension ServerObservation {
       lastContact = GoDuration(peer.lastContact)
       lastTerm = peer.matchTerm
       lastIndex = peer.matchIndex
+      isIncomplete = peer.isIncomplete
     }
     guard let member else { return }
     let tags = ServerMember(member)

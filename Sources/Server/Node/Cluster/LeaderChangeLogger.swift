@@ -80,7 +80,8 @@ final class LeaderChangeLogger: Sendable {
       var quorum = QuorumStatus(raft.latestConfiguration, ownID: raft.ownID, others: members.otherServers) {
         members.server(id: $0)
       }
-      quorum.hasLostLog = raft.isIncomplete
+      quorum.isIncomplete = raft.isIncomplete
+      quorum.lostEntries = raft.currentStatus.lostEntries
       logger.error("no leader for \(duration), \(quorum.summary)")
     }
   }

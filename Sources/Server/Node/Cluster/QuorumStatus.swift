@@ -9,8 +9,9 @@ struct QuorumStatus: Sendable, Equatable {
   }
 
   var count: Int
-  /// Whether this server has lost entries that it had acknowledged.
-  var hasLostLog = false
+  /// See `RaftStatus.isIncomplete`.
+  var isIncomplete = false
+  var lostEntries: ClosedRange<LogIndex>?
   /// Sorted by name.
   var unreachable: [UnreachableVoter]
   /// The sorted names of the voters that are alive, but belong to another cluster by now, and so do not vote here.
@@ -40,8 +41,11 @@ struct QuorumStatus: Sendable, Equatable {
 
   /// Describes what is missing and how to fix it.
   var summary: String {
-    if hasLostLog { return "this server has lost its Raft log and does not vote. \(ServerNode.lostLogRemedy)" }
+    if let lostEntries {
+      return "no server has an intact copy of \(lostEntries.entriesText). \(ServerNode.lostLogRemedy)"
+    }
     if count == 0 {
+      if isIncomplete { return "this server has no state, and waits for the others: start all servers" }
       return "this server belongs to no cluster yet; check bootstrap_expect and retry_join of all servers"
     }
     let numbers = ["\(reachable) of \(count) voters reachable"] + unreachableNames
@@ -50,6 +54,12 @@ struct QuorumStatus: Sendable, Equatable {
   }
 
   private var advice: String {
+    if isIncomplete, reachable < count {
+      return """
+        this server lacks entries or votes that it may have had, so its vote may count only once all voters are back: start \
+        them again or, if they are lost for good, see raft/peers.info in the data directory
+        """
+    }
     if reachable >= needed {
       return "they are enough to elect one: check that the servers reach each other at their server port (ports.server)"
     }
@@ -79,9 +89,10 @@ struct QuorumStatus: Sendable, Equatable {
 }
 
 extension ServerNode {
+  /// What to do about entries of which no server has a copy.
   package static let lostLogRemedy = """
-    A leader will replicate the log if the other servers can elect one. If there are none, stop the agent, move the directory \
-    raft out of the data directory, start the agent and run `consul snapshot restore FILE`; or follow raft/peers.info to continue \
-    from the last snapshot in raft/snapshots, without the writes since then.
+    To go on without them and all later writes, follow raft/peers.info in the data directory of the server with the longest \
+    log. To go back to a backup instead, stop all servers, move the directory raft out of their data directories, start them \
+    and run `consul snapshot restore FILE`, or start one with `-init -restore` in an enrolled datacenter.
     """
 }

@@ -161,10 +161,9 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
     if case .closed = confined.state { return }
     if case .connected(let channel) = confined.state { channel.close(promise: nil) }
     let failed = confined.sent.map(\.outgoing) + confined.waiting
-    // A peer without pre-vote support closes the connection instead of responding.
-    let isPreVoteUnknown =
+    let isUnknownType =
       reason == "EOF" && !confined.hasAnswered && confined.sent.count == 1
-      && confined.sent.first?.outgoing.request.type == .requestPreVote
+      && confined.sent.first?.outgoing.request.type.isOptional == true
     confined.state = .idle
     confined.hasAnswered = false
     confined.sent = []
@@ -174,7 +173,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
     confined.timer?.cancel()
     confined.timer = nil
     for outgoing in failed {
-      outgoing.completion(.failure(isPreVoteUnknown ? .unsupported : .unreachable(reason)))
+      outgoing.completion(.failure(isUnknownType ? .unsupported : .unreachable(reason)))
     }
   }
 }

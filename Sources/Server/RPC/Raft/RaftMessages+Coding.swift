@@ -10,6 +10,12 @@ enum RaftRequestType: UInt8, Sendable {
   case installSnapshot = 2
   case timeoutNow = 3
   case requestPreVote = 4
+  // Only between servers of this program.
+  case survey = 0x80
+  case fetch = 0x81
+
+  /// Whether some servers do not know this type. They close the connection instead of responding.
+  var isOptional: Bool { self == .requestPreVote || self == .survey }
 }
 
 extension RaftRequest {
@@ -20,6 +26,8 @@ extension RaftRequest {
     case .requestPreVote: .requestPreVote
     case .installSnapshot: .installSnapshot
     case .timeoutNow: .timeoutNow
+    case .survey: .survey
+    case .fetch: .fetch
     }
   }
 
@@ -38,6 +46,7 @@ extension RaftRequest {
       record.lastLogIndex = request.lastLogIndex
       record.lastLogTerm = request.lastLogTerm
       record.leadershipTransfer = request.leadershipTransfer
+      record.acknowledged = .init(request.acknowledged)
       record.encode(&writer)
     case .requestPreVote(let request):
       var record = RaftPreVoteRecord()
@@ -45,9 +54,11 @@ extension RaftRequest {
       record.term = request.term
       record.lastLogIndex = request.lastLogIndex
       record.lastLogTerm = request.lastLogTerm
+      record.acknowledged = .init(request.acknowledged)
       record.encode(&writer)
     case .installSnapshot(let request): RaftInstallRecord(request, from).encode(&writer)
-    case .timeoutNow: from.encode(&writer)
+    case .timeoutNow, .survey: from.encode(&writer)
+    case .fetch(let run): RaftFetchRecord(header: from, run: RaftRunRecord(run)).encode(&writer)
     }
     return writer.bytes
   }
@@ -61,19 +72,25 @@ extension RaftRequest {
       return (.appendEntries(try record.request()), record.header.header(orAt: record.leader))
     case .requestVote:
       let record = try RaftVoteRecord(decoding: body)
-      let request = RequestVoteRequest(
+      var request = RequestVoteRequest(
         term: record.term, lastLogIndex: record.lastLogIndex, lastLogTerm: record.lastLogTerm,
         leadershipTransfer: record.leadershipTransfer)
+      request.acknowledged = record.acknowledged.indexes
       return (.requestVote(request), record.header.header(orAt: record.candidate))
     case .requestPreVote:
       let record = try RaftPreVoteRecord(decoding: body)
-      let request = RequestPreVoteRequest(
+      var request = RequestPreVoteRequest(
         term: record.term, lastLogIndex: record.lastLogIndex, lastLogTerm: record.lastLogTerm)
+      request.acknowledged = record.acknowledged.indexes
       return (.requestPreVote(request), record.header.header)
     case .installSnapshot:
       let record = try RaftInstallRecord(decoding: body)
       return (.installSnapshot(try record.request()), record.header.header(orAt: record.leader))
     case .timeoutNow: return (.timeoutNow, try RaftHeaderRecord(decoding: body).header)
+    case .survey: return (.survey, try RaftHeaderRecord(decoding: body).header)
+    case .fetch:
+      let record = try RaftFetchRecord(decoding: body)
+      return (.fetch(record.run.run), record.header.header)
     }
   }
 }
@@ -86,6 +103,8 @@ extension RaftAppendRecord {
     previousIndex = request.previousIndex
     previousTerm = request.previousTerm
     commitIndex = request.leaderCommitIndex
+    acknowledged = .init(request.acknowledged)
+    readmission = request.readmission.map { RaftReadmissionRecord($0) }
     entries = RaftLogRecords(request.isHeartbeat ? nil : request.entries.map { RaftLogRecord($0) })
   }
 
@@ -94,9 +113,12 @@ extension RaftAppendRecord {
     let records = entries.elements ?? []
     logs.reserveCapacity(records.count)
     for record in records { logs.append(try record.entry()) }
-    return AppendEntriesRequest(
+    var request = AppendEntriesRequest(
       term: term, previousIndex: previousIndex, previousTerm: previousTerm, entries: logs,
       leaderCommitIndex: commitIndex)
+    request.acknowledged = acknowledged.indexes
+    request.readmission = readmission?.readmission
+    return request
   }
 }
 
@@ -164,18 +186,20 @@ extension RaftResponse {
       record.lastLog = response.lastLog
       record.success = response.success
       record.noRetryBackoff = response.noRetryBackoff
+      record.isIncomplete = response.isIncomplete
+      record.awaitsReadmission = response.awaitsReadmission
       record.encode(&writer)
     case .requestVote(let response):
       var record = RaftVoteAnswer()
       record.header = from
       record.term = response.term
-      record.granted = response.granted
+      record.ballot = RaftBallotRecord(response)
       record.encode(&writer)
     case .requestPreVote(let response):
       var record = RaftPreVoteAnswer()
       record.header = from
       record.term = response.term
-      record.granted = response.granted
+      record.ballot = RaftBallotRecord(response)
       record.encode(&writer)
     case .installSnapshot(let response):
       var record = RaftInstallAnswer()
@@ -183,6 +207,8 @@ extension RaftResponse {
       record.success = response.success
       record.encode(&writer)
     case .timeoutNow: RaftHeaderRecord().encode(&writer)
+    case .survey(let inventory): RaftSurveyAnswer(inventory, from).encode(&writer)
+    case .fetch(let entries): RaftFetchAnswer(header: from, entries: entries.map { RaftLogRecord($0) }).encode(&writer)
     case .error(let text): return Self.refusal(text)
     }
     return writer.bytes
@@ -203,20 +229,30 @@ extension RaftResponse {
     switch type {
     case .appendEntries:
       let record = try RaftAppendAnswer(decoding: body)
-      let response = AppendEntriesResponse(
+      var response = AppendEntriesResponse(
         term: record.term, lastLog: record.lastLog, success: record.success, noRetryBackoff: record.noRetryBackoff)
+      response.isIncomplete = record.isIncomplete
+      response.awaitsReadmission = record.awaitsReadmission
       return (.appendEntries(response), record.header.id.text)
     case .requestVote:
       let record = try RaftVoteAnswer(decoding: body)
-      return (.requestVote(VoteResponse(term: record.term, granted: record.granted)), record.header.id.text)
+      return (.requestVote(record.ballot.response(term: record.term)), record.header.id.text)
     case .requestPreVote:
       let record = try RaftPreVoteAnswer(decoding: body)
-      return (.requestPreVote(VoteResponse(term: record.term, granted: record.granted)), record.header.id.text)
+      return (.requestPreVote(record.ballot.response(term: record.term)), record.header.id.text)
     case .installSnapshot:
       let record = try RaftInstallAnswer(decoding: body)
       let response = InstallSnapshotResponse(term: record.term, success: record.success)
       return (.installSnapshot(response), record.header.id.text)
     case .timeoutNow: return (.timeoutNow, "")
+    case .survey:
+      let record = try RaftSurveyAnswer(decoding: body)
+      return (.survey(record.inventory), record.header.id.text)
+    case .fetch:
+      let record = try RaftFetchAnswer(decoding: body)
+      return (
+        .fetch(try record.entries.map { (log) throws(MessagePackError) in try log.entry() }), record.header.id.text
+      )
     }
   }
 }

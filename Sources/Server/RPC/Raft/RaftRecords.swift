@@ -83,17 +83,21 @@ struct RaftHeaderRecord: Record {
   var address = Bytes()
   /// Only in requests between servers of this program.
   var cluster = ""
+  var repairs = false
 
   init() {}
   init(_ header: RaftHeader) {
     cluster = header.cluster
+    repairs = header.repairs
     protocolVersion = header.protocolVersion
     id = Bytes(Array(header.id.utf8))
     address = Bytes(Array(header.address.utf8))
   }
 
   var header: RaftHeader {
-    RaftHeader(protocolVersion: protocolVersion, id: id.text, address: address.text, cluster: cluster)
+    var header = RaftHeader(protocolVersion: protocolVersion, id: id.text, address: address.text, cluster: cluster)
+    header.repairs = repairs
+    return header
   }
 
   /// Older servers identify themselves only in a field of some requests.
@@ -108,6 +112,7 @@ struct RaftHeaderRecord: Record {
     $0.field("ID", \.id)
     $0.field("Addr", \.address)
     $0.field("Cluster", \.cluster, .omitEmptyOnWire)
+    $0.field("Repairs", \.repairs, .omitEmptyOnWire)
   }
 }
 
@@ -124,6 +129,8 @@ struct RaftAppendRecord: Record {
   var previousTerm: UInt64 = 0
   var entries = RaftLogRecords()
   var commitIndex: UInt64 = 0
+  var acknowledged: [RaftAcknowledgedRecord] = []
+  var readmission: RaftReadmissionRecord?
 
   init() {}
 
@@ -135,6 +142,8 @@ struct RaftAppendRecord: Record {
     $0.field("PrevLogTerm", \.previousTerm)
     $0.field("Entries", \.entries)
     $0.field("LeaderCommitIndex", \.commitIndex)
+    $0.field("Acknowledged", \.acknowledged, .omitEmptyOnWire)
+    $0.field("Readmission", \.readmission, .omitEmptyOnWire)
   }
 }
 
@@ -144,6 +153,8 @@ struct RaftAppendAnswer: Record {
   var lastLog: UInt64 = 0
   var success = false
   var noRetryBackoff = false
+  var isIncomplete = false
+  var awaitsReadmission = false
 
   static let schema = Schema<RaftAppendAnswer>("raft.AppendEntriesResponse") {
     $0.embed(\.header)
@@ -151,6 +162,8 @@ struct RaftAppendAnswer: Record {
     $0.field("LastLog", \.lastLog)
     $0.field("Success", \.success)
     $0.field("NoRetryBackoff", \.noRetryBackoff)
+    $0.field("Incomplete", \.isIncomplete, .omitEmptyOnWire)
+    $0.field("AwaitsReadmission", \.awaitsReadmission, .omitEmptyOnWire)
   }
 }
 
@@ -161,6 +174,7 @@ struct RaftVoteRecord: Record {
   var lastLogIndex: UInt64 = 0
   var lastLogTerm: UInt64 = 0
   var leadershipTransfer = false
+  var acknowledged: [RaftAcknowledgedRecord] = []
 
   static let schema = Schema<RaftVoteRecord>("raft.RequestVoteRequest") {
     $0.embed(\.header)
@@ -169,6 +183,7 @@ struct RaftVoteRecord: Record {
     $0.field("LastLogIndex", \.lastLogIndex)
     $0.field("LastLogTerm", \.lastLogTerm)
     $0.field("LeadershipTransfer", \.leadershipTransfer)
+    $0.field("Acknowledged", \.acknowledged, .omitEmptyOnWire)
   }
 }
 
@@ -177,13 +192,13 @@ struct RaftVoteAnswer: Record {
   var term: UInt64 = 0
   /// For older releases; always nil.
   var peers = Bytes()
-  var granted = false
+  var ballot = RaftBallotRecord()
 
   static let schema = Schema<RaftVoteAnswer>("raft.RequestVoteResponse") {
     $0.embed(\.header)
     $0.field("Term", \.term)
     $0.field("Peers", \.peers)
-    $0.field("Granted", \.granted)
+    $0.embed(\.ballot)
   }
 }
 
@@ -192,24 +207,26 @@ struct RaftPreVoteRecord: Record {
   var term: UInt64 = 0
   var lastLogIndex: UInt64 = 0
   var lastLogTerm: UInt64 = 0
+  var acknowledged: [RaftAcknowledgedRecord] = []
 
   static let schema = Schema<RaftPreVoteRecord>("raft.RequestPreVoteRequest") {
     $0.embed(\.header)
     $0.field("Term", \.term)
     $0.field("LastLogIndex", \.lastLogIndex)
     $0.field("LastLogTerm", \.lastLogTerm)
+    $0.field("Acknowledged", \.acknowledged, .omitEmptyOnWire)
   }
 }
 
 struct RaftPreVoteAnswer: Record {
   var header = RaftHeaderRecord()
   var term: UInt64 = 0
-  var granted = false
+  var ballot = RaftBallotRecord()
 
   static let schema = Schema<RaftPreVoteAnswer>("raft.RequestPreVoteResponse") {
     $0.embed(\.header)
     $0.field("Term", \.term)
-    $0.field("Granted", \.granted)
+    $0.embed(\.ballot)
   }
 }
 

@@ -66,6 +66,7 @@ package final class TokenResolver: AuthorizerResolver {
   private let now: @Sendable () -> Timestamp
   private let clock: @Sendable () -> NIODeadline
   private let cache = Mutex(Cache())
+  private let isSetBack = Mutex<@Sendable () -> Bool>({ false })
 
   /// - Parameter clock: determines the age of compiled rules.
   package init(
@@ -85,6 +86,10 @@ package final class TokenResolver: AuthorizerResolver {
     let authorizer = AgentRecovery.authorizer(node: settings.nodeName, fallback: settings.fallback)
     cache.withLock { $0.recovery = secret.isEmpty ? nil : (secret, authorizer) }
   }
+
+  /// Resolves only the recovery token while damage has taken the state back to a time when revoked tokens were still valid.
+  /// That can only hold from the start on, so no token is cached then.
+  package func refuseTokens(while condition: @escaping @Sendable () -> Bool) { isSetBack.withLock { $0 = condition } }
 
   /// Whether this is a token of the state or the recovery token.
   package func contains(_ token: String) -> Bool {
@@ -114,6 +119,7 @@ package final class TokenResolver: AuthorizerResolver {
       TokenMetrics.cacheHit.increment()
       found = known.token
     } else {
+      guard !isSetBack.withLock({ $0 })() else { throw .unavailable }
       found = try refresh(known, secret, isAnonymous: token.isEmpty, in: snapshot)
     }
     if let expiration = found.expiration, expiration <= now() { throw .notFound }

@@ -97,9 +97,11 @@ package final class OpenFile: Sendable {
   }
 
   /// Asks the system to forget its copy of the content, so that the next reads come from the disk. Only Linux can.
-  package func dropCachedPages() {
+  ///
+  /// - Parameter count: 0 for the rest of the file.
+  package func dropCachedPages(from offset: UInt64 = 0, count: Int = 0) {
     #if os(Linux)
-      _ = posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
+      _ = posix_fadvise(descriptor, off_t(clamping: offset), off_t(count), POSIX_FADV_DONTNEED)
     #endif
   }
 

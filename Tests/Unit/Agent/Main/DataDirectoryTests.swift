@@ -45,8 +45,10 @@ import Testing
   }
 
   @Test func damagedLogIsReportedWithARemedy() {
-    let error = StorageError.corrupt(file: "raft/log/1.log", offset: 7, reason: "wrong checksum")
-    #expect(error.advice.hasPrefix("raft/log/1.log is corrupt at offset 7: wrong checksum. Move the directory raft"))
+    let error = StorageError.lost(entries: 7...9, cause: "raft/log/1.log is corrupt")
+    #expect(
+      error.advice.hasPrefix("raft/log/1.log is corrupt; no server has an intact copy of the log entries 7 to 9. To go")
+    )
     #expect(StorageError.inUse(path: "raft").advice.contains("`data_dir`"))
   }
 

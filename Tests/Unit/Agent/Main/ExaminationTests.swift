@@ -67,7 +67,7 @@ struct ExaminationTests {
       $0.reports[0].vitals?.authorityProblem = "Vault is sealed"
       $0.reports[0].vitals?.authorityStopsSigning = true
     },
-    "critical leader No leader: the Raft log of s1 is lost": {
+    "critical leader No leader: the Raft log of s1 is incomplete": {
       $0.reports.removeLast(2)
       $0.reports[0].vitals = ServerStats()
       $0.reports[0].vitals?.isIncomplete = true

@@ -1,3 +1,4 @@
+import ProconsulPlantedBugs
 import ProconsulTestSeed
 import Testing
 
@@ -35,6 +36,53 @@ import Testing
   @Test func aDamagedStateReachesNoOtherServer() throws {
     try run(.init(spares: 0, changesMembership: false, damagesState: true))
   }
+
+  private static func damagingDisks(seed: UInt64) -> ClusterSimulation.Plan {
+    .init(founders: seed % 4 == 3 ? 5 : 3, spares: 0, changesMembership: false, damagesDisks: true)
+  }
+
+  @Test func nothingIsLostWhileEachEntryHasAnIntactCopy() throws {
+    var damages = 0
+    var stopped = 0
+    var acknowledged = 0
+    for seed in Seeds.range(defaultCount: 10_000, slowdown: 500) {
+      var simulation = ClusterSimulation(seed: seed, plan: Self.damagingDisks(seed: seed))
+      #expect(throws: Never.self) { try simulation.run() }
+      if simulation.hasStopped { stopped += 1 }
+      damages += simulation.damageCount
+      acknowledged += simulation.acknowledgedCount
+    }
+    #expect(damages > 0 && acknowledged > 0)
+    print("\(damages) faults of disks, \(acknowledged) writes acknowledged, \(stopped) datacenters stopped")
+  }
+
+  @Test func damageMeetsOtherFaults() throws {
+    for seed in Seeds.range(defaultCount: 600, slowdown: 100) {
+      var plan = Self.damagingDisks(seed: seed)
+      switch seed % 3 {
+      case 0: plan = .init(damagesDisks: true)
+      case 1: plan.faults.shortage = 30
+      default: plan.faults = SimulatedDisk.Faults(syncFailure: 5, writeFailure: 3)
+      }
+      var simulation = ClusterSimulation(seed: seed, plan: plan)
+      #expect(throws: Never.self) { try simulation.run() }
+    }
+  }
+
+  #if DEBUG
+    @Test(arguments: [PlantedBug.damageAsTornWrite, .forgetfulVoter, .noRepair])
+    func aPlantedBugIsFound(bug: PlantedBug) {
+      let found = PlantedBug.$planted.withValue(bug) {
+        (UInt64(0)..<2000).lazy.compactMap { seed -> Violation? in
+          var simulation = ClusterSimulation(seed: seed, plan: Self.damagingDisks(seed: seed))
+          do { try simulation.run() } catch { return error as? Violation }
+          return nil
+        }.first
+      }
+      #expect(found != nil)
+      print("\(bug): \(found?.description.prefix(120) ?? "")")
+    }
+  #endif
 
   @Test func aSeedReplaysExactly() throws {
     for seed in Seeds.range(defaultCount: 20) {

@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func damageBeforeTheLastBatchIsAnError() throws {
+  @Test func aSingleServerRepairsAFlippedBitOrNamesTheEntry() throws {
     var tried = 0
     for seed in Seeds.range(defaultCount: 300) {
       var simulation = SingleServerSimulation(seed: seed, plan: .init())

@@ -15,7 +15,7 @@ import Testing
     follower.stop()
     follower.disk.killProcess()
     let terms = FileTermStorage(disk: follower.disk, directory: "/data/raft")
-    try terms.store(HardState(term: term, votedFor: HardState.incompleteLog))
+    try terms.store(HardState(term: term, loss: .everything))
     try cluster.revive()
     var faults = SimulatedDisk.Faults()
     faults.shortage = 1000

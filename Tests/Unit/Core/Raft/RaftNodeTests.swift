@@ -71,6 +71,8 @@ import Testing
     let first = try start(.open(dataDirectory: directory.path), RecordingMachine())
     for number in 0..<20 { _ = try first.propose("\(number)").get() }
     first.shutdown()
+    // As after a crash, which leaves the last entries to be committed again.
+    try FileSystemDisk().remove(directory.path + "/raft/commit")
 
     let gate = Gate()
     let machine = RecordingMachine(observer: gate)

@@ -61,6 +61,42 @@ import Testing
     }
   }
 
+  @Test func whatRepairAddsIsTheSameAgainAfterItsJourney() throws {
+    var from = Self.from
+    from.repairs = true
+    let acknowledged: AcknowledgedIndexes = ["s1": 4, "s2": 0]
+    let run = EntryRun(term: 2, first: 5, last: 9, previousTerm: 0)
+    var heartbeat = AppendEntriesRequest(term: 3)
+    heartbeat.readmission = Readmission(lastIndex: 9, commit: LogPosition(index: 8, term: 2))
+    var append = AppendEntriesRequest(term: 3, previousIndex: 4, previousTerm: 2)
+    append.acknowledged = acknowledged
+    var vote = RequestVoteRequest(term: 3, lastLogIndex: 9, lastLogTerm: 2, leadershipTransfer: false)
+    vote.acknowledged = acknowledged
+    var preVote = RequestPreVoteRequest(term: 3, lastLogIndex: 9, lastLogTerm: 2)
+    preVote.acknowledged = acknowledged
+    var appended = AppendEntriesResponse(term: 3, lastLog: 1, success: true)
+    appended.isIncomplete = true
+    appended.awaitsReadmission = true
+    var ballot = VoteResponse(term: 3, granted: false)
+    ballot.ballot = .yielded
+    ballot.isIncomplete = true
+    ballot.acknowledged = acknowledged
+    let inventory = LogInventory(
+      term: 3, last: LogPosition(index: 4, term: 1), certain: LogPosition(index: 9, term: 2),
+      runs: [run, EntryRun(term: 3, first: 11, last: 11, previousTerm: nil)])
+    let exchanges: [(RaftRequest, RaftResponse)] = [
+      (.appendEntries(heartbeat), .appendEntries(appended)), (.appendEntries(append), .appendEntries(appended)),
+      (.requestVote(vote), .requestVote(ballot)), (.requestPreVote(preVote), .requestPreVote(ballot)),
+      (.survey, .survey(inventory)), (.fetch(run), .fetch([LogEntry(index: 5, term: 2, kind: .command, data: [1])])),
+    ]
+    for (request, response) in exchanges {
+      let decoded = try RaftRequest.decode(request.type, ByteBuffer(bytes: request.encoded(from: from).dropFirst()))
+      #expect(decoded.request == request && decoded.from == from)
+      let body = ByteBuffer(bytes: response.encoded(from: Self.from).dropFirst())
+      #expect(try RaftResponse.decode(request.type, body).response == response)
+    }
+  }
+
   /// Older servers have neither id nor address in the header, and look for ours where they have them.
   @Test func requestsNameTheirSenderWhereOlderServersDo() throws {
     var append = MessagePackWriter()
@@ -155,7 +191,9 @@ import Testing
     for _ in 0..<Int.random(in: 1...8, using: &random) {
       bytes[Int.random(in: 0..<bytes.count, using: &random)] = .random(in: 0...255, using: &random)
     }
-    for type in [RaftRequestType.appendEntries, .requestVote, .installSnapshot, .timeoutNow, .requestPreVote] {
+    for type in [
+      RaftRequestType.appendEntries, .requestVote, .installSnapshot, .timeoutNow, .requestPreVote, .survey, .fetch,
+    ] {
       if let read = try? RaftRequest.decode(type, ByteBuffer(bytes: bytes)) {
         let sent = ByteBuffer(bytes: read.request.encoded(from: Self.from).dropFirst())
         #expect(try RaftRequest.decode(type, sent).request == read.request, "seed \(seed)")

@@ -9,7 +9,8 @@ struct CoreHarness {
   /// Server `a` among the given voters; its log has entries of these terms.
   init(
     voters: [ServerID] = ["a", "b", "c"], nonVoters: [ServerID] = [], term: Term = 1, logTerms: [Term] = [1],
-    id: ServerID = "a", settings: RaftSettings = RaftSettings(), votedFor: ServerAddress? = nil
+    id: ServerID = "a", settings: RaftSettings = RaftSettings(), votedFor: ServerAddress? = nil,
+    loss: StorageLoss? = nil
   ) {
     let servers =
       voters.map { RaftServer(id: $0, address: $0 + ":1") }
@@ -17,7 +18,7 @@ struct CoreHarness {
     var log = LogView()
     for term in logTerms { log.append(term: term) }
     let restored = RaftCore.Restored(
-      hardState: HardState(term: term, votedFor: votedFor), log: log,
+      hardState: HardState(term: term, votedFor: votedFor, loss: loss), log: log,
       membership: Membership(RaftConfiguration(servers: servers), index: servers.isEmpty ? 0 : 1))
     core = RaftCore(id: id, address: id + ":1", settings: settings, restored: restored, seed: 1, now: now)
   }
@@ -54,6 +55,7 @@ struct CoreHarness {
       case .preVote(let vote): .requestPreVote(VoteResponse(term: vote.term, granted: true))
       case .snapshot: .installSnapshot(InstallSnapshotResponse(term: request.term, success: true))
       case .timeoutNow: .timeoutNow
+      case .survey, .fetch: .error("not a request that can be accepted")
       }
     return step(.response(.success(response), from: request.to.id, request.context))
   }
@@ -99,7 +101,7 @@ extension [RaftEffect] {
 
   var appends: [(to: ServerID, previous: LogIndex, last: LogIndex, commit: LogIndex)] {
     requests.compactMap { request in
-      guard case .append(_, let first, let last, let commit) = request.body else { return nil }
+      guard case .append(_, let first, let last, let commit, _) = request.body else { return nil }
       return (request.to.id, first - 1, last, commit)
     }
   }

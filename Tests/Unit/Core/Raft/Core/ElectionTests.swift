@@ -275,7 +275,7 @@ import Testing
   ]
 
   @Test(arguments: moves) func aVoteBelongsToAServerAndNotToItsAddress(move: MoveCase) {
-    var harness = CoreHarness(term: 2, logTerms: [1, 2, 2], votedFor: "b")
+    var harness = CoreHarness(term: 2, votedFor: "b")
     let effects = harness.step(.request(vote(2), from: move.candidate, token: 1))
     #expect(effects.voteReply == VoteResponse(term: 2, granted: move.isGranted))
   }

@@ -16,6 +16,8 @@ struct ClusterSimulation {
     var restores = false
     /// Whether the state of one server is damaged again and again.
     var damagesState = false
+    /// Whether stored data is damaged, on up to all servers at once.
+    var damagesDisks = false
     /// Disk faults besides lost unsynced writes.
     var faults = SimulatedDisk.Faults()
   }
@@ -23,6 +25,8 @@ struct ClusterSimulation {
   private let plan: Plan
   private var cluster: SimulatedCluster<RecordingMachine>
   private var nextCommand: UInt64 = 0
+  /// Whether the servers have rightly given up.
+  private(set) var hasStopped = false
   private let answers = Answers()
   private let damage = SimulatedDamage(of: "s0")
 
@@ -44,11 +48,16 @@ struct ClusterSimulation {
     layout.founders = plan.founders
     layout.spares = plan.spares
     layout.faults = plan.faults
+    layout.faults.keepsHistory = plan.damagesDisks
     // A server with a damaged state keeps as much of its log as this allows.
     if plan.damagesState { layout.snapshots.logBytesMax = 4 << 10 }
     let checker = SafetyChecker()
     cluster = SimulatedCluster(seed: seed, layout: layout, checker: checker) { [damage] name, _, _ in
       RecordingMachine(observer: checker, damage: name == damage.server ? damage : nil)
+    }
+    for server in cluster.servers where plan.damagesDisks {
+      server.limits.scrubInterval = .seconds(2)
+      server.limits.scrubBytesPerSecond = 16 << 10
     }
   }
 
@@ -58,6 +67,7 @@ struct ClusterSimulation {
   var transferredCount: Int { answers.state.withLock { $0.transferred } }
   var restoredCount: Int { answers.state.withLock { $0.restored } }
   var repairedCount: Int { damage.repairs.withLock { $0 } }
+  var damageCount: Int { cluster.damages.count }
   var snapshotsInstalled: Int { cluster.snapshotsInstalled }
 
   /// Equal for runs that went the same way.
@@ -75,12 +85,17 @@ struct ClusterSimulation {
       if Int.random(in: 0..<12, using: &cluster.random) == 0 { try disturb() }
     }
     try heal()
+    guard plan.damagesDisks, !hasStopped else { return }
+    // What no server has noticed yet must do no harm either.
+    cluster.losePowerEverywhere()
+    try heal()
   }
 
   // MARK: Events
 
   private mutating func disturb() throws {
     switch Int.random(in: 0..<100, using: &cluster.random) {
+    case 0..<5 where plan.damagesDisks: try cluster.damageDisks()
     case 0..<54: propose()
     case 54: cluster.replaceState()
     case 55..<65: verify()
@@ -201,9 +216,13 @@ struct ClusterSimulation {
       if let proposed, let leader = cluster.leaders.first(where: { $0.machine.lastIndex >= proposed }) {
         let members = leader.replica?.core.membership.latest.servers.map { $0.id } ?? []
         let present = cluster.servers.filter { members.contains($0.id) }
-        if present.allSatisfy({ $0.machine.lastIndex >= proposed }) { return try compare(present) }
+        if present.allSatisfy({ $0.machine.lastIndex >= proposed && $0.replica?.isSound == true }) {
+          return try compare(present)
+        }
       }
     }
+    hasStopped = cluster.waitsForEntryWithoutCopy
+    if hasStopped { return }
     throw cluster.violation("no agreement two minutes after all faults were healed: \(cluster.summary)")
   }
 
@@ -223,4 +242,9 @@ struct ClusterSimulation {
     func take() { taken.withLock { $0 = true } }
     func release() { taken.withLock { $0 = false } }
   }
+}
+
+extension Replica {
+  /// Whether the server votes, and knows of no damage.
+  var isSound: Bool { !core.hardState.isIncomplete && scrubbing.unrepaired.isEmpty }
 }

@@ -297,52 +297,38 @@ struct SingleServerSimulation {
 
   // MARK: Damage
 
-  /// Damages a batch before the last one and expects the next start to fail.
+  /// Flips a bit in a record. The server then has to start with all commands, or refuse and name entries.
+  ///
+  /// - Returns: whether it refused.
   mutating func runDamage() throws -> Bool {
     try restart()
     for _ in 0..<Int.random(in: 5...60, using: &random) {
+      if Int.random(in: 0..<20, using: &random) == 0 { server.handle(.snapshot(completion: { _ in }), now: now) }
       propose()
       settle()
     }
     server.stop()
     disk.losePower()
-    let damaged = pickDamage()
-    guard let damaged else { return false }
-    disk.flip(bit: Int.random(in: 0..<8, using: &random), at: damaged.offset, of: damaged.path)
+    let records = try Salvage.segments(in: "/data/raft/log", on: disk).flatMap { segment in
+      segment.records.map { (path: segment.path, record: $0) }
+    }
+    guard let (path, record) = Bool.random(using: &random) ? records.last : records.randomElement(using: &random) else {
+      throw violation("has no log")
+    }
+    let offset = record.offset + Int.random(in: 0..<record.length, using: &random)
+    let bit = Int.random(in: 0..<8, using: &random)
+    // If only zeros are left from there on, a crash explains it just as well.
+    if disk.content(of: path)?[offset] == 1 << UInt8(bit) { return false }
+    disk.flip(bit: bit, at: offset, of: path)
     do throws(RaftError) {
       try server.start(bootstrap: nil, now: now, seed: 1)
     } catch {
-      guard case .storage(let storage) = error else { throw violation("refused for a strange reason: \(error)") }
-      switch storage {
-      case .corrupt(let file, _, _), .gap(let file, _, _):
-        guard file == damaged.path || file.hasPrefix("/data/raft/log/") else {
-          throw violation("blames \(file) instead of \(damaged.path)")
-        }
-        return true
-      default: throw violation("refused for a strange reason: \(error)")
+      guard case .storage(.lost(record.index...record.index, _)) = error else {
+        throw violation("blames something else than entry \(record.index): \(error)")
       }
+      return true
     }
-    throw violation("started in spite of damage at \(damaged.offset) of \(damaged.path)")
-  }
-
-  /// A byte of a record whose batch is followed by another.
-  private mutating func pickDamage() -> (path: String, offset: Int)? {
-    let names = (try? disk.list("/data/raft/log")) ?? []
-    var records: [(path: String, range: Range<Int>)] = []
-    for name in names.sorted() {
-      let path = "/data/raft/log/" + name
-      guard let content = disk.content(of: path), name != LogSegment.temporaryName else { continue }
-      content.withUnsafeBytes { bytes in
-        guard let header = try? LogSegment.Header(decoding: bytes, file: path) else { return }
-        _ = try? LogRecovery.scan(bytes, salt: header.salt) { record throws(StorageError) in
-          // Padding carries nothing; only bytes of the record count.
-          records.append((path, record.offset..<record.offset + record.length))
-        }
-      }
-    }
-    // The largest batch has 40 entries and what begins a segment: leave as many alone.
-    let candidates = records.dropLast(42)
-    guard let victim = candidates.randomElement(using: &random) else { return nil }
-    return (victim.path, Int.random(in: victim.range, using: &random))
+    try afterDeath(powerLost: false)
+    return false
   }
 }

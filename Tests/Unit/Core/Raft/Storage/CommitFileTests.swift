@@ -21,12 +21,12 @@ struct CommitFileTests {
   @Test(arguments: [(3, 2, 3), (3, 1, 0), (9, 2, 0)] as [(LogIndex, Term, LogIndex)])
   func `A stored position counts only if the log has that entry`(index: LogIndex, term: Term, expected: LogIndex) throws
   {
-    #expect(try recoveredCommit { try $0.store(index: index, term: term) } == expected)
+    #expect(try recoveredCommit { try $0.store(.init(position: LogPosition(index: index, term: term))) } == expected)
   }
 
   @Test func `A damaged file counts as absent`() throws {
     let commit = try recoveredCommit { file in
-      try file.store(index: 3, term: 2)
+      try file.store(.init(position: LogPosition(index: 3, term: 2)))
       try file.disk.open("/data/raft/commit", .readWrite).write([4], at: 0)
     }
     #expect(commit == 0)

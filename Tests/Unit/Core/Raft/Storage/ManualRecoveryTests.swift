@@ -70,15 +70,15 @@ import Testing
   }
 
   /// The operator accepts this state: no other server may have any.
-  @Test(arguments: [HardState.discardsLog, HardState.incompleteLog])
-  func stateThatTheClusterNeverCommittedIsKept(mark: String) throws {
+  @Test(arguments: [HardState(votedFor: HardState.discardsLog), HardState(loss: .everything)])
+  func stateThatTheClusterNeverCommittedIsKept(mark: HardState) throws {
     let directory = TemporaryDirectory()
     try filled(directory, snapshots: false)
     let storage = try RaftStorage.open(dataDirectory: directory.path)
     defer { storage.close() }
     let lastIndex = storage.log.recovered().lastIndex
     let term = try #require(try storage.term.load()).term
-    try storage.term.store(HardState(term: term, votedFor: mark))
+    try storage.term.store(HardState(term: term, votedFor: mark.votedFor, loss: mark.loss))
     try ManualRecovery.perform(Self.alone, on: storage, machine: RecordingMachine())
     let recovery = try Recovery(storage, bootstrap: nil)
     #expect(recovery.snapshot?.index == lastIndex)

@@ -37,13 +37,13 @@ import Testing
     _ = try Recovery(open(disk), bootstrap: alone)
     disk.losePower()
     let intact = try open(disk)
-    #expect(!intact.hasLostLog)
+    #expect(intact.damage.isEmpty)
     try intact.term.store(HardState(term: 2, votedFor: "a"))
     disk.losePower()
     for name in try disk.list("/data/raft/log") { try disk.remove("/data/raft/log/" + name) }
     let storage = try open(disk)
     let restored = try Recovery(storage, bootstrap: alone).restored
-    #expect(storage.hasLostLog && restored.hardState.isIncomplete && restored.log.lastIndex == 0)
+    #expect(storage.damage.map(\.file) == [.log] && restored.hardState.isIncomplete && restored.log.lastIndex == 0)
   }
 
   @Test(arguments: 0..<30) func anInterruptedStartDoesNotMakeAnEmptyLogLookLost(operations: Int) throws {
@@ -53,15 +53,16 @@ import Testing
     disk.planCrash(afterOperations: operations)
     _ = try? open(disk)
     disk.killProcess()
-    #expect(try !open(disk).hasLostLog)
+    #expect(try open(disk).damage.isEmpty)
   }
 
-  @Test func aLogWithoutATermFileIsAnError() throws {
+  @Test func aServerWithoutItsTermFileKeepsItsLogAndDoubtsItsVotes() throws {
     let disk = SimulatedDisk(seed: 1)
     _ = try Recovery(open(disk), bootstrap: alone)
     disk.losePower()
     try disk.remove("/data/raft/term")
-    #expect(throws: StorageError.self) { try Recovery(open(disk), bootstrap: alone) }
+    let restored = try Recovery(open(disk), bootstrap: alone).restored
+    #expect(restored.hardState.loss?.includesVotes == true && restored.log.lastIndex == 1)
   }
 
   @Test func aGapBetweenSnapshotAndLogIsAnError() throws {

@@ -79,17 +79,13 @@ import Testing
     }
   }
 
-  @Test func ifAllSnapshotsAreDamagedTheStartFails() throws {
+  @Test func ifAllSnapshotsAreDamagedNoneIsUsed() throws {
     let disk = SimulatedDisk(seed: 1)
     let storage = try FileSnapshots(disk: disk, directory: "/s")
     let only = try store(1, "one", in: storage)
     disk.flip(bit: 0, at: 0, of: "/s/\(only.name)/state.bin")
-    do throws(StorageError) {
-      _ = try storage.newestUsable()
-      #expect(Bool(false))
-    } catch {
-      guard case .noUsableSnapshot = error else { return #expect(Bool(false), "\(error)") }
-    }
+    let found = try storage.newestUsable()
+    #expect(found.snapshot == nil && found.skipped.count == 1 && storage.hasCondemned)
   }
 
   @Test func readingADamagedSnapshotThrows() throws {
