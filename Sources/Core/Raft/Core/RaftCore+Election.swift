@@ -62,7 +62,8 @@ extension RaftCore {
   }
 
   private mutating func beginElection(isTransfer: Bool, now: MonotonicInstant) {
-    hardState = HardState(term: term + 1, votedFor: id, loss: hardState.loss)
+    let skipped = mayHaveForgottenTerms ? Term.random(in: Self.skippedTerms, using: &random) : 0
+    hardState = HardState(term: term + 1 + skipped, votedFor: id, loss: hardState.loss)
     candidacy = candidacy(.vote, term: term, isTransfer: isTransfer)
     electionDeadline = now + random.timeout(timing.election)
     var request = RequestVoteRequest(
@@ -83,8 +84,7 @@ extension RaftCore {
     switch candidacy.phase {
     case .preVote where hasWon(candidacy): beginElection(isTransfer: false, now: now)
     case .vote where hasWon(candidacy):
-      // Empty servers elect the first leader of a cluster in this way, too.
-      if candidacy.granted.count < membership.latest.quorum, log.lastIndex > 1, !isOnlyVoter { emit(.electedByConsent) }
+      if needsConsent { emit(.electedByConsent) }
       becomeLeader(now: now)
     // Other voters still hear from the leader, or have not noticed its failure yet.
     case .preVote where isLost(candidacy): retrySoon(within: timing.election / 4...timing.election / 2, now: now)

@@ -63,6 +63,19 @@ extension RaftCore {
     }
   }
 
+  /// Whether the present candidacy rests on yields. So does the first election of a cluster, which has nothing to lose.
+  var needsConsent: Bool {
+    guard let candidacy, log.lastIndex > 1, !isOnlyVoter else { return false }
+    return candidacy.granted.count < membership.latest.quorum && hasWon(candidacy)
+  }
+
+  /// Whether the next term may have had a leader that no voter remembers. A read replica may still have its entries, and would
+  /// take new ones with the same index and term for those.
+  var mayHaveForgottenTerms: Bool { needsConsent || hardState.loss?.includesVotes == true }
+
+  /// How many terms a candidate leaves out then. At random, because it may forget this election, too.
+  static let skippedTerms: Range<Term> = 100..<1000
+
   // MARK: Old copies of a disk
 
   /// Notices if this server once had more than it has now.

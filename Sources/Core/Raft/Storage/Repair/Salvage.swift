@@ -95,7 +95,7 @@ struct Salvage: Sendable {
   private func entry(at position: LogPosition) throws(StorageError) -> LogEntry {
     guard let place = places[position] else { throw .missing(path: "salvaged log entry \(position.index)") }
     let (file, path, salt) = files[place.segment]
-    let bytes = try onDisk { () throws(DiskError) in try file.read(place.length, at: UInt64(place.offset)) }
+    let bytes = try onDisk { () throws(DiskError) in try file.readAroundDamage(place.length, at: place.offset).bytes }
     let entry = bytes.withUnsafeBytes { bytes in
       LogRecord.parse(bytes, at: 0, origin: place.offset, salt: salt).flatMap {
         LogRecord.entry($0, in: bytes, origin: place.offset)

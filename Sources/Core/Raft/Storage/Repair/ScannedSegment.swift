@@ -14,8 +14,6 @@ struct ScannedSegment: Sendable {
   /// Whether a crash can explain what is wrong with the batch that the mark names.
   private(set) var isLastBatchTorn = false
 
-  private static let blockBytes = 4096
-
   init(disk: any Disk, path: String, sequence: UInt64) throws(StorageError) {
     self.sequence = sequence
     self.path = path
@@ -24,28 +22,12 @@ struct ScannedSegment: Sendable {
     do throws(DiskError) {
       let file = try disk.open(path, .read)
       opened = file
-      content = try Self.read(file)
+      content = try file.readAroundDamage(Int(min(try file.size(), UInt64(UInt32.max))), at: 0)
     } catch {
       guard error.isDamage else { throw StorageError(error) }
     }
     file = opened
     content.bytes.withUnsafeBytes { scan($0, isWhole: content.isWhole) }
-  }
-
-  /// Blocks that the disk cannot read are zeros in the result.
-  private static func read(_ file: any DiskFile) throws(DiskError) -> (bytes: [UInt8], isWhole: Bool) {
-    let size = Int(min(try file.size(), UInt64(UInt32.max)))
-    do throws(DiskError) {
-      return (try file.read(size, at: 0), true)
-    } catch {
-      guard error.isDamage else { throw error }
-    }
-    var bytes: [UInt8] = []
-    while bytes.count < size {
-      let block = (try? file.read(blockBytes, at: UInt64(bytes.count))) ?? []
-      bytes += block + repeatElement(0, count: blockBytes - block.count)
-    }
-    return (bytes, false)
   }
 
   private mutating func scan(_ bytes: UnsafeRawBufferPointer, isWhole: Bool) {
@@ -71,6 +53,18 @@ struct ScannedSegment: Sendable {
     isLastBatchTorn =
       intact < mark.batch.upperBound && bytes.count >= mark.batch.upperBound
       && !LogRecord.hasFlippedBit(bytes, at: intact, batchEnd: mark.batch.upperBound, salt: salt)
+  }
+
+  /// Where the log ends without the records behind a gap in the last batch, which a crash may have left.
+  var syncedEnd: LogPosition {
+    guard let batch = records.last?.batch else { return .start }
+    var next = Int(batch)
+    var end = LogPosition.start
+    for record in records where record.batch < batch || record.offset == next {
+      end = record.logEnd
+      if record.batch == batch { next = record.next }
+    }
+    return end
   }
 
   private mutating func noteLink(to record: LogRecord.Parsed, _ bytes: UnsafeRawBufferPointer) {
@@ -99,12 +93,32 @@ extension StorageLoss {
       let isClean =
         last.endsCleanly && later.allSatisfy(\.endsCleanly)
         && last.sequence + UInt64(later.count) == segments.last?.sequence
-      self.init(certain: reached, possible: isClean ? reached : .unknown)
+      self.init(certain: last.syncedEnd, possible: isClean ? reached : .unknown)
       return
     }
     let isContinued = mark.successor != 0 && later.first { $0.sequence == mark.successor }?.mark?.isUsed != false
     self.init(
       certain: last.isLastBatchTorn ? min(mark.before, mark.after) : mark.after,
       possible: isContinued ? .unknown : max(mark.before, mark.after))
+  }
+}
+
+extension DiskFile {
+  /// Like `read`, but with zeros for the blocks that the disk cannot read.
+  func readAroundDamage(_ count: Int, at offset: Int) throws(DiskError) -> (bytes: [UInt8], isWhole: Bool) {
+    do throws(DiskError) {
+      return (try read(count, at: UInt64(offset)), true)
+    } catch {
+      guard error.isDamage else { throw error }
+    }
+    let blockBytes = 4096
+    var bytes: [UInt8] = []
+    while bytes.count < count {
+      let start = offset + bytes.count
+      let wanted = min(blockBytes - start % blockBytes, count - bytes.count)
+      let block = (try? read(wanted, at: UInt64(start))) ?? []
+      bytes += block + repeatElement(0, count: wanted - block.count)
+    }
+    return (bytes, false)
   }
 }
