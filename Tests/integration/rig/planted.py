@@ -16,4 +16,7 @@ BUGS = {
     "skipped-change": PlantedBug("changes", None, "readers of changes miss none"),
     "lost-stream-event": PlantedBug("catalog", None, "discovery converges"),
     "stale-token": PlantedBug("access", None, "revoked access ends"),
+    "damage-as-torn-write": PlantedBug("keys", "damaged-copy", "keys are linearizable"),
+    "forgetful-voter": PlantedBug("keys", "damaged-copy", "keys are linearizable"),
+    "no-repair": PlantedBug("keys", "damage-everywhere", "the datacenter recovers"),
 }

@@ -1,5 +1,5 @@
 """What goes wrong. A fault is a generator: it begins, yields a description, and ends when it is resumed."""
-from . import copies, disks, network, operators, processes
+from . import copies, damage, disks, network, operators, processes
 from .fault import FAULTS, Fault
 
-__all__ = ["FAULTS", "Fault", "copies", "disks", "network", "operators", "processes"]
+__all__ = ["FAULTS", "Fault", "copies", "damage", "disks", "network", "operators", "processes"]

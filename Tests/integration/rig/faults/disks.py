@@ -1,8 +1,7 @@
-"""Disks that lose their power, are slow or full, or return other bytes than they were given."""
+"""Disks that lose their power, or are slow or full."""
 import os
 import subprocess
 from collections.abc import Iterator
-from pathlib import Path
 from random import Random
 
 from ..machines.datacenter import Datacenter
@@ -54,40 +53,3 @@ def full_disk(datacenter: Datacenter, random: Random) -> Iterator[str]:
     yield names(victims)
     for machine in victims:
         machine.disk.make_room()
-
-
-@fault(is_exclusive=True)
-def damaged_file(datacenter: Datacenter, random: Random) -> Iterator[str]:
-    """Always on the same minority, since damage can stay unnoticed for long."""
-    server = random.choice(datacenter.servers[:datacenter.tolerance])
-    server.kill()
-    server.is_damaged = True
-    files = sorted(file for file in (server.agent.data_dir / "raft").rglob("*") if file.is_file() and file.read_bytes().strip(b"\0"))
-    file = random.choice([file for file in files if file.name not in ("LOCK", "peers.info")])
-    damage = _damage(file, random)
-    server.start()
-    yield f"{server}: {file.relative_to(server.agent.data_dir)} {damage}"
-
-
-def _damage(file: Path, random: Random) -> str:
-    content = bytearray(file.read_bytes())
-    # Segments of the log end in zeros.
-    position = int(random.random() * len(content.rstrip(b"\0")))
-    match random.choice(["flip", "flip", "zero", "cut", "delete"]):
-        case "flip":
-            content[position] ^= 1 << random.randrange(8)
-            description = f"has a flipped bit at {position}"
-        case "zero":
-            start = position - position % 512
-            content[start:start + 512] = bytes(len(content[start:start + 512]))
-            description = f"has a sector of zeros at {start}"
-        case "cut":
-            del content[position:]
-            description = f"ends at {position}"
-        case _:
-            file.unlink()
-            return "is gone"
-    with file.open("wb") as output:
-        output.write(content)
-        os.fsync(output.fileno())
-    return description

@@ -181,14 +181,14 @@ class Datacenter:
             assert applied >= index, f"{server} has not applied index {index}"
 
     def _restart_ended(self) -> None:
-        """What a service manager would do; and for a damaged data directory, what the manual says."""
+        """What a service manager would do; and for a damaged data directory that its agent cannot repair, what an operator would."""
         for machine in self.machines:
             if machine.agent.is_running:
                 continue
-            is_excused = machine.has_run_out_of_space or machine.is_damaged or not self.runs_current(machine)
+            is_excused = machine.has_run_out_of_space or not self.runs_current(machine)
             self.record.note("exit", machine.name, status=machine.agent.process.returncode, excused=is_excused)
             # Consul does not sync all of its files, and does not start with those that a power loss has left empty.
-            if machine.is_damaged or self.runs_consul(machine):
+            if (machine.is_damaged and not self.runs_current(machine)) or self.runs_consul(machine):
                 machine.wipe()
             machine.kill()
             machine.start()

@@ -22,8 +22,9 @@ class Machine:
         self._connection = agent.client(timeout=3)
         # Whether the rig has started its agent, and not ended it.
         self.is_started = False
-        # An agent may end by itself while its disk is full, and as long as it has a damaged file.
+        # An agent may end by itself while its disk is full.
         self.has_run_out_of_space = False
+        # Whether it may have a damaged file that its agent has not noticed.
         self.is_damaged = False
         agent.wrapper = list(host.wrapper)
         agent.data_dir = self.disk.folder / "data"
@@ -31,6 +32,10 @@ class Machine:
 
     def __str__(self) -> str:
         return self.name
+
+    @property
+    def raft(self) -> Path:
+        return self.agent.data_dir / "raft"
 
     def ask(self, method: str, path: str, body: object = None) -> Any:
         """For the rig's own thread: the JSON of a response that has to be a success."""
