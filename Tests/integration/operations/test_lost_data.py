@@ -50,7 +50,7 @@ def test_a_closed_pipe_ends_a_command_silently(agent):
 def test_each_damaged_file_is_named_once_with_its_cause_and_consequence(binary):
     consequences = {
         "serf/local.snapshot": "retry_join", "serf/remote.snapshot": "retry_join", "check-statuses.json": "initial status",
-        "server_metadata.json": "server_rejoin_age_max", "raft/commit": "last snapshot", "acl-bootstrap-reset": "bootstrapped",
+        "server_metadata.json": "server_rejoin_age_max", "acl-bootstrap-reset": "bootstrapped",
         "raft/differing-tables": "next comparison", "checks": "registrations",
     }
     with Agent(binary, "127.144.0.2", ACL, mode="server", token=ROOT) as server:
@@ -60,7 +60,7 @@ def test_each_damaged_file_is_named_once_with_its_cause_and_consequence(binary):
         server.restart()
         assert warnings() == []
         server.stop()
-        for name in consequences:
+        for name in *consequences, "raft/commit":
             if name == "raft/differing-tables":
                 # Any text in this file is a list of tables.
                 (server.data_dir / name).mkdir()
@@ -72,6 +72,10 @@ def test_each_damaged_file_is_named_once_with_its_cause_and_consequence(binary):
             line, = wait_until(f"a warning names {name}", lambda name=name: [
                 line for line in warnings() if f"file={server.data_dir / name}" in line.split()])
             assert consequence in line and "reason=" in line, line
+        # Raft's own files have no consequence: they are repaired.
+        wait_until("the repair", lambda: "a damaged file is repaired: file=commit" in server.log.read_text())
+        line, = (line for line in server.log.read_text().splitlines() if str(server.data_dir / "raft/commit") in line)
+        assert "repairing it" in line and "the checksum does not match" in line, line
         # Lines that were appended to the garbage would be lost with it.
         wait_until("the members are saved", lambda: (text := (server.data_dir / "serf/local.snapshot").read_text())
                    and "garbage" not in text and f"alive: {server.name} " in text)

@@ -153,9 +153,9 @@ def test_a_lost_raft_log_is_diagnosed_and_recovered_from(start_agent):
     raft = server.data_dir / "raft"
     shutil.rmtree(raft / "log")
     server.start()
-    finds(server, f"the Raft log of {server.name} is lost", 2)
-    wait_until("a log line", lambda: "the files of the Raft log in raft/log are missing" in server.log.read_text())
-    server.stop()
+    assert server.process.wait(DEADLINE) == 1
+    last_line = server.log.read_text().splitlines()[-1]
+    assert all(part in last_line for part in ("raft/log", "no server has an intact copy of", "raft/peers.info")), last_line
     (raft / "peers.json").write_text(json.dumps([{"id": (raft / "../node-id").read_text().strip(), "address": f"{server.ip}:8300"}]))
     server.start()
     wait_until("the state of the snapshot", lambda: server.ask("/v1/kv/a?raw") == 1)
