@@ -103,7 +103,7 @@ class Access(Workload):
     def check(cls, history: History) -> Iterator[Finding]:
         tries = grouped(history.answered(cls.name, "try"), lambda it: it["token"])
         is_disturbed = functools.partial(any_overlaps, history.disturbances)
-        # A server with a damaged file may start with an older state.
+        # A lost write can leave a server with an older commit index, and so with an older state.
         is_damaged = functools.partial(any_overlaps, history.during("damaged-file"))
         for revocation in history.answered(cls.name, "revoke"):
             if is_undone(revocation, history):
