@@ -13,7 +13,7 @@ package enum RaftError: Error, Sendable, Equatable, CustomStringConvertible {
   /// An operator's restore is replacing the state; entries in flight were dropped.
   case abortedByRestore
   case restoreFailed(String)
-  /// This server restored a snapshot that the cluster never committed. At its next start it discards its state and follows the
+  /// This server has applied what the cluster never committed, usually a restored snapshot. At its next start it discards its state and follows the
   /// leader.
   case restoreAbandoned
   case configurationChange(ConfigurationChangeError)
@@ -52,7 +52,11 @@ package enum RaftError: Error, Sendable, Equatable, CustomStringConvertible {
     case .abortedByRestore: "snapshot restored while committing log"
     case .restoreFailed(let reason): "failed to restore snapshot: \(reason)"
     case .restoreAbandoned:
-      "the cluster did not commit the snapshot restored on this server; restart the server to rejoin with the cluster's state"
+      """
+      this server has applied entries that the leader lacks: either a restore was interrupted, or most servers were started \
+      from old copies of their disks. Its state is saved as raft/replaced-INDEX.snap; restart the server to rejoin with the \
+      cluster's state
+      """
     case .configurationChange(let error): error.description
     case .nothingToSnapshot: "nothing new to snapshot"
     case .snapshotInProgress: "a snapshot is already in progress"

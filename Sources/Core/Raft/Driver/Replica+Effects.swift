@@ -41,13 +41,7 @@ extension Replica {
       transferCompletion = nil
     case .snapshotNeeded: snapshotNeeded()
     case .restoreReserved: break
-    case .discardLog:
-      do throws(StorageError) {
-        try storage.term.store(HardState(term: core.term, votedFor: HardState.discardsLog))
-        fail(.restoreAbandoned)
-      } catch {
-        fail(.storage(error))
-      }
+    case .discardLog: discardLog()
     case .supply(let run, let token): emit(.reply(token: token, supply(run)))
     case .fetched(let entries, let source):
       options.logger.info("fetched \(entries.entriesText)", metadata: ["from": "\(source)"])
@@ -62,6 +56,20 @@ extension Replica {
         "this server once had a longer log: its data directory is an old copy. It does not vote until it has caught up",
         metadata: ["last_index": "\(core.log.lastIndex)", "former_index": "\(index)"])
     case .refused(let error): refusal = error
+    }
+  }
+
+  /// The state is saved first. If the other servers have lost entries in a way that they could not notice, it is the last copy.
+  private func discardLog() {
+    let position = SnapshotPosition(
+      index: core.commitIndex, term: core.term, configuration: core.membership.committed,
+      configurationIndex: core.membership.committedIndex)
+    do { try machine.keepDamagedState(replacedBy: position) } catch { return fail(.stateMachine("\(error)")) }
+    do throws(StorageError) {
+      try storage.term.store(HardState(term: core.term, votedFor: HardState.discardsLog))
+      fail(.restoreAbandoned)
+    } catch {
+      fail(.storage(error))
     }
   }
 

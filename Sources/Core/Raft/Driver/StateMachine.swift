@@ -17,7 +17,7 @@ package protocol StateMachine: AnyObject, Sendable {
   /// `keepDamagedState` may be used on any thread at any time.
   var isDamaged: Bool { get }
 
-  /// Stores a copy of a damaged state. If this throws, the leader's snapshot is not installed.
+  /// Stores a copy of a state that differs from the cluster's. If this throws, the state is not replaced.
   func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws
 }
 
