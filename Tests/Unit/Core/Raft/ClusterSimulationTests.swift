@@ -70,17 +70,19 @@ import Testing
   }
 
   #if DEBUG
-    @Test(arguments: [PlantedBug.damageAsTornWrite, .forgetfulVoter, .noRepair])
-    func aPlantedBugIsFound(bug: PlantedBug) {
-      let found = PlantedBug.$planted.withValue(bug) {
-        (UInt64(0)..<2000).lazy.compactMap { seed -> Violation? in
+    @Test(arguments: [
+      (PlantedBug.damageAsTornWrite, "lacks the committed entry"), (.forgetfulVoter, "lacks the committed entry"),
+      (.noRepair, "no agreement"),
+    ])
+    func aPlantedBugIsFound(bug: PlantedBug, symptom: String) {
+      let isFound = PlantedBug.$planted.withValue(bug) {
+        (UInt64(0)..<2000).contains { seed in
           var simulation = ClusterSimulation(seed: seed, plan: Self.damagingDisks(seed: seed))
-          do { try simulation.run() } catch { return error as? Violation }
-          return nil
-        }.first
+          do { try simulation.run() } catch { return "\(error)".contains(symptom) }
+          return false
+        }
       }
-      #expect(found != nil)
-      print("\(bug): \(found?.description.prefix(120) ?? "")")
+      #expect(isFound)
     }
   #endif
 
