@@ -1,3 +1,4 @@
+import Logging
 package import ProconsulRaft
 import ProconsulStore
 import ProconsulSubjectAPI
@@ -16,6 +17,11 @@ extension ServerNode {
         store: store, settings: settings.subjects, attachment: settings.attachment, localFile: settings.localFile))
     defer { tasks.stop() }
     let machine = CommandApplier(store: store, tasks: tasks, logger: settings.logger, stop: settings.stop) { _ in }
-    try ManualRecovery.perform(configuration, on: storage, machine: machine)
+    guard let dropped = try ManualRecovery.perform(configuration, on: storage, machine: machine) else { return }
+    settings.logger.warning(
+      """
+      this server has given up \(dropped.entriesText), which lie in or behind damage. Unless another recovered server has \
+      them, their writes are undone: repeat any recent deletion of a token and any expulsion
+      """)
   }
 }

@@ -229,6 +229,9 @@ package final class ServerNode: Sendable {
     featureScanner.start(raft)
   }
 
+  /// Whether damage has set the state back, so that this server cannot tell which tokens are valid.
+  package var isSetBack: Bool { tokens != nil && !hasCaughtUp.isSet && raft.isSetBack }
+
   /// Nil if cluster peering is disabled.
   package var peerings: PeeringManager? { leaderTasks.components[PeeringManager.self] }
 

@@ -10,6 +10,7 @@ import ProconsulRoutes
 /// `/v1/operator/`: inspecting and managing the servers.
 extension Endpoints {
   private static let read = Route.Authorization.requires { _, _ in .operatorRead }
+  private static let diagnosis = Route.Authorization.requires { api, _ in api.control.isSetBack ? nil : .operatorRead }
   private static let serversRead = Route.Authorization.servers { _, _ in .operatorRead }
   private static let serversWrite = Route.Authorization.servers { _, _ in .operatorWrite }
   private static let keyringRead = Route.Authorization.requires { _, _ in .keyringRead }
@@ -84,7 +85,7 @@ extension Endpoints {
     Endpoint(
       "/v1/operator/diagnose", .essentialReads,
       Route(
-        .get, read, in: .datacenter, Operations.diagnose,
+        .get, diagnosis, in: .datacenter, Operations.diagnose,
         doc: .init(
           "Checks this agent and its datacenter's servers for problems.", needs: "operator:read", isAddition: true))),
     Endpoint(
@@ -128,7 +129,11 @@ enum Operations {
     guard ["", api.backend.datacenter].contains(request.datacenter) else {
       throw .badRequest("Only an agent of datacenter \(request.datacenter.goQuoted) can diagnose it")
     }
-    exchange.respond(api.control.diagnose(token: exchange.token, on: exchange.loop)) { diagnosis in
+    let isSetBack = api.control.isSetBack
+    // The server may have caught up since the gate let this request through.
+    if !isSetBack, let refusal = exchange.permissions.refusal(of: .operatorRead) { return exchange.failRead(refusal) }
+    let examine = isSetBack ? api.control.diagnoseLeader : api.control.diagnose
+    exchange.respond(examine(exchange.token, exchange.loop)) { diagnosis in
       exchange.json { diagnosis.encodeJSON(&$0) }
     }
   }

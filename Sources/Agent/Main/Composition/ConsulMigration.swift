@@ -21,7 +21,7 @@ struct ConsulMigration {
 
   /// Logs at every start that the server still waits for its state.
   func warnWhileWaiting(_ storage: RaftStorage) throws {
-    guard try storage.awaitsState else { return }
+    guard try storage.awaitsState, storage.damage.isEmpty else { return }
     var text = "this server has no state yet: it waits for the leader to replicate it and does not vote until then"
     if let folder = try ForeignState.lastPutAside(dataDirectory: dataDirectory) {
       text += """

@@ -70,16 +70,16 @@ struct PeersFile {
   ///
   /// - Parameter recover: Applies the new configuration to the stored state.
   /// - Throws: `AgentError.storage`. The file is kept then.
-  func consume(_ recover: (RaftConfiguration) throws(RaftError) -> Void) throws(AgentError) {
+  func consume(isFirstStart: Bool, _ recover: (RaftConfiguration) throws(RaftError) -> Void) throws(AgentError) {
     try DataDirectory.make(directory)
-    // Without peers.info this is the first start, so peers.json belongs to an old release of Consul, which read it at every
-    // start.
-    guard try SmallFile.read(informationPath) != nil else {
-      if try SmallFile.read(path) != nil {
+    let stored = try SmallFile.read(informationPath)
+    if stored == nil {
+      // It belongs to an old release of Consul, which read it at every start.
+      if isFirstStart, try SmallFile.read(path) != nil {
         SmallFile.remove(path)
         LogOutput.logger("agent.server").info("deleted a peers.json file from before the first start")
       }
-      return try SmallFile.replace(informationPath, with: Self.information, mode: 0o644)
+      try SmallFile.replace(informationPath, with: Self.information, mode: 0o644)
     }
     guard let text = try SmallFile.read(path) else { return }
     let logger = LogOutput.logger("agent.server")
@@ -93,7 +93,8 @@ struct PeersFile {
     do throws(RaftError) {
       try recover(configuration)
     } catch {
-      throw .storage("recovery failed: \(error)")
+      let advice = error == .nothingToRecover ? ". Delete \(path), and use another server or a backup" : ""
+      throw .storage("recovery failed: \(error)\(advice)")
     }
     SmallFile.remove(path)
     logger.info(
@@ -115,7 +116,8 @@ struct PeersFile {
        id: the content of the file node-id in the server's data directory.
        address: host and port of server RPC (8300).
        non_voter: true for a server without a vote; optional.
-    3. Start them. Each server applies its whole log, including uncommitted entries, and deletes the file.
+    3. Start all of them. Each server applies its log up to any damage, including uncommitted entries, and deletes
+       the file. Once all listed voters run, they elect the one with the longest log.
 
     The recovered cluster gets a new ID. A lost server that returns with later entries cannot join it. These entries
     may be acknowledged writes: `consul operator diagnose` says how to save them before you empty its data directory.

@@ -74,11 +74,14 @@ enum ServerSetup {
     do {
       let migration = dataDirectory.map { ConsulMigration(configuration: configuration, dataDirectory: $0) }
       try migration?.moveStateAside()
-      let storage = try dataDirectory.map { try RaftStorage.open(dataDirectory: $0) } ?? .memory()
+      var storage = try dataDirectory.map { try RaftStorage.open(dataDirectory: $0) } ?? .memory()
       try migration?.warnWhileWaiting(storage)
       if let dataDirectory {
-        try PeersFile(dataDirectory: dataDirectory).consume { (peers) throws(RaftError) in
+        try PeersFile(dataDirectory: dataDirectory).consume(isFirstStart: storage.isEmpty) {
+          (peers) throws(RaftError) in
           try ServerNode.recover(storage, peers, settings: settings)
+          // There is nothing left to repair.
+          storage.damage = []
         }
       }
       let server = try ServerNode(

@@ -23,19 +23,10 @@ import TransportSecurity
 extension Agent {
   package func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
     loop.makeFutureWithTask { [self] in
-      let servers = members.servers
-      // A renamed or replaced server stays in gossip for a while, as failed.
-      let taken = Set(servers.filter { $0.status == .alive }.map(\.rpcAddress))
-      let others = servers.filter {
-        $0.id != nodeID && ($0.status == .alive || ($0.status != .left && !taken.contains($0.rpcAddress)))
-      }
       async let peerings = peerings(in: .default, token: token, on: loop)
       async let ofOthers = pools.rollCall()
       async let ofThisAgent = ownProblems(triesConnecting: true)
-      var reports = await withTaskGroup { group in
-        for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
-        return await group.reduce(into: []) { $0.append($1) }
-      }
+      var reports = await examineOtherServers(token: token, on: loop)
       var own = try await NIOThreadPool.singleton.runIfActive { [self] in
         ServerStats(server, security, dataDirectory: configuration.dataDirectory, members, findings, token: token)
       }
@@ -73,6 +64,36 @@ extension Agent {
         dnsProblem: await dnsToken?.currentProblem, agentProblems: problems,
         isEnrolled: enrollment.current?.grant != nil
       ).diagnosis
+    }
+  }
+
+  package var isSetBack: Bool { server?.isSetBack ?? false }
+
+  package func diagnoseLeader(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
+    loop.makeFutureWithTask { [self] in
+      let own = Examination.ServerReport(
+        name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "",
+        vitals: server.map { ServerStats(raftOf: $0) })
+      let reports = await examineOtherServers(token: token, on: loop) + [own]
+      let examination = Examination(
+        reports: reports.sorted { $0.name < $1.name }, members: members.members(), now: WallClock.now())
+      let limit = Diagnosis.Finding(
+        "servers", .warning, "\(nodeName) has damaged files, and resolves no token until it has a leader.",
+        remedy: "Its log says more. For all other findings, run this command on another agent.")
+      return Diagnosis([examination.leadership, limit])
+    }
+  }
+
+  private func examineOtherServers(token: String, on loop: any EventLoop) async -> [Examination.ServerReport] {
+    let servers = members.servers
+    // A renamed or replaced server stays in gossip for a while, as failed.
+    let taken = Set(servers.filter { $0.status == .alive }.map(\.rpcAddress))
+    let others = servers.filter {
+      $0.id != nodeID && ($0.status == .alive || ($0.status != .left && !taken.contains($0.rpcAddress)))
+    }
+    return await withTaskGroup { group in
+      for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
+      return await group.reduce(into: []) { $0.append($1) }
     }
   }
 
@@ -116,20 +137,9 @@ extension ServerStats {
     _ server: ServerNode?, _ security: TransportSecurity, dataDirectory: String, _ members: MemberTable,
     _ board: FindingBoard, token: String
   ) {
-    self.init()
+    self = server.map { ServerStats(raftOf: $0) } ?? ServerStats()
     findings = board.all
     callers = board.callers.withLock { $0 }
-    if let status = server?.raft.currentStatus {
-      // The configuration has the old address of a server that has moved.
-      leader = status.leader.map { members.server(id: $0.id)?.rpcAddress ?? $0.address } ?? ""
-      voters = status.latestConfiguration.servers.filter { $0.suffrage == .voter }
-        .map { members.server(id: $0.id)?.rpcAddress ?? $0.address }
-      lastIndex = status.lastLogIndex
-      isIncomplete = status.isIncomplete
-      lostEntries = status.lostEntries?.entriesText ?? ""
-      lastContact = status.lastContact.map { GoDuration($0).inSeconds } ?? 0
-      hasNeverCaughtUp = status.lastContact == nil
-    }
     if let stall = server?.raft.longStall {
       stalledWork = stall.work.rawValue
       stalledFor = GoDuration(stall.duration).inSeconds

@@ -25,7 +25,9 @@ extension Examination {
     voters.filter { address in
       guard let vitals = servers.first(where: { $0.address == address })?.vitals else { return false }
       let isCutOff = !leaders.isEmpty && (vitals.leader.isEmpty || vitals.lastContact > Self.silenceMax)
-      return !vitals.isIncomplete && vitals.stalledWork.isEmpty && !isCutOff && !isBehind(address, vitals)
+      // An emptied server with a new ID has only the address of a voter.
+      return !vitals.isIncomplete && !vitals.voters.isEmpty && vitals.stalledWork.isEmpty && !isCutOff
+        && !isBehind(address, vitals)
     }
   }
 
@@ -72,7 +74,7 @@ extension Examination {
     }
   }
 
-  private var leadership: Finding {
+  var leadership: Finding {
     func critical(_ text: String, _ remedy: String) -> Finding { Finding("leader", .critical, text, remedy: remedy) }
     if leaders.count > 1 {
       return critical(
@@ -108,7 +110,7 @@ extension Examination {
         "No leader: the Raft log of \(list(incomplete)) is incomplete, and may have had writes that the others lack.",
         """
         Start all other servers with their data directories; the servers then repair each other. If one is permanently \
-        lost, follow raft/peers.info in the data directory of the server with the longest log.
+        lost, follow raft/peers.info in the data directory.
         """)
     }
     if voters.isEmpty {
@@ -128,7 +130,7 @@ extension Examination {
       "No leader: \(ableVoters.count) of \(voters.count) voters can vote, and \(needed) are needed. "
         + "Missing: \(list(missingVoters)).",
       remedy: """
-        Restart the missing servers with their data directories. If they are permanently lost, follow raft/peers.info \
+        Restart the missing servers with their data directories. If those are permanently lost, follow raft/peers.info \
         in the data directory of a remaining server.
         """, downNodes: ifAllFailed(missingVoters))
   }
@@ -183,7 +185,7 @@ extension Examination {
   private var followers: [Finding] {
     let lead = leaders.first?.vitals
     return measured.filter { !$0.agent.address.isEmpty }.compactMap { server, vitals in
-      if vitals.isIncomplete {
+      if vitals.isIncomplete, vitals.lostEntries.isEmpty {
         return Finding(
           "servers", .warning, "\(server.name) has an incomplete log and does not vote.",
           remedy: "It votes once the others have brought it up to date. Take no other server down until then.")
@@ -194,7 +196,9 @@ extension Examination {
       let isLagging = isBehind(server.address, vitals) || trailing > Self.trailingMax
       guard isSilent || isLagging, vitals.stalledWork.isEmpty else { return nil }
       // A server's last index includes the entries that it could not write to disk.
-      let lag = trailing > 0 ? "is \(trailing) entries behind" : "has not confirmed the leader's last entries"
+      let lag =
+        trailing > 0
+        ? "is \(trailing) \(trailing == 1 ? "entry" : "entries") behind" : "has not confirmed the leader's last entries"
       return Finding(
         "servers", .warning,
         isSilent && (vitals.leader.isEmpty || !isLagging)

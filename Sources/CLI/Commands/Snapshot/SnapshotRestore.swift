@@ -67,7 +67,9 @@ extension SnapshotCommands {
     let decryptor = try settings.encryption.decryptor()
     let stores = try settings.stores(variables: invocation.environment.all)
     func advice(_ damaged: StoredSnapshot) -> String {
-      "Nothing was restored. To restore the previous snapshot instead, add -before=\(damaged.takenAt)"
+      // The limit includes its own instant.
+      let limit = Timestamp(seconds: damaged.takenAt.seconds - (damaged.takenAt == damaged.archive.id.time ? 1 : 0))
+      return "Nothing was restored. To restore the previous snapshot instead, add -before=\(limit)"
     }
     guard let latest = try await NewestArchive.find(in: stores, by: limit, decryptor, advice: advice) else {
       throw CommandFailure("No snapshot found in \(stores.map(\.name).joined(separator: ", "))")

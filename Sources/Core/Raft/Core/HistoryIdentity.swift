@@ -94,15 +94,14 @@ extension RaftCore {
       return isOwnCluster && request.isFromLeader ? .join(sender) : .accept
     }
     if sender.id == own.id { return .accept }
-    // A server that looks for entries may itself have been left behind, and have the configuration from before.
-    if request.isPartOfRepair { return .refuse }
     // A server that a recovery has left behind may follow it if it could have voted for the recovered server. That server
     // then has all of its committed entries, also those that it does not know to be committed (the paper, section 5.4.1).
     guard let fork = sender.predecessor, fork.id == own.id,
       (log.lastTerm, log.lastIndex) <= (fork.term, fork.lastIndex),
       leaderKnownUntil.map({ now >= $0 }) ?? true
     else { return .refuse }
-    return .join(sender)
+    // A server that looks for entries may itself have been left behind, and have the configuration from before.
+    return request.isPartOfRepair ? .accept : .join(sender)
   }
 
   /// Keeps this server out of elections until a leader has replaced its configuration. With the configuration from before

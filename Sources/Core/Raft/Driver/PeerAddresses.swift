@@ -44,7 +44,9 @@ package struct PeerAddresses: Sendable {
       place.gossiped = gossiped
       place.learn(gossiped)
     }
-    let known = [place.newest, place.gossiped, place.announced, server.address].compactMap { $0 }.filter { $0 != own }
+    let known = [place.newest, place.gossiped, place.announced, server.address].compactMap { $0 }.filter {
+      $0 != own && !$0.isEmpty
+    }
     var chosen = known.first { !place.unreachable.contains($0) }
     if chosen == nil {
       place.unreachable = []

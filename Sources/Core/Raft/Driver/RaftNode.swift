@@ -287,9 +287,23 @@ package final class RaftNode: Sendable {
 
   // MARK: End
 
+  /// How long a stop waits for a repair, in nanoseconds. Without a leader, one may be unable to finish.
+  private static let repairTimeout: UInt64 = 20_000_000_000
+
+  /// Rewrites files that have been deleted or damaged, while their content is still in memory.
+  private func finishRepairs() {
+    let isDone = Monitor(false)
+    guard storage.commit != nil, submit(.finishRepairs { isDone.withLockAndNotify { $0 = true } }) else { return }
+    guard isDone.wait(until: (SystemClock.now() + Self.repairTimeout).nanoseconds, { $0 ? () : nil }) == nil else {
+      return
+    }
+    options.logger.error("stopping before damaged files are repaired; the next start needs the other servers")
+  }
+
   /// Stops this server: pending requests fail with `shutDown` and the log is closed. Returns when all threads have ended; must
   /// not be called from a completion. Calling it again has no effect.
   package func shutdown() {
+    finishRepairs()
     let wasClosed = inbox.withLockAndNotify { inbox in
       defer { inbox.isClosed = true }
       return inbox.isClosed

@@ -12,7 +12,7 @@ package struct RaftStorage: Sendable {
   /// Locks the files against other processes.
   private var lock: (any DiskLock)?
   /// What `open` has found.
-  package private(set) var damage: [StorageDamage] = []
+  package var damage: [StorageDamage] = []
   private(set) var torn: ClosedRange<LogIndex>?
   /// Nil unless damaged files have been put aside.
   private(set) var salvage: Salvage?
@@ -69,6 +69,8 @@ package struct RaftStorage: Sendable {
     try commit?.remove()
     try salvage?.retire()
   }
+
+  package var isEmpty: Bool { log.recovered().lastIndex == 0 && (try? snapshots.names()) == [] }
 
   /// Whether this server lost its state and waits for a leader to send it.
   package var awaitsState: Bool {

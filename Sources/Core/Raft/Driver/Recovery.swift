@@ -28,8 +28,10 @@ struct Recovery {
     if log.isEmpty, snapshot == nil, log.baseIndex == 0, hardState?.isUntouched ?? true {
       try storage.cluster?.remove()
       if let bootstrap {
-        if let identity, bootstrap.servers.count == 1 { try storage.cluster?.store(identity) }
         hardState = HardState(term: 1)
+        // An identity without a term would mean that files were lost.
+        try storage.term.store(HardState(term: 1))
+        if let identity, bootstrap.servers.count == 1 { try storage.cluster?.store(identity) }
         log = try Self.bootstrapLog(storage, bootstrap)
       }
     }
@@ -58,6 +60,10 @@ struct Recovery {
     if hardState.isIncomplete, let salvage = storage.salvage {
       restored.salvaged = salvage.runs
       restored.contacts = salvage.configuration?.servers.servers ?? []
+    }
+    if hardState.isIncomplete, restored.contacts.isEmpty {
+      // Gossip knows their addresses.
+      restored.contacts = restored.acknowledged.keys.sorted().map { RaftServer(id: $0, address: "") }
     }
     // The log may have been replaced since the commit was stored. If it contains this entry, all earlier entries match
     // too (the paper, section 5.3).
@@ -94,7 +100,6 @@ struct Recovery {
     _ storage: RaftStorage, _ configuration: RaftConfiguration
   ) throws(StorageError) -> RecoveredLog {
     let entry = LogEntry(index: 1, term: 1, kind: .configuration, data: configuration.encoded())
-    try storage.term.store(HardState(term: 1))
     try storage.log.write(LogBatch([.append([entry])]))
     var log = RecoveredLog()
     log.append(index: 1, term: 1, configuration: entry.data)

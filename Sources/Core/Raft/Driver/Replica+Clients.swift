@@ -76,6 +76,7 @@ extension Replica {
     case .verifyLeader(let completion), .transferLeadership(_, let completion), .bootstrap(_, let completion):
       emit(.call { completion(.failure(error)) })
     case .snapshot(let completion): emit(.call { completion(.failure(error)) })
+    case .finishRepairs(let completion): completion()
     default: break
     }
   }

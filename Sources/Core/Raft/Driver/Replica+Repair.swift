@@ -14,7 +14,12 @@ extension Replica {
         "the last write to the log is incomplete, as after a power failure; unless another server has it, it is dropped",
         metadata: ["first_index": "\(torn.lowerBound)", "last_index": "\(torn.upperBound)"])
     }
-    guard let loss = core.hardState.loss, !storage.damage.isEmpty, !core.hasMadeUpForLoss else { return }
+    if formerCommitIndex > submittedIndex, !core.isOnlyVoter {
+      options.logger.warning("this server may have had a later state, so it resolves no token until it has a leader")
+    }
+    guard let loss = core.hardState.loss, !core.isOnlyVoter, !storage.damage.isEmpty, !core.hasMadeUpForLoss else {
+      return
+    }
     options.logger.warning(
       "this server has lost entries or votes, and fetches them from the others; until then its vote is limited",
       metadata: ["last_index": "\(core.log.lastIndex)", "former_index": "\(loss.certain.index)"])

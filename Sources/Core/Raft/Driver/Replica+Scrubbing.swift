@@ -18,6 +18,8 @@ struct Scrubbing: Sendable {
   var unrepaired: [StorageDamage.File] = []
   /// Whether the newest snapshot must not be used or reused.
   var isSnapshotDamaged = false
+  /// See `finishRepairs`.
+  var waiting: [@Sendable () -> Void] = []
 
   var nextDeadline: MonotonicInstant { min(nextPieceAt ?? .never, mendAt ?? .never) }
 }
@@ -27,9 +29,7 @@ extension Replica {
     if let due = scrubbing.mendAt, due <= now { mend() }
     guard let due = scrubbing.nextPieceAt, due <= now else { return }
     scrubbing.nextPieceAt = nil
-    let expected = Scrubber.Expectation(
-      term: core.term > 0, commit: storedCommit.exists, clusterID: cluster != nil, snapshot: latestSnapshot?.name)
-    let scrubber = scrubbing.scrubber ?? Scrubber(expecting: expected)
+    let scrubber = scrubbing.scrubber ?? newScrubber
     emit(job: { [storage, post, bytesMax = options.limits.scrubBytesPerSecond] in
       var scrubber = scrubber
       let findings = scrubber.advance(storage, bytesMax: bytesMax)
@@ -40,6 +40,28 @@ extension Replica {
   func scrubbed(_ scrubber: Scrubber, _ findings: [Scrubber.Finding]) {
     scrubbing.scrubber = scrubber.isDone ? nil : scrubber
     scrubbing.nextPieceAt = now + (scrubber.isDone ? options.limits.scrubInterval.clampedNanoseconds : Scrubbing.pause)
+    found(findings)
+  }
+
+  private var newScrubber: Scrubber {
+    Scrubber(
+      expecting: .init(
+        term: core.term > 0, commit: storedCommit.exists, clusterID: cluster != nil, snapshot: latestSnapshot?.name))
+  }
+
+  /// Looks for deleted files now. Writes to an open file succeed after its deletion, and are gone when the process ends.
+  func glanceAtFiles() {
+    if storage.commit != nil { found(newScrubber.glance(at: storage)) }
+  }
+
+  /// Completes once no file is known to lack what only this process's memory has.
+  func finishRepairs(_ completion: @escaping @Sendable () -> Void) {
+    glanceAtFiles()
+    scrubbing.waiting.append(completion)
+    mend()
+  }
+
+  private func found(_ findings: [Scrubber.Finding]) {
     for finding in findings {
       switch finding {
       case .file(let damage): found(damage)
@@ -78,6 +100,8 @@ extension Replica {
       options.logger.info("a damaged file is repaired", metadata: ["file": "\(file.rawValue)"])
     }
     scrubbing.mendAt = scrubbing.unrepaired.isEmpty ? nil : now + Scrubbing.pause
+    guard storage.log.damage == nil, !scrubbing.isSnapshotDamaged else { return }
+    for completion in exchange(&scrubbing.waiting, with: []) { completion() }
   }
 
   /// Takes the next step of a repair.

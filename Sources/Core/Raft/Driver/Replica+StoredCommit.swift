@@ -41,7 +41,8 @@ extension Replica {
     storedCommit.content = content
     storedCommit.nextWriteAt = now + StoredCommit.interval
     storedCommit.isBeingWritten = true
-    emit(job: { [post] in
+    emit(job: { [post, log = storage.log] in
+      log.verifyPresence()
       // After a failure, the older position is still valid, and the log reports a failing disk.
       post(.commitStored(hasSucceeded: (try? file.store(content)) != nil))
     })

@@ -208,6 +208,8 @@ final class Replica {
     case .commitStored(let hasSucceeded):
       storedCommit.isBeingWritten = false
       if hasSucceeded { storedCommit.exists = true }
+      if scrubbing.mendAt == nil, storage.log.damage != nil { glanceAtFiles() }
+    case .finishRepairs(let completion): finishRepairs(completion)
     case .scrubbed(let scrubber, let findings): scrubbed(scrubber, findings)
     case .snapshotDamaged(let name, let error): snapshotDamaged(name, error)
     case .salvaged(let runs): step(.salvaged(runs))

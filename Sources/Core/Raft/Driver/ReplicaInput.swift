@@ -18,6 +18,7 @@ enum ReplicaInput: Sendable {
   case restore(OperatorRestore)
   case snapshotPolicy(SnapshotPolicy)
   case replaceState(of: ServerID)
+  case finishRepairs(completion: @Sendable () -> Void)
 
   // Other servers
   case request(RaftRequest, from: RaftHeader, token: UInt64, content: (any SnapshotContent)?)

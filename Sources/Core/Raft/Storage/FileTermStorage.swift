@@ -8,7 +8,7 @@ import ProconsulTelemetry
 ///  12  u32      length of the vote; 0xFFFFFFFF for none
 ///  16  u64      term
 ///  24           vote (UTF-8)
-///               in version 2: index and term of `certain` and of `possible` (u64 each), and u8 `includesVotes`
+///               in version 2: index and term of `certain` and of `possible` (u64 each), and u8 flags: 1 `includesVotes`, 2 `isRecovery`
 ///               u32 CRC-32C of everything before
 ///
 /// Version 2 is written only while the server has a loss to make up for. Earlier releases refuse it, since they would vote.
@@ -64,7 +64,7 @@ package final class FileTermStorage: TermStorage {
       for number in [loss.certain.index, loss.certain.term, loss.possible.index, loss.possible.term] {
         bytes.appendLittleEndian(number)
       }
-      bytes.append(loss.includesVotes ? 1 : 0)
+      bytes.append((loss.includesVotes ? 1 : 0) | (loss.isRecovery ? 2 : 0))
     }
     bytes.appendLittleEndian(bytes.withUnsafeBytes { CRC32C.of($0) })
     return bytes
@@ -91,7 +91,8 @@ package final class FileTermStorage: TermStorage {
     }
     if hasLoss {
       state.loss = StorageLoss(
-        certain: position(at: end), possible: position(at: end + 16), includesVotes: bytes[end + 32] != 0)
+        certain: position(at: end), possible: position(at: end + 16), includesVotes: bytes[end + 32] & 1 != 0,
+        isRecovery: bytes[end + 32] & 2 != 0)
     }
     return state
   }

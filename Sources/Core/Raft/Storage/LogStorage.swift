@@ -15,6 +15,8 @@ package protocol LogStorage: AnyObject, Sendable {
   ///
   /// - Returns: where to go on; nil at the end.
   func verify(from cursor: LogCursor, budget: inout Int) -> LogCursor?
+  /// Checks only that the files exist. `damage` tells the result.
+  func verifyPresence()
   /// Nil unless reading has met damage that is still there.
   var damage: LogDamage? { get }
   func close()

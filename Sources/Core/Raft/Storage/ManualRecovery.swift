@@ -14,9 +14,11 @@ package enum ManualRecovery {
   ///   - machine: A state machine that is discarded afterwards.
   /// - Throws: `configurationChange` for an invalid configuration, `nothingToRecover` without any state, `storage`,
   ///   `stateMachine`. Nothing is changed then.
+  /// - Returns: the entries that the server had behind damage, and has now given up.
+  @discardableResult
   package static func perform(
     _ configuration: RaftConfiguration, on storage: RaftStorage, machine: any StateMachine
-  ) throws(RaftError) {
+  ) throws(RaftError) -> ClosedRange<LogIndex>? {
     do {
       try configuration.validate()
       let (snapshot, _) = try storage.snapshots.newestUsable()
@@ -48,11 +50,12 @@ package enum ManualRecovery {
           .reset(next: position.index + 1, previousTerm: position.term),
         ]))
       // This state becomes authoritative, even if the cluster had not committed it.
+      let former = try storage.term.load() ?? HardState()
       try storage.forgetFormerLog()
-      if let state = try storage.term.load(), state.votedFor == HardState.discardsLog || state.isIncomplete {
-        try storage.term.store(HardState(term: state.term, votedFor: HardState.spentVote))
-      }
+      try storage.term.store(recovered(former, at: position))
       try renewIdentity(storage, position)
+      let reached = former.loss?.certain.index ?? 0
+      return reached > position.index ? (position.index + 1)...reached : nil
     } catch let error as RaftError {
       throw error
     } catch let error as StorageError {
@@ -62,6 +65,16 @@ package enum ManualRecovery {
     } catch {
       throw .stateMachine("\(error)")
     }
+  }
+
+  private static func recovered(_ former: HardState, at end: SnapshotPosition) -> HardState {
+    let mayHaveVoted = former.votedFor != nil || former.isIncomplete
+    var state = HardState(term: former.term, votedFor: mayHaveVoted ? HardState.spentVote : nil)
+    if end.configuration.voters.count > 1 {
+      state.loss = StorageLoss(
+        certain: LogPosition(index: end.index, term: end.term), possible: .unknown, isRecovery: true)
+    }
+    return state
   }
 
   /// The lost servers may have continued the history, so the recovered cluster is a different one. Several servers without

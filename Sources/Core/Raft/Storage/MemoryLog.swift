@@ -20,6 +20,8 @@ package final class MemoryLog: LogStorage {
 
   package func verify(from cursor: LogCursor, budget: inout Int) -> LogCursor? { nil }
 
+  package func verifyPresence() {}
+
   package func close() {}
 
   package func write(_ batch: LogBatch) throws(StorageError) {

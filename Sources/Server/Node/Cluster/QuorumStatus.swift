@@ -45,7 +45,10 @@ struct QuorumStatus: Sendable, Equatable {
       return "no server has an intact copy of \(lostEntries.entriesText). \(ServerNode.lostLogRemedy)"
     }
     if count == 0 {
-      if isIncomplete { return "this server has no state, and waits for the others: start all servers" }
+      if isIncomplete {
+        return
+          "this server has lost its state, and waits for the others: start all servers. If none has a state, restore a backup"
+      }
       return "this server belongs to no cluster yet; check bootstrap_expect and retry_join of all servers"
     }
     let numbers = ["\(reachable) of \(count) voters reachable"] + unreachableNames
@@ -56,7 +59,7 @@ struct QuorumStatus: Sendable, Equatable {
   private var advice: String {
     if isIncomplete, reachable < count {
       return """
-        this server lacks entries or votes that it may have had, so its vote may count only once all voters are back: start \
+        this server has lost entries or was recovered, so its vote may count only once all voters are back: start \
         them again or, if they are lost for good, see raft/peers.info in the data directory
         """
     }
@@ -91,8 +94,8 @@ struct QuorumStatus: Sendable, Equatable {
 extension ServerNode {
   /// What to do about entries of which no server has a copy.
   package static let lostLogRemedy = """
-    To go on without them and all later writes, follow raft/peers.info in the data directory of the server with the longest \
-    log. To go back to a backup instead, stop all servers, move the directory raft out of their data directories, start them \
-    and run `consul snapshot restore FILE`, or start one with `-init -restore` in an enrolled datacenter.
+    To go on with the state from just before the loss, if a server has it, follow raft/peers.info in the data directory; all \
+    later writes are then undone. To go back to a backup instead, stop all servers, move their data directories away, start \
+    them and run `consul snapshot restore FILE`, or in an enrolled datacenter start one with `-init -restore`.
     """
 }

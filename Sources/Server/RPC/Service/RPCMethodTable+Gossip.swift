@@ -31,7 +31,8 @@ extension RPCMethodTable {
   }
 
   mutating func registerVitals(_ examine: @escaping @Sendable (_ token: String) -> ServerStats) {
-    anyServer(ServerStats.method) { (request: DCSpecificRequest, call) in
+    anyServer(ServerStats.method) { [server] (request: DCSpecificRequest, call) in
+      if server.isSetBack { return call.done(ServerStats(raftOf: server)) }
       guard call.allows(.operatorRead, request.options.token) else { return }
       NIOThreadPool.singleton.runIfActive(eventLoop: call.loop) { examine(request.options.token) }.whenComplete {
         call.complete($0.mapError { _ in .shuttingDown })

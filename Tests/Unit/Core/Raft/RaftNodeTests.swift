@@ -99,6 +99,19 @@ import Testing
     func open() { state.withLockAndNotify { $0.isOpen = true } }
   }
 
+  @Test func aStopWritesAnewWhatWasDeletedUnderTheServer() throws {
+    let directory = TemporaryDirectory()
+    let first = try start(.open(dataDirectory: directory.path), RecordingMachine())
+    _ = try first.propose("before").get()
+    try FileSystemDisk().rename(directory.path + "/raft", to: directory.path + "/gone")
+    _ = try first.propose("after").get()
+    first.shutdown()
+    let machine = RecordingMachine()
+    let second = try start(.open(dataDirectory: directory.path), machine)
+    defer { second.shutdown() }
+    #expect(machine.commands == ["before", "after"].map { Array($0.utf8) } && second.storage.damage == [])
+  }
+
   @Test func acknowledgedCommandsSurviveARestart() throws {
     let directory = TemporaryDirectory()
     for round in 0..<3 {

@@ -38,9 +38,12 @@ extension RaftCore {
     return loss.includesVotes || position < loss.possible ? .yielded : .granted
   }
 
-  /// Consul and earlier releases need the votes of empty servers to elect their first leader, and do not understand a yield.
+  /// Consul and earlier releases do not understand a yield, and need votes to elect the first leader of a new or recovered
+  /// cluster.
   func foundsCluster(_ candidate: RaftHeader, at position: LogPosition) -> Bool {
-    !candidate.repairs && isUntouched && position == LogPosition(index: 1, term: 1)
+    guard !candidate.repairs else { return false }
+    if hardState.loss?.isRecovery == true { return position >= log.lastPosition }
+    return isUntouched && position == LogPosition(index: 1, term: 1)
   }
 
   /// Whether what this server has lost keeps it from standing for election.
@@ -65,7 +68,7 @@ extension RaftCore {
 
   /// Whether the present candidacy rests on yields. So does the first election of a cluster, which has nothing to lose.
   var needsConsent: Bool {
-    guard let candidacy, log.lastIndex > 1, !isOnlyVoter else { return false }
+    guard let candidacy, log.lastIndex > 1, !isOnlyVoter, hardState.loss?.isRecovery != true else { return false }
     return candidacy.granted.count < membership.latest.quorum && hasWon(candidacy)
   }
 

@@ -135,9 +135,16 @@ extension RaftCore {
   /// The least that the voters which have answered demand of a leader.
   private var neededPosition: LogPosition { inventories.map(\.certain).max() ?? .start }
 
+  /// A server without a configuration knows no voters, so it has to hear from all its contacts.
+  private func hasHeardFromAll(_ repair: Repair) -> Bool {
+    guard repair.isExhausted, repair.unsupported.isEmpty else { return false }
+    guard membership.latest.servers.isEmpty else { return true }
+    return !suppliers.isEmpty && suppliers.allSatisfy { repair.inventories[$0.id] != nil }
+  }
+
   /// Another server may still be fetching, so a gap counts only if it lasts.
   private mutating func noteGap() {
-    guard let state = repair, state.isExhausted, state.unsupported.isEmpty, !state.inventories.isEmpty || isOnlyVoter,
+    guard let state = repair, hasHeardFromAll(state),
       let best = inventories.map(\.last).max(),
       let gap = RepairPlan.gap(
         after: best.index,

@@ -34,6 +34,12 @@ extension FileLog {
     table.withLock { if sequence >= $0.damage?.sequence ?? 0 { $0.damage = (sequence, error) } }
   }
 
+  package func verifyPresence() {
+    for segment in table.withLock({ $0.segments }) where (try? disk.exists(segment.path)) == false {
+      noteDamage(.corrupt(file: segment.path, offset: 0, reason: "the file is gone"), inSegment: segment.sequence)
+    }
+  }
+
   package func verify(from cursor: LogCursor, budget: inout Int) -> LogCursor? {
     guard let segment = table.withLock({ $0.segments.first { $0.sequence >= cursor.sequence } }) else { return nil }
     do {

@@ -49,6 +49,18 @@ struct Scrubber: Sendable {
     return findings
   }
 
+  /// Finds what has been deleted, without reading much.
+  func glance(at storage: RaftStorage) -> [Finding] {
+    storage.log.verifyPresence()
+    var findings = smallFiles(storage)
+    if let name = expected.snapshot {
+      do { _ = try storage.snapshots.openUncached(name) } catch {
+        if error.isDamage { findings.append(.snapshot(name: name, error)) }
+      }
+    }
+    return findings
+  }
+
   /// - Returns: whether there is more to read.
   private mutating func verify(_ name: String, in storage: any SnapshotStorage, budget: inout Int) throws(StorageError)
     -> Bool

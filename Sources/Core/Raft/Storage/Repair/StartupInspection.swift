@@ -29,8 +29,12 @@ struct StartupInspection {
     let (newest, skipped) = try snapshots.newestUsable()
     damage += skipped.map { StorageDamage(file: .snapshot, error: $0) }
     let snapshot = newest.map { LogPosition(index: $0.index, term: $0.term) } ?? .start
+    let hasIdentity = try onDisk { () throws(DiskError) in
+      try disk.exists(ClusterFile(disk: disk, directory: directory).path)
+    }
     let hasState =
       (stored?.term ?? 0) > 1 || snapshot > .start || commit > .start || !damage.isEmpty || !salvage.folders.isEmpty
+      || (hasIdentity && stored == nil)
     let found = try loadLog(after: snapshot, isExpected: hasState && stored?.loss == nil)
 
     var state = stored ?? HardState()

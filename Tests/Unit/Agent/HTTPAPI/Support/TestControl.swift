@@ -25,6 +25,11 @@ final class TestControl: AgentControl, Sendable {
 
   let nodeName = "s1"
   let proxies: [ConnectedProxy] = []
+  let isSetBack = false
+  func diagnoseLeader(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
+    diagnose(token: token, on: loop)
+  }
+
   func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
     loop.makeSucceededFuture(Diagnosis([]))
   }

@@ -72,6 +72,41 @@ import Testing
     #expect(world.a.replica?.formerCommitIndex == 5)
   }
 
+  @Test func serversThatAnOperatorRecoversWaitForTheLongestLog() throws {
+    var world = try DamagedCluster()
+    for number in 0..<20 { try world.write("key \(number)") }
+    try world.run(seconds: 1)
+    let configuration = try #require(world.a.replica?.core.membership.latest)
+    world.cluster.losePowerEverywhere()
+    for server in [world.a, world.b] { try server.disk.flipBit(in: "key 3") }
+    for server in world.cluster.servers {
+      let storage = try RaftStorage.open(dataDirectory: "/data", disk: server.disk, log: .init(seed: 1) { $0() })
+      let dropped = try ManualRecovery.perform(configuration, on: storage, machine: RecordingMachine())
+      #expect(dropped == (server === world.leader ? nil : 6...22))
+      server.disk.losePower()
+    }
+    try world.start(world.a, world.b)
+    try world.expectNoLeader()
+    try world.start(world.leader)
+    try world.expectHealing()
+  }
+
+  @Test func withoutAnySnapshotTheServersNameWhatItCovered() throws {
+    var world = try DamagedCluster(snapshots: SnapshotPolicy(trailingEntries: 0))
+    for number in 0..<200 { try world.write("key \(number)") }
+    for server in world.cluster.servers { server.handle(.snapshot { _ in }, now: world.cluster.now) }
+    try world.run(seconds: 2)
+    world.cluster.losePowerEverywhere()
+    for server in world.cluster.servers { server.disk.delete("/snapshots") }
+    try world.cluster.startAll()
+    // As gossip would.
+    for server in world.cluster.servers {
+      for other in world.cluster.servers { server.peers.heard(other.id, at: other.address) }
+    }
+    try world.expectNoLeader()
+    #expect(world.cluster.servers.allSatisfy { $0.replica?.core.lostEntries?.lowerBound == 1 })
+  }
+
   @Test func aWriteThatACrashToreOnEveryServerHoldsNobodyUp() throws {
     var world = try DamagedCluster()
     try world.write("kept")

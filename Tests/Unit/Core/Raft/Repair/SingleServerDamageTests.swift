@@ -83,6 +83,13 @@ import Testing
     #expect(lostEntries() == 54...LogIndex.max)
   }
 
+  @Test func aServerWithOnlyItsClusterIDLeftBeginsNoNewCluster() throws {
+    try fill()
+    for path in ["/log", "/term", "/commit"] { server.disk.delete(path) }
+    try start()
+    #expect(server.replica?.core.log.lastIndex == 0 && server.replica?.core.hardState.isIncomplete == true)
+  }
+
   @Test func damageThatTheSnapshotCoversCostsNothing() throws {
     try fill(snapshotAfter: "key 50")
     try server.disk.flipBit(in: "key 20")
