@@ -68,6 +68,8 @@ package struct ServerStats: Record {
   package var isIncomplete = false
   /// Names the log entries of which it has found no intact copy on any server; "" if there are none.
   package var lostEntries = ""
+  /// The voters at whose address a server with another ID runs, as `NAME had the ID …`.
+  package var votersWithNewIDs: [String] = []
   /// Seconds since it was last caught up with a leader.
   package var lastContact = 0.0
   /// It has not caught up with any leader since it started, so `lastContact` says nothing.
@@ -133,6 +135,7 @@ package struct ServerStats: Record {
     $0.field("LastIndex", \.lastIndex)
     $0.field("Incomplete", \.isIncomplete)
     $0.field("LostEntries", \.lostEntries, [.omitEmpty, .omitEmptyOnWire])
+    $0.field("VotersWithNewIDs", \.votersWithNewIDs, [.omitEmpty, .omitEmptyOnWire])
     $0.field("LastContact", \.lastContact)
     $0.field("NeverCaughtUp", \.hasNeverCaughtUp, [.omitEmpty, .omitEmptyOnWire])
     $0.field("ServersBehind", \.serversBehind, [.omitEmpty, .omitEmptyOnWire])

@@ -167,6 +167,9 @@ def test_a_server_without_a_quorum_does_not_go_back_behind_what_it_had_applied(b
         start(leader)
         leader.wait_until_ready()
         assert leader.request("GET", "/v1/agent/self", token=deleted).status == 500
+        for token in deleted, "":
+            findings = leader.call("GET", "/v1/operator/diagnose", token=token)["Findings"]
+            assert [finding["Check"] for finding in findings] == ["leader", "servers"]
         leader.kill()
         raft_files.remove(raft(leader) / "commit")
         start(leader)

@@ -234,7 +234,15 @@ final class Gate: Sendable {
       serversAuthorize = true
     }
     if let resolvedToken {
-      permissions = try resolvedToken.permissions()
+      do {
+        permissions = try resolvedToken.permissions()
+      } catch {
+        // A damaged server resolves no token, and still says why there is no leader.
+        guard router.endpoints[admitted.endpoint].path == "/v1/operator/diagnose", api.control.isSetBack else {
+          throw error
+        }
+        permissions = TokenPermissions(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
+      }
     } else if serversAuthorize, !api.isOpen {
       // The servers authorize this route. A handler that checks locally anyway is denied.
       permissions = TokenPermissions(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))

@@ -80,6 +80,9 @@ struct PeersFile {
         LogOutput.logger("agent.server").info("deleted a peers.json file from before the first start")
       }
       try SmallFile.replace(informationPath, with: Self.information, mode: 0o644)
+    } else if stored != Self.information {
+      // Outdated instructions must not keep a server with a full disk from starting.
+      try? SmallFile.replace(informationPath, with: Self.information, mode: 0o644)
     }
     guard let text = try SmallFile.read(path) else { return }
     let logger = LogOutput.logger("agent.server")

@@ -104,10 +104,19 @@ extension Examination {
     if let lost = answering.compactMap(\.vitals?.lostEntries).first(where: { !$0.isEmpty }) {
       return critical("No leader: no server has an intact copy of \(lost).", ServerNode.lostLogRemedy)
     }
+    if let renewed = answering.compactMap(\.vitals?.votersWithNewIDs).first(where: { !$0.isEmpty }) {
+      return critical(
+        "No leader: a server with a new node ID has no vote. \(renewed.joined(separator: "; ")).",
+        """
+        Unless the former server still runs elsewhere, write its ID to the file node-id in the data directory, and restart \
+        the server. Otherwise follow raft/peers.info in the data directory.
+        """)
+    }
     let incomplete = servers.filter { $0.vitals?.isIncomplete == true }.map(\.name)
     if !incomplete.isEmpty, ableVoters.count <= voters.count / 2 {
       return critical(
-        "No leader: the Raft log of \(list(incomplete)) is incomplete, and may have had writes that the others lack.",
+        "No leader: the Raft log of \(list(incomplete)) is incomplete, or was recovered, and not all voters take part."
+          + (absentVoters.isEmpty ? "" : " Missing: \(list(absentVoters))."),
         """
         Start all other servers with their data directories; the servers then repair each other. If one is permanently \
         lost, follow raft/peers.info in the data directory.
@@ -134,6 +143,8 @@ extension Examination {
         in the data directory of a remaining server.
         """, downNodes: ifAllFailed(missingVoters))
   }
+
+  private var absentVoters: [String] { Set(voters).subtracting(answering.map(\.address)).map(name(at:)).sorted() }
 
   private var missingVoters: [String] { Set(voters).subtracting(ableVoters).map(name(at:)).sorted() }
 

@@ -69,7 +69,7 @@ extension SnapshotCommands {
     func advice(_ damaged: StoredSnapshot) -> String {
       // The limit includes its own instant.
       let limit = Timestamp(seconds: damaged.takenAt.seconds - (damaged.takenAt == damaged.archive.id.time ? 1 : 0))
-      return "Nothing was restored. To restore the previous snapshot instead, add -before=\(limit)"
+      return "Nothing was restored. To restore another snapshot instead, name its file, or add -before=\(limit)"
     }
     guard let latest = try await NewestArchive.find(in: stores, by: limit, decryptor, advice: advice) else {
       throw CommandFailure("No snapshot found in \(stores.map(\.name).joined(separator: ", "))")

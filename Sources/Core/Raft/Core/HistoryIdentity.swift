@@ -59,11 +59,13 @@ package struct HistoryIdentity: Sendable, Equatable {
 
   /// The identity after a manual recovery. Each of several servers computes it alone, so it depends only on the previous
   /// identity and on the servers' IDs.
-  func recovered(with configuration: RaftConfiguration, lastIndex: LogIndex, term: Term, random: UInt64)
-    -> HistoryIdentity
-  {
+  ///
+  /// - Parameter isRepeated: whether the server is known to have had no leader since its last recovery.
+  func recovered(
+    with configuration: RaftConfiguration, lastIndex: LogIndex, term: Term, random: UInt64, isRepeated: Bool = false
+  ) -> HistoryIdentity {
     // A recovery that is repeated before any new entry replaces the earlier one, which not all servers may have made.
-    let former = predecessor.flatMap { $0.lastIndex == lastIndex ? $0.id : nil } ?? id
+    let former = predecessor.flatMap { isRepeated || $0.lastIndex == lastIndex ? $0.id : nil } ?? id
     let input = Array(([former] + configuration.servers.map(\.id).sorted()).joined(separator: " ").utf8)
     // Two copies of one disk that recover alone must differ.
     let number =

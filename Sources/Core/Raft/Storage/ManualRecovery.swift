@@ -53,7 +53,7 @@ package enum ManualRecovery {
       let former = try storage.term.load() ?? HardState()
       try storage.forgetFormerLog()
       try storage.term.store(recovered(former, at: position))
-      try renewIdentity(storage, position)
+      try renewIdentity(storage, position, isRepeated: former.loss?.isRecovery == true)
       let reached = former.loss?.certain.index ?? 0
       return reached > position.index ? (position.index + 1)...reached : nil
     } catch let error as RaftError {
@@ -79,11 +79,15 @@ package enum ManualRecovery {
 
   /// The lost servers may have continued the history, so the recovered cluster is a different one. Several servers without
   /// an identity agree on one later.
-  private static func renewIdentity(_ storage: RaftStorage, _ end: SnapshotPosition) throws(StorageError) {
+  private static func renewIdentity(_ storage: RaftStorage, _ end: SnapshotPosition, isRepeated: Bool)
+    throws(StorageError)
+  {
     guard let file = storage.cluster else { return }
     let random = UInt64.random(in: 0...(.max))
     if let former = try file.loadUnlessDamaged() {
-      try file.store(former.recovered(with: end.configuration, lastIndex: end.index, term: end.term, random: random))
+      try file.store(
+        former.recovered(
+          with: end.configuration, lastIndex: end.index, term: end.term, random: random, isRepeated: isRepeated))
     } else if end.configuration.servers.count == 1 {
       try file.store(.random())
     }

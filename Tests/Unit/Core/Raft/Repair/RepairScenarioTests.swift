@@ -91,6 +91,30 @@ import Testing
     try world.expectHealing()
   }
 
+  @Test func aSecondRecoveryWithFewerServersReplacesOneThatElectedNobody() throws {
+    var world = try DamagedCluster()
+    for number in 0..<20 { try world.write("key \(number)") }
+    try world.run(seconds: 1)
+    let configuration = try #require(world.a.replica?.core.membership.latest)
+    let identity = HistoryIdentity(createdAt: WallTime(seconds: 1, nanoseconds: 0), random: 1)
+    world.cluster.losePowerEverywhere()
+    var identities: [String?] = []
+    for server in [world.a, world.b] {
+      let storage = try RaftStorage.open(dataDirectory: "/data", disk: server.disk, log: .init(seed: 1) { $0() })
+      try storage.cluster?.store(identity)
+      try ManualRecovery.perform(configuration, on: storage, machine: RecordingMachine())
+      // It has fetched an entry meanwhile.
+      let end = storage.log.recovered()
+      let entry = LogEntry(index: end.lastIndex + 1, term: end.lastTerm, kind: .noop)
+      if server === world.a { try storage.log.write(LogBatch([.append([entry])])) }
+      var fewer = configuration
+      fewer.servers.removeAll { $0.id == world.leader.id }
+      try ManualRecovery.perform(fewer, on: storage, machine: RecordingMachine())
+      identities.append(try storage.cluster?.load()?.id)
+    }
+    #expect(identities[0] != nil && identities[0] == identities[1])
+  }
+
   @Test func withoutAnySnapshotTheServersNameWhatItCovered() throws {
     var world = try DamagedCluster(snapshots: SnapshotPolicy(trailingEntries: 0))
     for number in 0..<200 { try world.write("key \(number)") }
