@@ -19,7 +19,8 @@ package struct ArchivePosition: Sendable, Equatable {
 
   init(_ metadata: SnapshotArchiveMetadata) {
     self.init(
-      cluster: metadata.clusterID, clusterCreatedAt: metadata.clusterCreatedAt, index: metadata.index,
+      cluster: metadata.configuration.clusterID, clusterCreatedAt: metadata.configuration.clusterCreatedAt,
+      index: metadata.index,
       servers: Set(metadata.configuration.servers.map(\.id)))
   }
 

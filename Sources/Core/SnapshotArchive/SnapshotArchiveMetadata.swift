@@ -16,9 +16,6 @@ package struct SnapshotArchiveMetadata: Record {
   package var configurationIndex: UInt64 = 0
   /// Bytes of the state.
   package var size: Int64 = 0
-  /// Our own fields: the cluster's identity, and when it was bootstrapped, in Unix seconds. Unset if it has none.
-  package var clusterID = ""
-  package var clusterCreatedAt: Int64 = 0
 
   package init() {}
 
@@ -48,17 +45,22 @@ package struct SnapshotArchiveMetadata: Record {
     $0.field("Configuration", \.configuration)
     $0.field("ConfigurationIndex", \.configurationIndex)
     $0.field("Size", \.size)
-    $0.field("ClusterID", \.clusterID, [.omitEmpty, .omitEmptyOnWire])
-    $0.field("ClusterCreatedAt", \.clusterCreatedAt, [.omitEmpty, .omitEmptyOnWire])
   }
 
   /// The servers of the cluster.
   package struct Configuration: Record {
     package var servers: [Server] = []
+    /// Our own fields: the cluster's identity, and when it was bootstrapped, in Unix seconds. Unset if it has none.
+    package var clusterID = ""
+    package var clusterCreatedAt: Int64 = 0
 
     package init() {}
 
-    package static let schema = Schema<Configuration>("raft.Configuration") { $0.field("Servers", \.servers) }
+    package static let schema = Schema<Configuration>("raft.Configuration") {
+      $0.field("Servers", \.servers)
+      $0.field("ClusterID", \.clusterID, [.omitEmpty, .omitEmptyOnWire])
+      $0.field("ClusterCreatedAt", \.clusterCreatedAt, [.omitEmpty, .omitEmptyOnWire])
+    }
   }
 
   package struct Server: Record {

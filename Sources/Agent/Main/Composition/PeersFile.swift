@@ -120,7 +120,7 @@ struct PeersFile {
        address: host and port of server RPC (8300).
        non_voter: true for a server without a vote; optional.
     3. Start all of them. Each server applies its log up to any damage, including uncommitted entries, and deletes
-       the file. Once all listed voters run, they elect the one with the longest log.
+       the file. A server with a damaged log waits for all listed voters, so that a longer log wins.
 
     The recovered cluster gets a new ID. A lost server that returns with later entries cannot join it. These entries
     may be acknowledged writes: `consul operator diagnose` says how to save them before you empty its data directory.

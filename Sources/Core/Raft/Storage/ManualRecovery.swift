@@ -70,7 +70,7 @@ package enum ManualRecovery {
   private static func recovered(_ former: HardState, at end: SnapshotPosition) -> HardState {
     let mayHaveVoted = former.votedFor != nil || former.isIncomplete
     var state = HardState(term: former.term, votedFor: mayHaveVoted ? HardState.spentVote : nil)
-    if end.configuration.voters.count > 1 {
+    if former.isIncomplete, end.configuration.voters.count > 1 {
       state.loss = StorageLoss(
         certain: LogPosition(index: end.index, term: end.term), possible: .unknown, isRecovery: true)
     }

@@ -183,8 +183,8 @@ extension SnapshotArchiveWriter {
     var metadata = SnapshotArchiveMetadata(
       index: position.index, term: position.term, servers: servers, configurationIndex: position.configurationIndex,
       size: Int64(clamping: size), milliseconds: milliseconds)
-    metadata.clusterID = cluster
-    metadata.clusterCreatedAt = HistoryIdentity.creationTime(of: cluster) ?? 0
+    metadata.configuration.clusterID = cluster
+    metadata.configuration.clusterCreatedAt = HistoryIdentity.creationTime(of: cluster) ?? 0
     try self.init(metadata, modified: milliseconds / 1000) { try state.read(into: $0) }
   }
 }

@@ -43,27 +43,35 @@ import Testing
     var recovered: [RaftConfiguration] = []
     // From a release that did not use this file.
     try write(Self.good)
-    try file.consume { recovered.append($0) }
+    try file.consume(isFirstStart: true) { recovered.append($0) }
     #expect(recovered.isEmpty && !exists)
     #expect(FileManager.default.fileExists(atPath: "\(folder)/raft/peers.info"))
 
     try write(Self.good)
-    try file.consume { recovered.append($0) }
+    try file.consume(isFirstStart: true) { recovered.append($0) }
     #expect(recovered.count == 1 && !exists)
-    try file.consume { recovered.append($0) }
+    try file.consume(isFirstStart: true) { recovered.append($0) }
     #expect(recovered.count == 1)
+  }
+
+  @Test func aServerWithAStateReadsTheFileEvenIfTheInstructionsAreGone() throws {
+    defer { try? FileManager.default.removeItem(atPath: folder) }
+    var recovered: [RaftConfiguration] = []
+    try write(Self.good)
+    try PeersFile(dataDirectory: folder).consume(isFirstStart: false) { recovered.append($0) }
+    #expect(recovered.count == 1 && !exists)
   }
 
   @Test func fileIsKeptIfRecoveryFails() throws {
     defer { try? FileManager.default.removeItem(atPath: folder) }
     let file = PeersFile(dataDirectory: folder)
-    try file.consume { _ in }
+    try file.consume(isFirstStart: true) { _ in }
     try write("[")
-    #expect { try file.consume { _ in } } throws: {
+    #expect { try file.consume(isFirstStart: true) { _ in } } throws: {
       "\($0)".contains("cannot use \(path)") && "\($0)".contains("as described in peers.info")
     }
     try write(Self.good)
-    #expect { try file.consume { _ throws(RaftError) in throw .nothingToRecover } } throws: {
+    #expect { try file.consume(isFirstStart: true) { _ throws(RaftError) in throw .nothingToRecover } } throws: {
       "\($0)".contains("recovery failed: refused to recover cluster with no initial state")
     }
     #expect(exists)

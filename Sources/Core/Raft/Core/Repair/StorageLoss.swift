@@ -8,8 +8,8 @@ package struct StorageLoss: Sendable, Equatable {
   var possible: LogPosition
   /// Whether the server may have been in a later term, or voted in this one.
   var includesVotes = false
-  /// Whether this stands for a manual recovery. The recovered servers may have logs of any length, and no majority of them has
-  /// promised anything, so all of them have to consent to their first leader.
+  /// Whether a manual recovery has accepted a damaged log. That log may be much shorter than another recovered one, so the
+  /// server only yields until the cluster has had a leader.
   var isRecovery = false
 
   /// An empty disk. A new server cannot tell that it is new, so this holds for it, too.

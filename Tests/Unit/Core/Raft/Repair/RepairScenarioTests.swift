@@ -100,6 +100,7 @@ import Testing
     world.cluster.losePowerEverywhere()
     var identities: [String?] = []
     for server in [world.a, world.b] {
+      try server.disk.flipBit(in: "key 18")
       let storage = try RaftStorage.open(dataDirectory: "/data", disk: server.disk, log: .init(seed: 1) { $0() })
       try storage.cluster?.store(identity)
       try ManualRecovery.perform(configuration, on: storage, machine: RecordingMachine())
