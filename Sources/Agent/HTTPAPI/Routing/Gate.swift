@@ -222,7 +222,7 @@ final class Gate: Sendable {
     let token = admitted.request.token ?? api.settings.defaultToken()
     api.usage?.note(token)
     if api.hasTenancy { try chooseScope(of: &admitted, token: token) }
-    let resolvedToken = resolvedToken(of: token, for: admitted)
+    var resolvedToken = resolvedToken(of: token, for: admitted)
     var isChecked = true
     var serversAuthorize = false
     var permissions = TokenPermissions.unlimited
@@ -233,14 +233,15 @@ final class Gate: Sendable {
       isChecked = false
       serversAuthorize = true
     }
-    if let resolvedToken {
+    if let resolved = resolvedToken {
       do {
-        permissions = try resolvedToken.permissions()
+        permissions = try resolved.permissions()
       } catch {
         // A damaged server resolves no token, and still says why there is no leader.
         guard router.endpoints[admitted.endpoint].path == "/v1/operator/diagnose", api.control.isSetBack else {
           throw error
         }
+        resolvedToken = nil
         permissions = TokenPermissions(DenyAll.shared, isAnonymous: ACLToken.isAnonymous(secret: token))
       }
     } else if serversAuthorize, !api.isOpen {
