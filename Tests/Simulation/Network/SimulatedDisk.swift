@@ -203,7 +203,14 @@ final class SimulatedDisk: Disk {
       for component in path.split(separator: "/") {
         let parent = prefix.isEmpty ? "/" : prefix
         prefix += "/" + component
-        if state.names[prefix] == nil { state.change(parent, .set(prefix, .directory)) }
+        guard state.names[prefix] == nil else { continue }
+        // Files are known by their paths here, so the removal of a former directory must not reach those of the new one.
+        let pending = state.pendingNames[parent] ?? []
+        if pending.contains(where: { if case .clear(prefix) = $0 { true } else { false } }) {
+          for change in pending { state.durableNames.apply(change) }
+          state.pendingNames[parent] = nil
+        }
+        state.change(parent, .set(prefix, .directory))
       }
     }
   }
