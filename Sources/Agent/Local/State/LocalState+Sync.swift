@@ -99,8 +99,7 @@ extension LocalState {
     }
   }
 
-  /// The pending writes in a valid order: the node, services, then single checks; removals of checks before services are
-  /// registered again. Earlier changes come first.
+  /// The pending writes: the node, services, then single checks. Earlier changes come first.
   func pendingActions() -> [SyncAction] {
     (isNodeInSync ? [] : [.updateNode]) + actions(services: index.unsettledServices, checks: index.unsettledChecks)
   }
@@ -234,6 +233,7 @@ extension LocalState {
       for checkID in index.checks[id] {
         if check(checkID) == nil { forgetCheck(checkID) } else { withCheck(checkID) { $0.sync.isInSync = false } }
       }
+      for other in index.servicesByFoldedID[id.folded] where other != id { noteRemoval(ofService: other) }
     case .deregisterCheck(let id):
       guard let entry = checks[id] else { return }
       if isUnchanged(check: id), entry.sync.isDeleted {
@@ -241,7 +241,21 @@ extension LocalState {
       } else {
         withCheck(id) { $0.sync.isInSync = false }
       }
+      for other in index.checksByFoldedID[id.folded] where other != id { noteRemoval(ofCheck: other) }
     }
+  }
+
+  // The catalog ignores the case of IDs, so removing `Web` also removes `web`. The new revision outdates a write in flight.
+
+  private mutating func noteRemoval(ofService id: String) {
+    let mark = SyncMark(isInSync: false, isDeleted: false, revision: nextRevision())
+    withService(id) { $0.sync = mark }
+    for checkID in index.checks[id] where check(checkID) != nil { noteRemoval(ofCheck: checkID) }
+  }
+
+  private mutating func noteRemoval(ofCheck id: String) {
+    let mark = SyncMark(isInSync: false, isDeleted: false, revision: nextRevision())
+    withCheck(id) { $0.sync = mark }
   }
 
   private mutating func settleCheck(_ id: String) {

@@ -5,7 +5,8 @@ import Synchronization
 
 /// Carries out a list of writes, a few at a time, and completes when all have responses.
 ///
-/// The node comes first, then services, then single checks: a check cannot be registered before its service. Until the catalog
+/// The node comes first, then services, then single checks: a check cannot be registered before its service. Services are
+/// registered before others are removed, so that callers always find an instance that a reload gives a new ID. Until the catalog
 /// has the current node info, its services and checks are not written: the node in the catalog may be another one. Runs on one
 /// event loop, which also receives the responses.
 final class SyncRound: Sendable {
@@ -30,7 +31,7 @@ final class SyncRound: Sendable {
     _ actions: [SyncAction], perform: @escaping @Sendable (SyncAction, @escaping @Sendable (Bool) -> Void) -> Void,
     completion: @escaping @Sendable (Bool) -> Void
   ) {
-    var phases: [[SyncAction]] = [[], [], []]
+    var phases: [[SyncAction]] = [[], [], [], []]
     for action in actions { phases[action.phase].append(action) }
     // Actions are taken from the end of a list.
     progress = Mutex(RoundState(phases: phases.map { $0.reversed() }, completion: completion))
@@ -87,8 +88,9 @@ extension SyncAction {
   fileprivate var phase: Int {
     switch self {
     case .updateNode: 0
-    case .registerService, .deregisterService: 1
-    case .registerCheck, .deregisterCheck: 2
+    case .registerService: 1
+    case .deregisterService: 2
+    case .registerCheck, .deregisterCheck: 3
     }
   }
 }

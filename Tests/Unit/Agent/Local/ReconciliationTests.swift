@@ -254,6 +254,29 @@ import Testing
     #expect(state.pendingActions() == [])
   }
 
+  @Test(
+    "a removal takes the entry whose ID differs only in case along, which is then written again",
+    arguments: [false, true])
+  func sameIDInAnotherCase(isWriteInFlight: Bool) throws {
+    var state = LocalState(node: Self.node)
+    state.put(.make("Web"), token: "", origin: .configurationFile)
+    try state.put(.make("Disk"), definition: nil, token: "", origin: .configurationFile)
+    var catalog = CatalogModel(view: CatalogView(node: Self.row))
+    settle(&state, &catalog)
+    state.removeService("Web")
+    state.removeCheck("Disk")
+    state.put(.make("web"), token: "", origin: .configurationFile)
+    try state.put(.make("alive", of: "web"), definition: nil, token: "", origin: .configurationFile)
+    try state.put(.make("disk"), definition: nil, token: "", origin: .configurationFile)
+
+    let registrations: [SyncAction] = [.registerService(id: "web", checks: ["alive"]), .registerCheck(id: "disk")]
+    let removals: [SyncAction] = [.deregisterService(id: "Web"), .deregisterCheck(id: "Disk")]
+    let answers = (isWriteInFlight ? removals + registrations : registrations + removals)
+      .map { ($0, state.revisions(of: $0)) }
+    for (action, revisions) in answers { state.completed(action, revisions: revisions) }
+    #expect(state.pendingActions() == registrations)
+  }
+
   @Test("earlier registrations are synced first")
   func order() throws {
     var state = LocalState(node: Self.node)

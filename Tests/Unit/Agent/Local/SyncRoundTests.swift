@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test("the node comes first, then services, then checks")
+  @Test("the node comes first, then new services, then the removal of old ones, then checks")
   func order() {
     let writer = Writer()
     let round = writer.round([
@@ -42,9 +42,9 @@ import Testing
     round.run()
     #expect(writer.started == [.updateNode])
     writer.answer()
-    #expect(writer.started.count == 3)
+    #expect(writer.started == [.updateNode, .registerService(id: "a", checks: [])])
     writer.answer()
-    #expect(writer.started.count == 3)
+    #expect(writer.started.last == .deregisterService(id: "b"))
     writer.answer()
     #expect(writer.started.last == .registerCheck(id: "n"))
     #expect(writer.result == nil)
