@@ -14,6 +14,7 @@ from .damage import (
     applied_index,
     assert_no_leader,
     cut_power,
+    keys_at,
     raft,
     record,
     start,
@@ -144,6 +145,22 @@ def test_beside_the_former_release_a_damaged_server_catches_up_from_a_leader_and
 
 
 @pytest.mark.duration(15)
+def test_a_clean_stop_leaves_no_committed_write_unapplied_at_the_next_start(binary):
+    with Datacenter(binary) as datacenter:
+        leader, follower, other = datacenter.leader_first()
+        # The next commit index is due only a second after this one.
+        datacenter.write(leader, "first")
+        datacenter.wait_until_commit_is_stored([follower])
+        datacenter.write(leader, "last")
+        wait_until("the follower has applied it", lambda: "last" in keys_at(follower))
+        applied = applied_index(follower)
+        follower.stop()
+        cut_power(leader, other)
+        start(follower)
+        follower.wait_until_ready()
+        assert applied_index(follower) >= applied
+
+
 def test_a_server_without_a_quorum_does_not_go_back_behind_what_it_had_applied(binary):
     with Datacenter(binary, ACCESS_CONTROL, token=ROOT_TOKEN) as datacenter:
         leader, *followers = datacenter.leader_first()

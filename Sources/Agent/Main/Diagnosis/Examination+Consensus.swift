@@ -208,8 +208,11 @@ extension Examination {
       guard isSilent || isLagging, vitals.stalledWork.isEmpty else { return nil }
       // A server's last index includes the entries that it could not write to disk.
       let lag =
-        trailing > 0
-        ? "is \(trailing) \(trailing == 1 ? "entry" : "entries") behind" : "has not confirmed the leader's last entries"
+        switch trailing {
+        case 0: "has not confirmed the leader's last entries"
+        case 1: "is 1 entry behind"
+        default: "is \(trailing) entries behind"
+        }
       return Finding(
         "servers", .warning,
         isSilent && (vitals.leader.isEmpty || !isLagging)
