@@ -11,11 +11,7 @@ extension ServerStats {
     func address(of peer: RaftServer) -> String { server.members.server(id: peer.id)?.rpcAddress ?? peer.address }
     leader = status.leader.map(address) ?? ""
     voters = status.latestConfiguration.voters.map(address)
-    let alive = server.members.servers.filter { $0.status == .alive }
-    votersWithNewIDs = status.latestConfiguration.voters.compactMap { voter in
-      guard !alive.contains(where: { $0.id == voter.id }) else { return nil }
-      return alive.first { $0.rpcAddress == voter.address }.map { "\($0.name) had the ID \(voter.id)" }
-    }
+    votersWithNewIDs = status.latestConfiguration.votersWithNewIDs(among: server.members.servers)
     lastIndex = status.lastLogIndex
     isIncomplete = status.isIncomplete
     lostEntries = status.lostEntries?.entriesText ?? ""

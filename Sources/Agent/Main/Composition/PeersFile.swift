@@ -96,7 +96,10 @@ struct PeersFile {
     do throws(RaftError) {
       try recover(configuration)
     } catch {
-      let advice = error == .nothingToRecover ? ". Delete \(path), and use another server or a backup" : ""
+      let advice =
+        error == .nothingToRecover
+        ? ". Delete \(path): this server then gets the state from the recovered ones. If none has a state, restore a backup"
+        : ""
       throw .storage("recovery failed: \(error)\(advice)")
     }
     SmallFile.remove(path)
@@ -108,7 +111,7 @@ struct PeersFile {
   private static let information = """
     After a permanent loss of quorum, the remaining servers can recover with a file peers.json.
 
-    1. Stop all remaining servers.
+    1. Stop all remaining servers. One whose data directory was emptied does not count: it joins afterwards.
     2. On each of them, create the same file peers.json in this directory, with a list of the remaining servers:
 
          [
@@ -126,7 +129,7 @@ struct PeersFile {
     may be acknowledged writes: `consul operator diagnose` says how to save them before you empty its data directory.
 
     While a majority of servers is alive, remove a dead server with `consul operator raft remove-peer` instead.
-    The file is read only at startup, and ignored on a server without any state.
+    The file is read only at startup. If you have missed a server, repeat the steps for all.
 
     """
 }

@@ -107,16 +107,16 @@ extension Examination {
     if let renewed = answering.compactMap(\.vitals?.votersWithNewIDs).first(where: { !$0.isEmpty }) {
       return critical(
         "No leader: a server with a new node ID has no vote. \(renewed.joined(separator: "; ")).",
-        """
-        Unless the former server still runs elsewhere, write its ID to the file node-id in the data directory, and restart \
-        the server. Otherwise follow raft/peers.info in the data directory.
-        """)
+        ServerNode.newIDRemedy)
     }
     let incomplete = servers.filter { $0.vitals?.isIncomplete == true }.map(\.name)
     if !incomplete.isEmpty, ableVoters.count <= voters.count / 2 {
+      let cause = "No leader: the Raft log of \(list(incomplete)) is incomplete"
+      if !voters.isEmpty, absentVoters.isEmpty {
+        return critical("\(cause), and the servers compare their logs.", ServerNode.repairRemedy)
+      }
       return critical(
-        "No leader: the Raft log of \(list(incomplete)) is incomplete, or was recovered, and not all voters take part."
-          + (absentVoters.isEmpty ? "" : " Missing: \(list(absentVoters))."),
+        "\(cause), so all voters are needed." + (absentVoters.isEmpty ? "" : " Missing: \(list(absentVoters))."),
         """
         Start all other servers with their data directories; the servers then repair each other. If one is permanently \
         lost, follow raft/peers.info in the data directory.

@@ -44,7 +44,8 @@ extension Replica {
     case .discardLog: discardLog()
     case .supply(let run, let token): emit(.reply(token: token, supply(run)))
     case .fetched(let entries, let source):
-      options.logger.info("fetched \(entries.entriesText)", metadata: ["from": "\(source)"])
+      let origin = source == options.id ? "its own damaged log" : source
+      options.logger.info("fetched \(entries.entriesText)", metadata: ["from": "\(origin)"])
     case .electedByConsent:
       options.logger.warning(
         """

@@ -81,6 +81,7 @@ final class LeaderChangeLogger: Sendable {
         members.server(id: $0)
       }
       quorum.isIncomplete = raft.isIncomplete
+      quorum.votersWithNewIDs = raft.latestConfiguration.votersWithNewIDs(among: members.servers)
       quorum.lostEntries = raft.currentStatus.lostEntries
       logger.error("no leader for \(duration), \(quorum.summary)")
     }

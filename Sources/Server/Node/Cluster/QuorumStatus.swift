@@ -12,6 +12,7 @@ struct QuorumStatus: Sendable, Equatable {
   /// See `RaftStatus.isIncomplete`.
   var isIncomplete = false
   var lostEntries: ClosedRange<LogIndex>?
+  var votersWithNewIDs: [String] = []
   /// Sorted by name.
   var unreachable: [UnreachableVoter]
   /// The sorted names of the voters that are alive, but belong to another cluster by now, and so do not vote here.
@@ -44,6 +45,10 @@ struct QuorumStatus: Sendable, Equatable {
     if let lostEntries {
       return "no server has an intact copy of \(lostEntries.entriesText). \(ServerNode.lostLogRemedy)"
     }
+    if !votersWithNewIDs.isEmpty {
+      return
+        "a server with a new node ID has no vote: \(votersWithNewIDs.joined(separator: "; ")). \(ServerNode.newIDRemedy)"
+    }
     if count == 0 {
       if isIncomplete {
         return
@@ -62,6 +67,9 @@ struct QuorumStatus: Sendable, Equatable {
         this server has lost entries or was recovered, so its vote may count only once all voters are back: start \
         them again or, if they are lost for good, see raft/peers.info in the data directory
         """
+    }
+    if isIncomplete, inOtherCluster.isEmpty {
+      return "they compare their logs after damage. \(ServerNode.repairRemedy)"
     }
     if reachable >= needed {
       return "they are enough to elect one: check that the servers reach each other at their server port (ports.server)"
@@ -91,11 +99,33 @@ struct QuorumStatus: Sendable, Equatable {
   }
 }
 
+extension RaftConfiguration {
+  /// The voters at whose address another server runs now, such as `n2 had the ID …`.
+  func votersWithNewIDs(among members: [ServerMember]) -> [String] {
+    let alive = members.filter { $0.status == .alive }
+    return voters.compactMap { voter in
+      guard !alive.contains(where: { $0.id == voter.id }) else { return nil }
+      return alive.first { $0.rpcAddress == voter.address }.map { "\($0.name) had the ID \(voter.id)" }
+    }
+  }
+}
+
 extension ServerNode {
+  package static let newIDRemedy = """
+    Write its former ID to the file node-id in its data directory, and restart it. If that ID still runs elsewhere, follow \
+    raft/peers.info in the data directory instead.
+    """
+
+  /// What to do while all voters run, and some have an incomplete log.
+  package static let repairRemedy = """
+    Wait half a minute. If only some servers were given peers.json, stop all and give it to each. Otherwise check that they \
+    reach each other at ports.server.
+    """
+
   /// What to do about entries of which no server has a copy.
   package static let lostLogRemedy = """
-    To go on with the state from just before the loss, if a server has it, follow raft/peers.info in the data directory; all \
-    later writes are then undone. To go back to a backup instead, stop all servers, move their data directories away, start \
+    To go on with the state from before the loss, follow raft/peers.info in the data directory; all later writes are then \
+    undone. To go back to a backup instead, stop all servers, move their data directories away, start \
     them and run `consul snapshot restore FILE`, or in an enrolled datacenter start one with `-init -restore`.
     """
 }

@@ -72,6 +72,12 @@ struct ExaminationTests {
       $0.reports[0].vitals = ServerStats()
       $0.reports[0].vitals?.isIncomplete = true
     },
+    "critical leader No leader: the Raft log of s1, s2, s3 is incomplete, and the servers compare their logs": {
+      for position in 0..<3 {
+        $0.reports[position].vitals?.leader = ""
+        $0.reports[position].vitals?.isIncomplete = true
+      }
+    },
     "warning discovery `exec=find` in retry_join fails: no": {
       $0.discoveries = [.init(option: "retry_join", query: "exec=find", error: "no")]
     },

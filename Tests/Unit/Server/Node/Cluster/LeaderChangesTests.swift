@@ -125,6 +125,26 @@ struct QuorumStatusTests {
         """)
   }
 
+  @Test func aVoterThatIsBackWithANewIDIsNamedWithItsFormerOne() throws {
+    let emptied = try #require(ServerMember(.server("n2", status: .alive)))
+    let configuration = RaftConfiguration(servers: [
+      RaftServer(id: "n1", address: "n1:8300"), RaftServer(id: "former", address: emptied.rpcAddress),
+    ])
+    var quorum = QuorumStatus(configuration, ownID: "n1") { _ in nil }
+    quorum.votersWithNewIDs = configuration.votersWithNewIDs(among: [emptied])
+    #expect(
+      quorum.summary.hasPrefix("a server with a new node ID has no vote: n2 had the ID former. Write its former ID"))
+  }
+
+  @Test func aRepairAmongAllVotersIsNotBlamedOnTheNetworkAtOnce() throws {
+    let other = try #require(ServerMember(.server("n2", status: .alive)))
+    let configuration = RaftConfiguration(servers: ["n1", "n2"].map { RaftServer(id: $0, address: "\($0):8300") })
+    var quorum = QuorumStatus(configuration, ownID: "n1") { _ in other }
+    quorum.isIncomplete = true
+    #expect(
+      quorum.summary.hasPrefix("2 of 2 voters reachable; they compare their logs after damage. Wait half a minute."))
+  }
+
   @Test func aServerWithoutAClusterIsToldWhereToLook() {
     let quorum = QuorumStatus(RaftConfiguration(servers: []), ownID: "a") { _ in nil }
     #expect(quorum.summary.contains("retry_join"))
