@@ -222,13 +222,19 @@ struct LoadedLog {
     }
   }
 
+  /// Makes the entries durable that were read.
+  func rewriteLastBatch() throws(DiskError) {
+    // The batch before the first one of a segment is not in doubt: nothing is written after a failed sync.
+    guard let lastBatch, lastBatch.position == table.segments.count - 1 else { return }
+    let file = table.segments[lastBatch.position].file
+    try file.write(lastBatch.bytes, at: UInt64(lastBatch.offset))
+    try file.synchronize()
+  }
+
   mutating func cleanUp(_ disk: any Disk, directory: String) throws(StorageError) {
     try onDisk { () throws(DiskError) in
       if let last = table.segments.last {
-        // The batch before the first one of a segment is not in doubt: nothing is written after a failed sync.
-        if let lastBatch, lastBatch.position == table.segments.count - 1 {
-          try last.file.write(lastBatch.bytes, at: UInt64(lastBatch.offset))
-        }
+        try rewriteLastBatch()
         if !isClosed { try last.file.writeZeros(from: UInt64(last.writeOffset), to: UInt64(last.size)) }
         try last.file.synchronize()
         // Only now is all of it on the disk. A successor may be about to be removed.

@@ -39,10 +39,16 @@ struct StartupInspection {
 
     var state = stored ?? HardState()
     let end = max(found?.table.log.lastPosition ?? loss?.certain ?? .start, snapshot)
-    if let batch = found?.tornBatch { noteTear(batch, after: end, in: state.term) }
+    // A bootstrap that a crash has torn promised nothing, and has to be repeated.
+    let isBeforeBootstrap = stored?.isUntouched == true && end == .start
+    if let batch = found?.tornBatch, !isBeforeBootstrap { noteTear(batch, after: end, in: state.term) }
     noteCommit(commit, after: end, state.loss)
     noteTerm(&state, isMissing: stored == nil && (hasState || end > .start), log: end)
-    if let loss { state.record(loss) }
+    if let loss {
+      // The loss says that the log reached `end`, which after a failed sync may be true only of the page cache.
+      try onDisk { () throws(DiskError) in try found?.rewriteLastBatch() }
+      state.record(loss)
+    }
     if state != stored ?? HardState() { try terms.store(state) }
 
     if state.loss == nil { try salvage.remove() }

@@ -1,4 +1,5 @@
 import Basics
+import Synchronization
 import Testing
 
 @testable import ProconsulRaft
@@ -75,6 +76,36 @@ import Testing
     try fill(isStopClean: false)
     try server.disk.zero(from: "key 99")
     try expectKeys(99)
+  }
+
+  @Test(arguments: 0..<60)
+  func anEntryThatAFailedSyncLeftInTheCacheIsNotMissedAfterACrash(operationsBeforeCrash: Int) throws {
+    try fill(isStopClean: false)
+    let path = try #require(server.disk.paths.first { $0.hasSuffix("0002.log") })
+    var cached = try #require(server.disk.content(of: path))
+    // It looks like the remains of a torn write.
+    cached[cached.count - 1] = 1
+    try server.disk.zero(from: "key 99")
+    server.disk.state.withLock { state in
+      if case .file(let id)? = state.names[path] { state.files[id]?.content = cached }
+    }
+    server.disk.planCrash(afterOperations: operationsBeforeCrash)
+    try? start()
+    server.stop()
+    server.disk.losePower()
+    try start()
+    #expect(server.replica?.core.isLeader == true && server.machine.commands.count >= 99)
+  }
+
+  @Test func aTornBootstrapIsRepeated() throws {
+    let storage = try RaftStorage.open(
+      dataDirectory: "/data", disk: server.disk, log: .init(firstSegmentBytes: 8 << 10, seed: 1) { $0() })
+    _ = try Recovery(storage, bootstrap: Self.alone)
+    server.disk.losePower()
+    let path = try #require(server.disk.paths.first { $0.hasSuffix("0001.log") })
+    let content = try #require(server.disk.content(of: path))
+    server.disk.setContent(content.indices.map { $0 < LogSegment.recordsStart ? content[$0] : 0 }, of: path)
+    try expectKeys(0)
   }
 
   @Test func aDeletedLogIsNamed() throws {

@@ -70,7 +70,7 @@ struct SingleServerSimulation {
       switch Int.random(in: 0..<100, using: &random) {
       case 0..<62: propose()
       case 62..<68: server.handle(.snapshot(completion: { _ in }), now: now)
-      case 68..<70: restore()
+      case 68..<70: try restore()
       case 70..<78: disk.planCrash(afterOperations: Int.random(in: 0..<40, using: &random))
       case 78..<80:
         settle()
@@ -170,7 +170,7 @@ struct SingleServerSimulation {
     }
   }
 
-  private mutating func restore() {
+  private mutating func restore() throws {
     forgetRefused()
     guard let replica = server.replica, replica.failure == nil, replica.core.proposalObstacle == nil,
       replica.core.mayChangeConfiguration
@@ -196,7 +196,8 @@ struct SingleServerSimulation {
     }
     server.handle(.restore(wanted), now: now)
     // Nothing else is proposed meanwhile, so the outcome is known before the next step, unless there is a crash.
-    for _ in 0..<2000 where server.replica?.failure == nil && !disk.isCrashed {
+    // Without file descriptors, the server tries again once a second.
+    for _ in 0..<20_000 where server.replica?.failure == nil && !disk.isCrashed {
       if outcome.state.withLock({ $0 != nil }) { break }
       if !server.act(now: now, random: &random) { now = now + 10_000_000 }
     }
@@ -209,6 +210,7 @@ struct SingleServerSimulation {
       }
       pendingRestore = nil
     case .failure(.restoreFailed)?, .failure(.leadershipLost)?: pendingRestore = nil
+    case nil where server.replica?.failure == nil && !disk.isCrashed: throw violation("a restore does not end")
     case .failure?, nil: break
     }
   }
