@@ -21,6 +21,8 @@ struct LocalService: Sendable, Equatable {
   var configuration: ServiceConfiguration?
   /// The definition has new or changed tags that are not synced to the catalog yet.
   var hasNewTags = false
+  /// Whether another service takes over a check that the catalog may still have for this one.
+  var hasCededCheck = false
   /// The reason why the namespace rejected the last registration; nil if it did not.
   var refusal: ServerError?
   /// The hash of `service`, see `ContentHash`.

@@ -8,7 +8,7 @@ enum SyncAction: Sendable, Equatable {
   case registerService(id: String, checks: [String])
   case registerCheck(id: String)
   /// Includes the checks of the service.
-  case deregisterService(id: String)
+  case deregisterService(id: String, hasCededCheck: Bool = false)
   case deregisterCheck(id: String)
 }
 
@@ -82,6 +82,7 @@ extension LocalState {
         if entry.check.serviceID != row.serviceID { markForRemoval(row, token: entry.token) }
         continue
       }
+      if entry.check.serviceID != row.serviceID { withService(row.serviceID) { $0.hasCededCheck = true } }
       let owner = service(entry.check.serviceID)?.service
       withCheck(row.checkID) { entry in
         entry.sync.isInSync = entry.check.agrees(with: row, of: owner, outputWaits: entry.outputDue != nil)
@@ -134,7 +135,7 @@ extension LocalState {
     for id in Self.byAge(changedServices, { services[$0]?.sync.revision }) {
       guard let entry = services[id] else { continue }
       if entry.sync.isDeleted {
-        actions.append(.deregisterService(id: id))
+        actions.append(.deregisterService(id: id, hasCededCheck: entry.hasCededCheck))
         continue
       }
       let along = checks(of: id).filter { !$0.sync.isInSync && $0.token == entry.token }.map(\.check.checkID)
@@ -180,7 +181,7 @@ extension LocalState {
     case .updateNode: [:]
     case .registerService(let id, let checks): revisions(ofService: id, checks: checks)
     // A late write of one of its checks would register the service again.
-    case .deregisterService(let id): revisions(ofService: id, checks: index.checks[id])
+    case .deregisterService(let id, _): revisions(ofService: id, checks: index.checks[id])
     case .registerCheck(let id), .deregisterCheck(let id): ["check:\(id)": checks[id]?.sync.revision ?? 0]
     }
   }
@@ -195,7 +196,7 @@ extension LocalState {
   /// it is synced again if it is re-registered before the response.
   mutating func began(_ action: SyncAction) {
     switch action {
-    case .deregisterService(let id):
+    case .deregisterService(let id, _):
       withService(id) { $0.sync.isInSync = false }
       for checkID in index.checks[id] { withCheck(checkID) { $0.sync.isInSync = false } }
     case .deregisterCheck(let id): withCheck(id) { $0.sync.isInSync = false }
@@ -222,7 +223,7 @@ extension LocalState {
       for id in checkIDs where isUnchanged(check: id) { settleCheck(id) }
     case .registerCheck(let id):
       if isUnchanged(check: id) { settleCheck(id) }
-    case .deregisterService(let id):
+    case .deregisterService(let id, _):
       guard let entry = services[id] else { return }
       if isUnchanged(service: id), entry.sync.isDeleted {
         forgetService(id)

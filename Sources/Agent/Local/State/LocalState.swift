@@ -110,6 +110,7 @@ struct LocalState: Sendable {
     let id = entry.check.checkID
     if let old = checks[id], old.check.serviceID != entry.check.serviceID {
       changes.services.insert(old.check.serviceID)
+      withService(old.check.serviceID) { $0.hasCededCheck = true }
     }
     set(check: id, to: entry)
     changes.services.insert(entry.check.serviceID)
@@ -140,6 +141,7 @@ struct LocalState: Sendable {
       if let central = entry.configuration { service.merge(central, hasTenancy: hasTenancy) }
     }
     if let old {
+      entry.hasCededCheck = old.hasCededCheck
       entry.hasNewTags = old.hasNewTags || old.definedTags != service.tags && old.service.tags != service.tags
       // The same definition again does not override tags that others may have changed.
       if entry.catalogOwnsTags { service.tags = old.service.tags }

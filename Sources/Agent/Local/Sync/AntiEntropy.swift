@@ -268,7 +268,7 @@ final class AntiEntropy: Sendable {
     case .registerService(let id, _):
       logger.info("Synced service", metadata: ["service": "\(id)", "state": "registered"])
     case .registerCheck(let id): logger.info("Synced check", metadata: ["check": "\(id)"])
-    case .deregisterService(let id): logger.info("Deregistered service", metadata: ["service": "\(id)"])
+    case .deregisterService(let id, _): logger.info("Deregistered service", metadata: ["service": "\(id)"])
     case .deregisterCheck(let id): logger.info("Deregistered check", metadata: ["check": "\(id)"])
     }
   }
@@ -302,7 +302,7 @@ final class AntiEntropy: Sendable {
       case .updateNode: ("Node info update", "node.registration", ["node": "\(host.node.id)"])
       case .registerService(let id, _): ("Service registration", "service.registration", ["service": "\(id)"])
       case .registerCheck(let id): ("Check registration", "check.registration", ["check": "\(id)"])
-      case .deregisterService(let id): ("Service deregistration", "service.deregistration", ["service": "\(id)"])
+      case .deregisterService(let id, _): ("Service deregistration", "service.deregistration", ["service": "\(id)"])
       case .deregisterCheck(let id): ("Check deregistration", "check.deregistration", ["check": "\(id)"])
       }
     MetricsRegistry.shared.counter("acl.blocked.\(metric)").increment()

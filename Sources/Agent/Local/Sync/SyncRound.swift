@@ -5,10 +5,12 @@ import Synchronization
 
 /// Carries out a list of writes, a few at a time, and completes when all have responses.
 ///
-/// The node comes first, then services, then single checks: a check cannot be registered before its service. Services are
-/// registered before others are removed, so that callers always find an instance that a reload gives a new ID. Until the catalog
+/// The node comes first, then services, then single checks: a check cannot be registered before its service. Until the catalog
 /// has the current node info, its services and checks are not written: the node in the catalog may be another one. Runs on one
 /// event loop, which also receives the responses.
+///
+/// Services are registered before others are removed, so that callers always find an instance that gets a new ID. Only one whose
+/// check moves to its successor goes first, since it would pass as healthy without that check.
 final class SyncRound: Sendable {
   /// Maximum number of concurrent writes. Those that are sent together share a packet, and a batch in the leader's log.
   static let parallelWrites = 16
@@ -31,7 +33,7 @@ final class SyncRound: Sendable {
     _ actions: [SyncAction], perform: @escaping @Sendable (SyncAction, @escaping @Sendable (Bool) -> Void) -> Void,
     completion: @escaping @Sendable (Bool) -> Void
   ) {
-    var phases: [[SyncAction]] = [[], [], [], []]
+    var phases: [[SyncAction]] = [[], [], [], [], []]
     for action in actions { phases[action.phase].append(action) }
     // Actions are taken from the end of a list.
     progress = Mutex(RoundState(phases: phases.map { $0.reversed() }, completion: completion))
@@ -88,9 +90,10 @@ extension SyncAction {
   fileprivate var phase: Int {
     switch self {
     case .updateNode: 0
-    case .registerService: 1
-    case .deregisterService: 2
-    case .registerCheck, .deregisterCheck: 3
+    case .deregisterService(_, hasCededCheck: true): 1
+    case .registerService: 2
+    case .deregisterService: 3
+    case .registerCheck, .deregisterCheck: 4
     }
   }
 }

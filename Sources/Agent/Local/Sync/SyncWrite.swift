@@ -67,7 +67,7 @@ extension LocalState {
         write.fallback = .register(request)
       }
       return write
-    case .deregisterService(let id):
+    case .deregisterService(let id, _):
       guard let entry = services[id], entry.sync.isDeleted else { return nil }
       var request = DeregisterRequest()
       request.node = node.name

@@ -277,6 +277,23 @@ import Testing
     #expect(state.pendingActions() == registrations)
   }
 
+  @Test(
+    "a removal says that its check moves to another service, after a reload or a restart", arguments: [false, true])
+  func cededCheck(isRestarted: Bool) throws {
+    var state = LocalState(node: Self.node)
+    func load(_ id: String) throws {
+      state.put(.make(id), token: "", origin: .configurationFile)
+      try state.put(.make("c", of: id), definition: nil, token: "", origin: .configurationFile)
+    }
+    try load("old")
+    var catalog = CatalogModel(view: CatalogView(node: Self.row))
+    settle(&state, &catalog)
+    if isRestarted { state = LocalState(node: Self.node) } else { state.removeService("old") }
+    try load("new")
+    if isRestarted { state.reconcile(with: catalog.view, adoptsVirtualAddresses: false) }
+    #expect(state.pendingActions().contains(.deregisterService(id: "old", hasCededCheck: true)))
+  }
+
   @Test("earlier registrations are synced first")
   func order() throws {
     var state = LocalState(node: Self.node)

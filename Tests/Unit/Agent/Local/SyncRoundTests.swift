@@ -52,6 +52,14 @@ import Testing
     #expect(writer.result == true)
   }
 
+  @Test("a service is removed before another takes over its check")
+  func cededCheck() {
+    let writer = Writer()
+    let removal = SyncAction.deregisterService(id: "old", hasCededCheck: true)
+    writer.round([.registerService(id: "new", checks: ["c"]), removal]).run()
+    #expect(writer.started == [removal])
+  }
+
   @Test("if the node is not synced, nothing else is written")
   func refusedNode() {
     let writer = Writer()
