@@ -210,7 +210,9 @@ struct SingleServerSimulation {
       }
       pendingRestore = nil
     case .failure(.restoreFailed)?, .failure(.leadershipLost)?: pendingRestore = nil
-    case nil where server.replica?.failure == nil && !disk.isCrashed: throw violation("a restore does not end")
+    // On a disk that stays full, it waits for room.
+    case nil where server.replica?.failure == nil && !disk.isCrashed && plan.faults.capacity == .max:
+      throw violation("a restore does not end")
     case .failure?, nil: break
     }
   }
