@@ -112,7 +112,8 @@ struct Segment: Sendable {
 
   var isUsed: Bool { writeOffset > LogSegment.recordsStart }
 
-  func hasRoom(_ count: Int) -> Bool { count <= size - writeOffset }
+  /// The first batch begins with a `resume` record, also if it replaces a torn one.
+  func hasRoom(_ count: Int) -> Bool { count + (isUsed ? 0 : LogRecord.headerBytes) <= size - writeOffset }
 
   mutating func note(index: LogIndex, offset: Int) {
     live = (live?.lowerBound ?? index)...index

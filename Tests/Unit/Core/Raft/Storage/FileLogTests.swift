@@ -125,6 +125,17 @@ import Testing
     #expect(try all(again).map { $0.data.count } == [10, 100_000, 10])
   }
 
+  @Test(arguments: Array(stride(from: 3960, through: 4096, by: 8)))
+  func aBatchThatNearlyFillsASegmentCanReplaceItsTornFirstOne(bytes: Int) throws {
+    let disk = SimulatedDisk(seed: 1)
+    try open(disk).write(LogBatch([.append(entries(1...1, term: 1))]))
+    let path = "/log/" + LogSegment.name(sequence: 1)
+    let content = try #require(disk.content(of: path))
+    disk.setContent(content.indices.map { $0 < LogSegment.recordsStart ? content[$0] : 0 }, of: path)
+    try afterPowerLoss(disk).write(LogBatch([.append(entries(1...1, term: 1, bytes: bytes))]))
+    #expect(try all(afterPowerLoss(disk)).map(\.data.count) == [bytes])
+  }
+
   @Test func readsAreLimitedByBytesButReturnAtLeastOneEntry() throws {
     let log = try open(SimulatedDisk(seed: 1))
     try log.write(LogBatch([.append(entries(1...10, term: 1, bytes: 400))]))
