@@ -11,7 +11,8 @@ class PlantedBug(NamedTuple):
 
 
 BUGS = {
-    "missing-sync": PlantedBug("keys", "power-loss-everywhere", "keys are linearizable"),
+    # The stored commit index gives the loss away, so the servers name the entries instead of going on without them.
+    "missing-sync": PlantedBug("keys", "power-loss-everywhere", "the datacenter recovers"),
     "stolen-lock": PlantedBug("locks", None, "a lock has one holder"),
     "skipped-change": PlantedBug("changes", None, "readers of changes miss none"),
     "lost-stream-event": PlantedBug("catalog", None, "discovery converges"),

@@ -9,9 +9,13 @@ from ..record import Finding, Operation
 from ..workload import Workload
 
 PATH = "/v1/operator/enrollment"
+# The status of a member.
+ALIVE = 1
 # Seconds of calm. A machine that joins pauses for up to 13 s between two attempts, and a step of a rotation may have to wait
 # until gossip has noticed that an agent is gone.
 DEADLINE = 45
+# Gossip probes one member at a time, so each wiped machine that still counts as alive delays the detection of other failures.
+GHOSTS_MAX = 4
 
 
 class Enrollment(Workload):
@@ -37,12 +41,19 @@ class Enrollment(Workload):
 
     def join_or_expel(self, actor: Actor) -> None:
         if not self.node:
-            self.begin_to_join(actor)
+            if self.ghosts(actor) < GHOSTS_MAX:
+                self.begin_to_join(actor)
         elif actor.random.random() < 0.15:
             self.joiner.lose_power()
             self.joiner.start()
         elif self.has_joined(actor):
             self.expel(actor)
+
+    def ghosts(self, actor: Actor) -> int:
+        members = actor.random.choice(self.datacenter.machines).agent.ask("/v1/agent/members", timeout=1)
+        if members is None:
+            return GHOSTS_MAX
+        return sum(it["Name"].startswith("enrollment-joins") and it["Status"] == ALIVE for it in members)
 
     def begin_to_join(self, actor: Actor) -> None:
         node = actor.unique().replace(".", "-")
