@@ -9,10 +9,4 @@ public enum Release {
   public static let buildMarker = "proconsul"
   /// The `build` tag in gossip. Consul reads the part before the colon; Proconsul also reads its own version.
   public static let build = "\(version):\(buildMarker)-\(productVersion)"
-
-  @available(*, deprecated, renamed: "buildMarker")
-  public static let revision = buildMarker
-  /// The build date of release 0.1, in RFC 3339.
-  @available(*, deprecated, message: "The library has no date. An agent reports its own at /v1/agent/version.")
-  public static let buildDate = "2026-11-21T00:00:00Z"
 }

@@ -284,7 +284,7 @@ public final class TransportSecurity: Sendable {
 
   /// What a server of this datacenter must be called.
   package func serverName(datacenter: String) -> ServerName {
-    verifiesServerHostname(.internalRPC) ? ServerName(serverHostname(datacenter: datacenter)).orLegacyName : .any
+    verifiesServerHostname(.internalRPC) ? ServerName(serverHostname(datacenter: datacenter)) : .any
   }
 
   /// The options of health checks that use the agent's certificate. They have no trust store if the agent has no CAs.

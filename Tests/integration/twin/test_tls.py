@@ -50,10 +50,6 @@ OF_CHAINS = {
     "*: path too long for the root": Listed("path length limit", ours="accepted"),
 }
 BESIDE_A_LEAF = {"*: signed with RSA-PSS, beside a trusted leaf": Listed("signed with RSA-PSS", ours="refused")}
-LENIENT_NAMES = {
-    "*: common name only": Listed("only a common name", ours="accepted"),
-    "*: trailing dot in the certificate": Listed("name has a trailing dot", ours="accepted"),
-}
 BY_TARGET = {"*: the target's *": Listed("the node's name or the target's host", ours="accepted")}
 
 _MAKING = threading.Lock()
@@ -260,7 +256,7 @@ def test_where_the_trust_of_the_machine_comes_from(side):
     return cells.observation()
 
 
-@scenario(TLS, listed=OF_CHAINS | LENIENT_NAMES)
+@scenario(TLS, listed=OF_CHAINS)
 def test_handlers_of_watches(side):
     def call(agent, place, cases, **options):
         with targets(cases) as running:
@@ -285,7 +281,7 @@ def test_handlers_of_watches(side):
     return cells.observation()
 
 
-@scenario(TLS, listed=OF_CHAINS | LENIENT_NAMES)
+@scenario(TLS, listed=OF_CHAINS)
 def test_the_keys_of_an_auth_method(side):
     agent = side.new_agent("jwks", ACCESS_CONTROL, token=ROOT_TOKEN)
     of_the_machine = direct(False)
@@ -306,7 +302,7 @@ def test_the_keys_of_an_auth_method(side):
     return cells.observation()
 
 
-@scenario(TLS, listed=OF_CHAINS | LENIENT_NAMES)
+@scenario(TLS, listed=OF_CHAINS)
 def test_an_agent_that_dials_its_server(side):
     """A real server gossips at `ADDRESS`, but listens elsewhere, so that the test can answer at the port that it advertises."""
     cells = Cells(side.new_agent("dialling"))

@@ -29,12 +29,11 @@ extension AddressTemplate {
     }
   }
 
-  /// Numbers and strings are interchangeable as arguments.
+  /// The arguments as text. Only `limit` and `offset` take a number without quotes.
   private func words(_ function: String, _ values: [Dynamic]) throws(Failure) -> [String] {
     try values.map { (value) throws(Failure) in
-      // The sign of an unquoted `+1` is gone by now.
-      if case .int(let number) = value { return function == "math" && number >= 0 ? "+\(number)" : String(number) }
-      guard let text = value.string else { throw .arguments(function: function, "needs strings or numbers") }
+      if case .int(let number) = value, ["limit", "offset"].contains(function) { return String(number) }
+      guard let text = value.string else { throw .arguments(function: function, "write its arguments in quotes") }
       return text
     }
   }

@@ -31,7 +31,6 @@ package struct AddressTemplate: Sendable {
     environment.functions = Self.functions
     environment.call = { try call($0, $1) }
     environment.output = { NetworkInterface.list($0).map(addresses) }
-    environment.isLenient = true
     do {
       return try TextTemplate.fill(text, in: environment).trimmed
     } catch {

@@ -119,7 +119,7 @@ final class Collector: Sendable {
     channel.eventLoop.flatSubmit { [address, headers] in
       channel.eventLoop.makeCompletedFuture {
         if let context {
-          try ClientTLS.add(to: channel, context, ServerName(address.host).orLegacyName, timeout: nil)
+          try ClientTLS.add(to: channel, context, ServerName(address.host), timeout: nil)
           ClientTLS.handshake(of: channel).cascadeFailure(to: outcome.promise)
         }
         try GRPCConnection(on: channel, authority: address.authority).call(

@@ -80,7 +80,7 @@ final class OutboundPools: Sendable {
       connected = connector.connect(host: key.host, port: key.port)
     }
     guard let tls else { return connected }
-    let server = ServerName(key.route.serverName ?? key.host).orLegacyName
+    let server = ServerName(key.route.serverName ?? key.host)
     return connected.flatMap { channel in ClientTLS.secure(channel, tls, server, timeout: stepTimeout).map { channel } }
   }
 }

@@ -77,12 +77,6 @@ public struct AgentEndpoint: Sendable {
     try await client.perform(APIRequest("PUT", "/v1/agent/token/" + name, body: body.body))
   }
 
-  /// The agent's checks by id, as JSON objects.
-  @available(*, deprecated, message: "use healthChecks(), which returns records")
-  public func checks() async throws -> DynamicObject {
-    try await client.perform(APIRequest("GET", "/v1/agent/checks")).members()
-  }
-
   /// - Parameter service: the service id; nil for the node.
   public func setMaintenance(_ enabled: Bool, service: String? = nil, reason: String = "") async throws {
     var request = APIRequest("PUT", service.map { "/v1/agent/service/maintenance/" + $0 } ?? "/v1/agent/maintenance")

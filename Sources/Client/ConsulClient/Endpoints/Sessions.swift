@@ -60,13 +60,6 @@ public struct Sessions: Sendable {
   public func all(_ options: QueryOptions = QueryOptions()) async throws -> Answer<[Consul.Session]> {
     try await client.read(APIRequest("GET", "/v1/session/list", options))
   }
-
-  /// The sessions of the datacenter, as JSON objects.
-  @available(*, deprecated, message: "use all(), which returns records")
-  public func list(_ options: QueryOptions = QueryOptions()) async throws -> Answer<[Dynamic]> {
-    let response = try await client.perform(APIRequest("GET", "/v1/session/list", options))
-    return Answer(value: try response.list(), metadata: response.metadata)
-  }
 }
 
 extension ConsulClient {

@@ -43,7 +43,7 @@ struct TemplateParser {
 
   static func parse(_ source: String, for environment: TextTemplate.Environment) throws(TemplateError) -> [TemplateNode]
   {
-    let pieces = try TemplateScanner.pieces(of: source, keepsUnknownEscapes: environment.isLenient)
+    let pieces = try TemplateScanner.pieces(of: source)
     var parser = TemplateParser(pieces: pieces[...], environment: environment)
     let (nodes, ending) = try parser.nodes(depth: 0)
     guard ending == nil else { throw parser.error("this {{ else }} or {{ end }} belongs to no if, with or range") }
@@ -132,16 +132,14 @@ struct TemplateParser {
         commands[last].append(operand)
       case .sign(let sign): throw error("unexpected \(sign)")
       case .string(let text): commands[last].append(.constant(.string(text)))
-      case .word(let word): commands[last].append(try operand(word, after: commands[last].first))
+      case .word(let word): commands[last].append(try operand(word, isArgument: !commands[last].isEmpty))
       }
     }
     guard !commands.contains(where: \.isEmpty) else { throw error("a value is missing") }
     return TemplatePipeline(line: line, commands: commands)
   }
 
-  private func operand(
-    _ word: String, after first: TemplatePipeline.Operand?
-  ) throws(TemplateError) -> TemplatePipeline.Operand {
+  private func operand(_ word: String, isArgument: Bool) throws(TemplateError) -> TemplatePipeline.Operand {
     if let number = word.hasPrefix("0x") ? Int64(word.dropFirst(2), radix: 16) : Int64(word) {
       return .constant(.int(number))
     }
@@ -152,9 +150,7 @@ struct TemplateParser {
     if head.hasPrefix("$") { return try fields(chain, of: .variable(head)) }
     let functions = environment.functions + TemplateFunctions.names
     if functions.contains(word) { return .function(word) }
-    if environment.isLenient, case .function(let name) = first, environment.functions.contains(name) {
-      return .constant(.string(word))
-    }
+    if isArgument { throw error("\(word) is no function; if it is text, write it in quotes: \(word.goQuoted)") }
     let known = ["if", "with", "range"] + functions
     throw error("\(word.goQuoted) is not supported; there are \(known.joined(separator: ", "))")
   }

@@ -27,14 +27,11 @@ struct TemplateScanner {
   }
 
   private var rest: ArraySlice<UInt8>
-  private let keepsUnknownEscapes: Bool
   private var line = 1
 
   /// Applies trim markers, and leaves out comments.
-  ///
-  /// - Parameter keepsUnknownEscapes: whether `\.` in a string stands for these two characters, rather than being an error.
-  static func pieces(of source: String, keepsUnknownEscapes: Bool = false) throws(TemplateError) -> [Piece] {
-    var scanner = TemplateScanner(rest: Array(source.utf8)[...], keepsUnknownEscapes: keepsUnknownEscapes)
+  static func pieces(of source: String) throws(TemplateError) -> [Piece] {
+    var scanner = TemplateScanner(rest: Array(source.utf8)[...])
     var pieces: [Piece] = []
     while !scanner.rest.isEmpty {
       var text = scanner.read(upTo: "{{")
@@ -112,7 +109,7 @@ struct TemplateScanner {
         bytes += escape.value.utf8
       } else if let scalar = codeEscape() {
         bytes += String(scalar).utf8
-      } else if !keepsUnknownEscapes, take("\\") {
+      } else if take("\\") {
         throw TemplateError(#"of the escapes in strings, only \", \\, \n, \r, \t, \x and \u are supported"#, line: line)
       } else if rest.isEmpty {
         throw TemplateError("a \" is not closed", line: line)

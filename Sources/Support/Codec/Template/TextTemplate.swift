@@ -12,9 +12,6 @@ package struct TextTemplate {
     package var call: (_ function: String, _ arguments: [Dynamic]) throws -> Dynamic = { _, _ in .null }
     /// The output of an action with this value; nil for the usual one.
     package var output: (Dynamic) -> String? = { _ in nil }
-    /// Whether to accept what a shell or a configuration file has left of a template: single backslashes in strings,
-    /// and arguments of `functions` without their quotes.
-    package var isLenient = false
 
     package init() {}
   }

@@ -6,10 +6,11 @@ import SwiftASN1
 /// They are decoded here because the TLS library accepts kinds of keys and signatures that swift-certificates cannot represent.
 struct CertificateFields {
   private let isVersion1: Bool
-  private let subjectNode: ASN1Node
   private let extensions: [[ASN1Node]]
   /// In DER.
   let issuer: ArraySlice<UInt8>
+  /// In DER.
+  let subject: ArraySlice<UInt8>
 
   /// Nil if the certificate is malformed.
   init?(der: [UInt8]) {
@@ -19,20 +20,9 @@ struct CertificateFields {
     // Serial number, signature algorithm, issuer, validity, subject, key.
     guard fields.count >= 6 else { return nil }
     issuer = fields[2].encodedBytes
-    subjectNode = fields[4]
+    subject = fields[4].encodedBytes
     let list = fields.first { $0.identifier == ASN1Identifier(tagWithNumber: 3, tagClass: .contextSpecific) }
     extensions = list?.children.first?.children.map(\.children) ?? []
-  }
-
-  /// In DER.
-  var subject: ArraySlice<UInt8> { subjectNode.encodedBytes }
-
-  /// The common name of a certificate that has no alternative names.
-  var legacyName: String? {
-    guard values(of: [2, 5, 29, 17]).isEmpty else { return nil }
-    let attributes = subjectNode.children.flatMap(\.children).map(\.children)
-    let value = attributes.last { $0.first?.objectIdentifier == [2, 5, 4, 3] }?.last?.bytes
-    return value.map { String(decoding: $0, as: UTF8.self) }
   }
 
   var alternativeNames: [ASN1Node] {

@@ -25,16 +25,9 @@ struct ChainVerifier: Sendable {
       CertificateFields(der: $0.0)?.isAuthority == true
     }
     let result = await verifier.validate(leaf: leaf, intermediates: CertificateStore(intermediates.map(\.1)))
-    switch result {
-    case .validCertificate(let path):
-      // The policy applies name constraints only to alternative names, so a common name would escape them.
-      let isConstrained = path.contains { $0.extensions[oid: .X509ExtensionID.nameConstraints] != nil }
-      guard isConstrained, CertificateFields(der: chain[0])?.legacyName != nil else { return }
-      throw TLSFailure("the peer's certificate has no alternative names, but its CA constrains names")
-    case .couldNotValidate(let failures):
-      let reason = failures.first.map { "\($0.policyFailureReason)" } ?? "it is from an unknown authority"
-      throw TLSFailure("the peer's certificate is not valid: \(reason)")
-    }
+    guard case .couldNotValidate(let failures) = result else { return }
+    let reason = failures.first.map { "\($0.policyFailureReason)" } ?? "it is from an unknown authority"
+    throw TLSFailure("the peer's certificate is not valid: \(reason)")
   }
 }
 

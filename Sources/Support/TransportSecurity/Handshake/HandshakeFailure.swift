@@ -99,11 +99,11 @@ public struct HandshakeFailure: Sendable {
       }
       return "certificate is valid for \(names.addresses.map(\.description).joined(separator: ", ")), not \(expected)"
     }
-    if server.acceptsLegacyNames, names.cover(expected + ".") { return nil }
-    if let common = certificate.fields?.legacyName, CertificateNames.name(common, covers: expected) {
-      return server.acceptsLegacyNames ? nil : "certificate relies on legacy Common Name field, use SANs instead"
+    if names.dnsNames.isEmpty {
+      return
+        "certificate is not valid for any names, but wanted to match \(expected); a Common Name does not count, so "
+        + "issue it again with that name as a subject alternative name"
     }
-    if names.dnsNames.isEmpty { return "certificate is not valid for any names, but wanted to match \(expected)" }
     return "certificate is valid for \(names.dnsNames.joined(separator: ", ")), not \(expected)"
   }
 

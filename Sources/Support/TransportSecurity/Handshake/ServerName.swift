@@ -9,9 +9,6 @@ package struct ServerName: Sendable, Equatable {
   private let asked: String
   /// DNS names and IP addresses, of which the certificate must have one. Errors speak of the first.
   let accepted: [String]
-  /// Whether a name with a final dot counts, and the common name of a certificate without alternative names. Go accepts
-  /// neither, but clusters and identity providers with such certificates must go on working.
-  private(set) var acceptsLegacyNames = false
 
   /// - Parameter name: a DNS name or an IP address.
   package init(_ name: String) { self.init(asked: name, accepted: [name]) }
@@ -20,12 +17,6 @@ package struct ServerName: Sendable, Equatable {
   package init(asked: String, accepted: [String]) {
     self.asked = asked
     self.accepted = accepted
-  }
-
-  package var orLegacyName: ServerName {
-    var name = self
-    name.acceptsLegacyNames = true
-    return name
   }
 
   /// SNI allows neither an IP address nor a final dot (RFC 6066, section 3).

@@ -61,8 +61,6 @@ import Testing
     (#"{{ GetAllInterfaces | sort "Type, size" | limit 2 | join "name" " " }}"#, "lo eth1"),
     (#"{{ GetAllInterfaces | include "flags" "loopback|forwardable" | limit 2 | join "name" " " }}"#, "lo eth1"),
     (#"{{ GetAllInterfaces | include "address" "/16$" | join "name" " " }}"#, "eth1 docker0"),
-    // A shell has taken the quotes.
-    ("{{ GetInterfaceIP eth1 }} {{ GetDefaultInterfaces | math address +1 | attr address }}", "192.168.7.9 10.1.2.4"),
     ("{{ GetPublicInterfaces }}", "8.8.4.4 2a00::5"),
   ])
   func templatesHaveTheWholeLanguage(template: String, result: String) throws {
@@ -138,6 +136,7 @@ import Testing
 
   @Test(arguments: [
     "{{ or GetPublicIp GetPrivateIP }}", "{{ range GetAllInterfaces }}{{ .Address }}{{ end }}",
+    "{{ GetInterfaceIP eth1 }}", #"{{ GetAllInterfaces | math "address" +1 }}"#, #"{{ GetInterfaceIP "eth\d" }}"#,
     "{{ GetNothing }}", "{{ GetPrivateIP", "{{ }}", "{{ GetPrivateIP | include \"a\" \"b\" }}",
     "{{ GetAllInterfaces | include \"name\" }}", "{{ GetAllInterfaces | include \"name\" \"(\" }}",
     "{{ GetAllInterfaces | limit \"x\" }}", "{{ GetAllInterfaces | attr \"colour\" }}", "{{ GetInterfaceIP \"a }}",

@@ -75,7 +75,7 @@ import X509
   @Test func aCertificateForTheDialledAddressDoesNotPassForAName() async throws {
     let client = try TestIssuer("client", names: ["client.dc1.consul", "127.0.0.1"], by: root).pair()
     #expect(
-      try await send(to: client, trusting: TrustStore(of: root), ServerName("server.dc1.consul").orLegacyName)
+      try await send(to: client, trusting: TrustStore(of: root), ServerName("server.dc1.consul"))
         == Self.refused + "certificate is valid for client.dc1.consul, not server.dc1.consul")
     #expect(try await send(to: client, trusting: TrustStore(of: root), ServerName("127.0.0.1")) == "secret")
   }
@@ -95,13 +95,12 @@ import X509
     #expect(try await send(to: server, trusting: TrustStore(of: root), ServerName("server.eu_west.consul")) == "secret")
   }
 
-  @Test func theCommonNameCountsOnlyOnRequestAndWithoutAlternativeNames() async throws {
+  @Test func theCommonNameDoesNotCount() async throws {
     let (trust, name) = (TrustStore(of: root), ServerName("a.test"))
     let legacy = try TestIssuer("a.test", by: root).pair()
-    #expect(try await send(to: legacy, trusting: trust, name.orLegacyName) == "secret")
-    #expect(try await send(to: legacy, trusting: trust, name).contains("legacy Common Name"))
+    #expect(try await send(to: legacy, trusting: trust, name).contains("a Common Name does not count"))
     let other = try TestIssuer("a.test", names: ["127.0.0.1"], by: root).pair()
-    #expect(try await send(to: other, trusting: trust, name.orLegacyName).hasPrefix(Self.refused))
+    #expect(try await send(to: other, trusting: trust, name).hasPrefix(Self.refused))
   }
 
   @Test(arguments: TestIssuer.Key.allCases)
