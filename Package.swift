@@ -165,7 +165,10 @@ module(
 module("ProconsulRaft", at: "Sources/Core/Raft", ["ProconsulPlantedBugs", "ProconsulTelemetry"])
 module(
   "ProconsulGossip", at: "Sources/Core/Gossip",
-  ["Model", "ProconsulFileDescriptors", "ProconsulTelemetry", .product(name: "Crypto", package: "swift-crypto")])
+  [
+    "Model", "ProconsulFileDescriptors", "ProconsulTelemetry", "ProconsulZlib",
+    .product(name: "Crypto", package: "swift-crypto"),
+  ])
 module("ProconsulRPCFraming", at: "Sources/Core/RPCFraming", ["Model"], options: [.specialised, .plainImports])
 module(
   "ProconsulSnapshotArchive", at: "Sources/Core/SnapshotArchive",
@@ -234,7 +237,8 @@ module(
 // MARK: What runs on every node
 
 module(
-  "ProconsulCloudJoin", at: "Sources/Agent/CloudJoin", ["Model", "ProconsulAWS", "ProconsulJWT", "ProconsulLibYAML"],
+  "ProconsulCloudJoin", at: "Sources/Agent/CloudJoin",
+  ["Model", "ProconsulAWS", "ProconsulFiles", "ProconsulJWT", "ProconsulLibYAML"],
   options: [.cold])
 module(
   "ProconsulAgentConfiguration", at: "Sources/Agent/Configuration", ["ProconsulCloudJoin", "ProconsulSubjects"],
@@ -242,7 +246,7 @@ module(
 module(
   "ProconsulChecks", at: "Sources/Agent/Checks",
   [
-    "Model", "ProconsulGRPC", "ProconsulProcesses", "TransportSecurity",
+    "Model", "ProconsulGRPC", "ProconsulOutbound", "ProconsulProcesses", "TransportSecurity",
     .product(name: "NIOHTTP1", package: "swift-nio"), .product(name: "NIOHTTPCompression", package: "swift-nio-extras"),
   ])
 module("ProconsulLocalAgent", at: "Sources/Agent/Local", ["ProconsulBaseSubjects", "ProconsulChecks"])

@@ -1,3 +1,4 @@
+import Basics
 package import Model
 import ProconsulSystem
 
@@ -83,7 +84,7 @@ func makeProbe(
   switch kind {
   case .http:
     return HTTPProbe(
-      url: target.http, parsedURL: Result { () throws(NetworkFailure) in try CheckURL(target.http) },
+      url: target.http, parsedURL: Result { () throws(NetworkFailure) in try WebAddress(ofCheck: target.http) },
       method: definition.method.isEmpty ? "GET" : definition.method,
       headers: definition.header, body: definition.body, followsRedirects: !definition.disableRedirects, tls: tls,
       timeout: timeout, outputLimit: outputLimit, dialer: dialer,

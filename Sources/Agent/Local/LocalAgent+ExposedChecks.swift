@@ -1,3 +1,4 @@
+import Basics
 import Logging
 import Model
 import ProconsulChecks
@@ -78,12 +79,8 @@ extension CheckType {
   func exposed(at address: String, port: Int) -> CheckType {
     var copy = self
     let authority = AddressFamily(of: address) == .ipv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
-    let http = options.http
     let grpc = options.grpc
-    if let start = http.firstRange(of: "://")?.upperBound {
-      let end = http[start...].firstIndex { "/?#".contains($0) } ?? http.endIndex
-      copy.proxyHTTP = http[..<start] + authority + http[end...]
-    }
+    if let url = WebAddress(splitting: options.http) { copy.proxyHTTP = "\(url.scheme)://\(authority)\(url.target)" }
     if !grpc.isEmpty { copy.proxyGRPC = authority + (grpc.firstIndex(of: "/").map { grpc[$0...] } ?? "") }
     return copy
   }

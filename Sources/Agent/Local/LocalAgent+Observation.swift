@@ -1,3 +1,4 @@
+import Basics
 package import Model
 package import ProconsulKernel
 import Synchronization
@@ -122,30 +123,13 @@ extension LocalCheck {
       // The method of the standard gRPC health checking protocol.
       path.path = "/grpc.health.v1.Health/Check"
       path.protocol = "http2"
-      path.localPathPort = Target("http://" + definition.grpc).port
+      path.localPathPort = WebAddress(splitting: "http://" + definition.grpc)?.port ?? 80
     } else {
-      let target = Target(definition.http)
-      path.path = target.path
+      let url = WebAddress(splitting: definition.http) ?? WebAddress(splitting: "http://" + definition.http)
+      path.path = url.flatMap { $0.path.isEmpty ? nil : $0.path } ?? "/"
       path.protocol = "http"
-      path.localPathPort = target.port
+      path.localPathPort = url?.port ?? 80
     }
     return path
-  }
-}
-
-/// The parts of a check's address that a proxy needs.
-private struct Target {
-  var port: Int
-  var path: String
-
-  /// - Parameter url: `http://host:port/path?query`; the host may be an IPv6 address in brackets.
-  init(_ url: String) {
-    let rest = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
-    let end = rest.firstIndex { "/?#".contains($0) } ?? rest.endIndex
-    let authority = rest[..<end]
-    let digits = authority.lastIndex(of: ":").map { authority[authority.index(after: $0)...] }
-    port = digits.flatMap { Int($0) } ?? (url.lowercased().hasPrefix("https:") ? 443 : 80)
-    let path = rest[end...].prefix { !"?#".contains($0) }
-    self.path = path.isEmpty ? "/" : String(path)
   }
 }

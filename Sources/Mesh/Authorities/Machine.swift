@@ -19,7 +19,7 @@ struct Machine: Sendable {
       let sources = AWSCredentialSources(
         variables: variables, addresses: .standard(), now: WallClock.now()
       ) { path in
-        (try? Files.read(path, limit: 1 << 20, waitsForPipes: false)).map { String(decoding: $0, as: UTF8.self) }
+        try? TextFile.string(Files.read(path, limit: 1 << 20, waitsForPipes: false))
       }
       return sources.signer(region: sources.region)
     }

@@ -83,18 +83,7 @@ enum FieldName {
 
 extension String {
   /// Decodes base64 in either alphabet, with or without padding; nil if it is invalid.
-  var anyBase64: [UInt8]? {
-    let standard = utf8.map { byte in
-      switch byte {
-      case UInt8(ascii: "-"): UInt8(ascii: "+")
-      case UInt8(ascii: "_"): UInt8(ascii: "/")
-      default: byte
-      }
-    }
-    var text = String(decoding: standard, as: UTF8.self)
-    while text.utf8.count % 4 != 0, text.utf8.count % 4 != 1 { text += "=" }
-    return try? Base64.decode(text).get()
-  }
+  var anyBase64: [UInt8]? { Base64.decode(unpadded: replacing("-", with: "+").replacing("_", with: "/")) }
 }
 
 extension Dynamic {

@@ -44,9 +44,7 @@ package struct AWSRequestSigner: Sendable {
     _ body: String, to endpoint: String, service: String, region: String, more: [(name: String, value: String)],
     now: Timestamp
   ) -> Signed {
-    let host = String(
-      (endpoint.firstRange(of: "://").map { endpoint[$0.upperBound...] } ?? endpoint[...])
-        .prefix { $0 != "/" })
+    let host = WebAddress(splitting: endpoint)?.authority ?? String(endpoint.prefix { $0 != "/" })
     let usual = [(name: "Content-Type", value: "application/x-www-form-urlencoded"), (name: "Host", value: host)]
     let headers = usual.filter { usual in !more.contains { $0.name == usual.name } }
     let request = Unsigned(method: "POST", path: "/", query: "", bodyHash: Self.hash(Array(body.utf8)))

@@ -77,7 +77,6 @@ struct AgeHeader {
 
   /// Decodes base64 without padding; nil unless the text is in the canonical form that `text` produces.
   static func bytes(_ text: String) -> [UInt8]? {
-    let padded = text + String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
-    return (try? Base64.decode(padded).get()).flatMap { Self.text($0) == text ? $0 : nil }
+    Base64.decode(unpadded: text).flatMap { Self.text($0) == text ? $0 : nil }
   }
 }

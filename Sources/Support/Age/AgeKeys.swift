@@ -92,7 +92,7 @@ extension SharedSecret {
 
 /// Splits a key file into its keys. The file has one key per line, and comments that begin with `#`.
 private func keyLines(_ file: String) throws(AgeError) -> [String] {
-  let lines = file.trimmingPrefix("\u{FEFF}").split(whereSeparator: \.isNewline)
+  let lines = file.split(whereSeparator: \.isNewline)
   let keys = lines.map { $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") }.filter {
     !$0.isEmpty && $0.first != "#"
   }

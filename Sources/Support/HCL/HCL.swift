@@ -25,22 +25,22 @@ package enum HCL {
   }
 
   /// Parses an HCL document, or JSON if it starts with `{`.
-  package static func parse(_ bytes: [UInt8], limits: Limits = Limits()) throws(HCLError) -> HCLObject {
-    try check(bytes, limits)
-    if firstSignificantByte(bytes) == UInt8(ascii: "{") { return try parseJSON(bytes, limits: limits) }
+  package static func parse(_ text: String, limits: Limits = Limits()) throws(HCLError) -> HCLObject {
+    let bytes = try content(text, limits)
+    if bytes.first(where: { !$0.isWhitespace }) == UInt8(ascii: "{") { return try parseJSON(text, limits: limits) }
     var parser = HCLParser(bytes, depthLimit: limits.depth)
     return try parser.document()
   }
 
-  /// Parses an HCL (or JSON) document.
-  package static func parse(_ text: String, limits: Limits = Limits()) throws(HCLError) -> HCLObject {
-    try parse(Array(text.utf8), limits: limits)
+  /// The same for UTF-8 that `TextFile` has checked.
+  package static func parse(_ utf8: [UInt8]) throws(HCLError) -> HCLObject {
+    try parse(String(decoding: utf8, as: UTF8.self))
   }
 
   /// Parses a JSON document with an object at the top level. An empty document is an empty object.
-  package static func parseJSON(_ bytes: [UInt8], limits: Limits = Limits()) throws(HCLError) -> HCLObject {
-    try check(bytes, limits)
-    if firstSignificantByte(bytes) == nil { return HCLObject(entries: [], position: .start) }
+  package static func parseJSON(_ text: String, limits: Limits = Limits()) throws(HCLError) -> HCLObject {
+    let bytes = try content(text, limits)
+    if bytes.allSatisfy(\.isWhitespace) { return HCLObject(entries: [], position: .start) }
     do {
       return try JSONDocument.parse(bytes, depthLimit: limits.depth)
     } catch {
@@ -53,19 +53,12 @@ package enum HCL {
   /// Parses an integer: decimal, hexadecimal (`0x1F`) or octal (`017`); nil for any other text.
   package static func integer(_ text: String) -> Int64? { HCLScanner.integer(text) }
 
-  private static func check(_ bytes: [UInt8], _ limits: Limits) throws(HCLError) {
-    guard bytes.count <= limits.size else {
+  private static func content(_ text: String, _ limits: Limits) throws(HCLError) -> [UInt8] {
+    guard text.utf8.count <= limits.size else {
       throw HCLError(.tooLarge(limit: limits.size), at: .start, language: .hcl)
     }
-  }
-
-  private static func firstSignificantByte(_ bytes: [UInt8]) -> UInt8? {
-    bytes.dropFirst(byteOrderMarkLength(bytes)).first { !$0.isWhitespace }
-  }
-
-  /// Length of a UTF-8 byte order mark at the start: 3 or 0.
-  static func byteOrderMarkLength(_ bytes: [UInt8]) -> Int {
-    bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0
+    // A client of the API may send the rules of a policy with the byte order mark of their file.
+    return Array(text.utf8.dropFirst(text.unicodeScalars.first == "\u{FEFF}" ? 3 : 0))
   }
 }
 

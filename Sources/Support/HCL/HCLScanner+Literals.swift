@@ -13,7 +13,7 @@ extension HCLScanner {
     {
       advance()
     }
-    let text = try decoded(start..<index, at: place)
+    let text = String(decoding: bytes[start..<index], as: UTF8.self)
     if let value = Self.integer(text) { return .int(value) }
     if let value = Self.decimal(text) { return .double(value) }
     throw failure(.malformedNumber(text), at: place)
@@ -172,7 +172,7 @@ extension HCLScanner {
       let line = takeLine()
       if line.drop(while: \.isWhitespace).elementsEqual(marker) {
         let indentation = indented ? line.prefix(while: \.isWhitespace) : line.prefix(0)
-        return try Self.joined(lines, without: indentation, failure: failure(.invalidEncoding, at: place))
+        return Self.joined(lines, without: indentation)
       }
       lines.append(line)
     }
@@ -199,16 +199,8 @@ extension HCLScanner {
   }
 
   /// The indentation is removed only if every line has it, as in Consul.
-  private static func joined(
-    _ lines: [ArraySlice<UInt8>], without indentation: ArraySlice<UInt8>, failure: HCLError
-  ) throws(HCLError) -> String {
+  private static func joined(_ lines: [ArraySlice<UInt8>], without indentation: ArraySlice<UInt8>) -> String {
     let strip = lines.allSatisfy { $0.starts(with: indentation) } ? indentation.count : 0
-    var content: [UInt8] = []
-    for line in lines {
-      content.append(contentsOf: line.dropFirst(strip))
-      content.append(UInt8(ascii: "\n"))
-    }
-    guard let text = String(validating: content, as: UTF8.self) else { throw failure }
-    return text
+    return lines.map { String(decoding: $0.dropFirst(strip), as: UTF8.self) + "\n" }.joined()
   }
 }

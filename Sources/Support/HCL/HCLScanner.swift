@@ -32,13 +32,10 @@ struct HCLScanner {
   }
 
   let bytes: [UInt8]
-  var index: Int
+  var index = 0
   var position = HCLPosition.start
 
-  init(_ bytes: [UInt8]) {
-    self.bytes = bytes
-    index = HCL.byteOrderMarkLength(bytes)
-  }
+  init(_ bytes: [UInt8]) { self.bytes = bytes }
 
   /// The current byte, nil at the end.
   var current: UInt8? { index < bytes.count ? bytes[index] : nil }
@@ -117,7 +114,7 @@ struct HCLScanner {
     }
   }
 
-  /// The current character if it is not ASCII; nil also for invalid UTF-8.
+  /// The current character if it is not ASCII.
   var currentUnicodeScalar: UnicodeScalar? {
     guard let byte = current, byte >= 0x80 else { return nil }
     var rest = bytes[index...].makeIterator()
@@ -159,7 +156,6 @@ struct HCLScanner {
   /// A bare word: a key, `true` or `false`. Non-ASCII letters are allowed.
   private mutating func word() throws(HCLError) -> Token {
     let start = index
-    let place = position
     guard let first = current, Self.isLetter(first) else {
       throw failure(.illegalCharacter(characterAtCurrent()))
     }
@@ -170,7 +166,7 @@ struct HCLScanner {
       }
       advance()
     }
-    let text = try decoded(start..<index, at: place)
+    let text = String(decoding: bytes[start..<index], as: UTF8.self)
     switch text {
     case "true": return .bool(true)
     case "false": return .bool(false)
@@ -192,14 +188,6 @@ struct HCLScanner {
 
   private static func continuesWord(_ byte: UInt8) -> Bool {
     byte.isASCIIDigit || byte == UInt8(ascii: "-") || byte == UInt8(ascii: ".")
-  }
-
-  /// The text of a range of the document; throws if it is not UTF-8.
-  func decoded(_ range: Range<Int>, at place: HCLPosition) throws(HCLError) -> String {
-    guard let text = String(validating: bytes[range], as: UTF8.self) else {
-      throw failure(.invalidEncoding, at: place)
-    }
-    return text
   }
 
   /// The current character in quotes, for error messages.

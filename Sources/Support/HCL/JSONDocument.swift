@@ -3,12 +3,10 @@ import ProconsulCodec
 /// Reads JSON into the tree of HCL, with positions. Error texts are those of Consul's JSON reader.
 enum JSONDocument {
   static func parse(_ bytes: [UInt8], depthLimit: Int) throws(HCLError) -> HCLObject {
-    let text = bytes[HCL.byteOrderMarkLength(bytes)...]
-    var (result, builder) = text.withUnsafeBytes { memory in
-      var parser = JSONParser(memory, TextLimits(depth: depthLimit), builder: TreeBuilder(text))
+    var (result, builder) = bytes.withUnsafeBytes { memory in
+      var parser = JSONParser(memory, TextLimits(depth: depthLimit), builder: TreeBuilder(bytes))
       return (Result { () throws(JSONError) in try parser.document() }, parser.builder)
     }
-    if let place = builder.invalidString { throw HCLError(.invalidEncoding, at: place, language: .json) }
     let top: HCLValue
     do { top = try result.get() } catch { throw builder.locate(error) }
     switch top.kind {
@@ -31,14 +29,12 @@ enum JSONDocument {
 }
 
 private struct TreeBuilder: JSONBuilder {
-  private let text: ArraySlice<UInt8>
+  private let text: [UInt8]
   /// The offset of the most recent value or key.
   private var offset = 0
   private var position = HCLPosition.start
-  /// The position of the first string that is not valid UTF-8.
-  private(set) var invalidString: HCLPosition?
 
-  init(_ text: ArraySlice<UInt8>) { self.text = text }
+  init(_ text: [UInt8]) { self.text = text }
 
   mutating func place(at next: Int) -> HCLPosition {
     for byte in text.dropFirst(offset).prefix(next - offset) {
@@ -53,11 +49,7 @@ private struct TreeBuilder: JSONBuilder {
     return position
   }
 
-  mutating func text(_ bytes: UnsafeRawBufferPointer, at place: HCLPosition) -> String {
-    if let text = String(validating: bytes, as: UTF8.self) { return text }
-    invalidString = invalidString ?? place
-    return ""
-  }
+  func text(_ bytes: UnsafeRawBufferPointer, at place: HCLPosition) -> String { String(decoding: bytes, as: UTF8.self) }
 
   func scalar(_ value: Dynamic, at place: HCLPosition) -> HCLValue {
     let kind: HCLValue.Kind =

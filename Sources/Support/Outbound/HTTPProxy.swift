@@ -12,13 +12,13 @@ package struct HTTPProxy: Sendable, Hashable {
   package init(_ text: String, source: String) throws(OutboundFailure) {
     let url = text.contains("://") ? text : "http://\(text)"
     let invalid = OutboundFailure("\(source) is not a supported proxy: write http://[USER:PASSWORD@]HOST:PORT")
-    guard url.lowercased().hasPrefix("http://"), let address = WebAddress(url), ["", "/"].contains(address.target)
+    guard let address = WebAddress(url), address.scheme == "http", ["", "/"].contains(address.target)
     else {
       throw invalid
     }
     host = address.host
     port = address.port
-    credentials = basicCredentials(in: url)
+    credentials = address.credentials.map { Secret(Base64.encode($0)) }
   }
 
   /// The proxy that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` choose for a URL. Loopback and link-local addresses have none,
@@ -48,15 +48,5 @@ package struct HTTPProxy: Sendable, Hashable {
     let domain = parts.host.hasPrefix("*.") ? String(parts.host.dropFirst()) : parts.host
     let host = target.host.lowercased()
     return domain.hasPrefix(".") ? host.hasSuffix(domain) : host == domain || host.hasSuffix(".\(domain)")
-  }
-}
-
-/// The `user:password` of a URL in base64 (RFC 7617); nil without a user.
-func basicCredentials(in url: String) -> Secret? {
-  guard let scheme = url.firstRange(of: "://") else { return nil }
-  let authority = url[scheme.upperBound...].prefix { !"/?#".contains($0) }
-  return authority.lastIndex(of: "@").map { end in
-    let user = authority[..<end]
-    return Secret(Base64.encode(PercentEncoding.lenientBytes(of: (user.contains(":") ? user : user + ":").utf8)))
   }
 }

@@ -46,9 +46,6 @@ package struct OutboundRequest: Sendable {
     return request
   }
 
-  /// The URL's `user:password` in base64; nil without a user.
-  package var credentials: Secret? { basicCredentials(in: url) }
-
   /// The error text without a response: `Get "https://…": dial tcp …`.
   package func failure(_ failure: OutboundFailure) -> String {
     let shown = Redaction.hidden(inURLs: url).goQuoted

@@ -1,5 +1,5 @@
 import Basics
-public import ProconsulCodec
+import ProconsulCodec
 import ProconsulSystem
 
 /// Why TLS settings cannot be used.
@@ -38,7 +38,7 @@ public enum PEMFileError: Error, Equatable, Sendable, CustomStringConvertible {
   case system(operation: String, path: String, code: Int32)
   case tooLarge(path: String, limit: Int)
   /// An unsupported text encoding.
-  case noText(path: String, TextFile.Problem)
+  case noText(path: String, reason: String)
   case noCertificate(path: String)
   case noKey(path: String)
 
@@ -46,7 +46,7 @@ public enum PEMFileError: Error, Equatable, Sendable, CustomStringConvertible {
     switch self {
     case .system(let operation, let path, let code): "\(operation) \(path): \(errnoText(code))"
     case .tooLarge(let path, let limit): "\(path) is larger than \(limit) bytes"
-    case .noText(let path, let problem): "\(path) cannot be read: \(problem)"
+    case .noText(let path, let reason): "\(path) is not in the PEM format: \(reason)"
     case .noCertificate(let path): "\(path) contains no PEM certificate"
     case .noKey(let path): "\(path) contains no PEM private key, or an encrypted one"
     }

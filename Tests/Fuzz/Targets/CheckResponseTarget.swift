@@ -1,4 +1,6 @@
+import Basics
 import NIOCore
+import ProconsulOutbound
 
 @testable import ProconsulChecks
 
@@ -31,8 +33,10 @@ struct CheckResponseTarget: FuzzTarget {
       throw BrokenPromise(what: "the pieces change the response")
     }
     guard let head = whole.head else { return .refused(String(whole.fault?.reason.prefix(20) ?? "nothing")) }
-    if let location = head.location, let next = try? CheckURL("http://host/a/b").following(location) {
-      guard (next.target + next.authority).utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7f }) else {
+    if let location = head.location, let url = WebAddress("http://host/a/b")?.following(location)?.address,
+      let next = try? WebAddress(ofCheck: url.text)
+    {
+      guard (next.requestTarget + next.hostField).utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7f }) else {
         throw BrokenPromise(what: "a redirect breaks the head of the next request")
       }
     }

@@ -86,7 +86,7 @@ struct HCLTarget: FuzzTarget {
         wasParsed = true
         // In JSON a block is a list of objects: two levels for one.
         let limits = HCL.Limits(depth: 1024)
-        let again = try? HCL.parseJSON(Array(parsed.plain.json.utf8), limits: limits)
+        let again = try? HCL.parseJSON(parsed.plain.json, limits: limits)
         guard let again, again.plain == parsed.plain else {
           throw BrokenPromise(what: "what was parsed is written in a way that is read differently")
         }
@@ -105,6 +105,6 @@ struct HCLTarget: FuzzTarget {
 
   private static let languages: [(String, @Sendable ([UInt8]) throws(HCLError) -> HCLObject)] = [
     ("hcl", { bytes throws(HCLError) in try HCL.parse(bytes) }),
-    ("json", { bytes throws(HCLError) in try HCL.parseJSON(bytes) }),
+    ("json", { bytes throws(HCLError) in try HCL.parseJSON(String(decoding: bytes, as: UTF8.self)) }),
   ]
 }

@@ -1,3 +1,4 @@
+import Basics
 import Model
 import NIOCore
 import NIOHPACK
@@ -86,7 +87,9 @@ struct GRPCReply: Sendable, Equatable {
     if let text = fields.first(name: "grpc-status") {
       status = Int(text).flatMap(GRPCStatus.Code.init(rawValue:)) ?? .unknown
     }
-    if let text = fields.first(name: "grpc-message") { statusMessage = CheckURL.unescaped(text[...]) }
+    if let text = fields.first(name: "grpc-message") {
+      statusMessage = String(decoding: PercentEncoding.lenientBytes(of: text.utf8), as: UTF8.self)
+    }
   }
 
   /// The only message of the stream; nil if there is none, or more than one.

@@ -1,6 +1,8 @@
+import Basics
 import Model
 import NIOCore
 import NIOHTTP1
+import ProconsulOutbound
 
 /// Sends an HTTP request. The status code of the response determines the status.
 struct HTTPProbe: Probe {
@@ -9,7 +11,7 @@ struct HTTPProbe: Probe {
 
   /// As configured.
   let url: String
-  let parsedURL: Result<CheckURL, NetworkFailure>
+  let parsedURL: Result<WebAddress, NetworkFailure>
   /// Upper case or as configured.
   let method: String
   let headers: [String: [String]]
@@ -26,7 +28,7 @@ struct HTTPProbe: Probe {
     let exchange = HTTPExchange(dialer: dialer, attempt: attempt, outputLimit: outputLimit, expectedText: expected.text)
     attempt.limit {
       if let reply = exchange.progress.current { return evaluate(reply) }
-      if let host = try? CheckURL(url).hostPort.host, let lookup = attempt.lookupTimeout(of: host) {
+      if let host = try? parsedURL.get().hostPort.host, let lookup = attempt.lookupTimeout(of: host) {
         return failure(lookup.text, url)
       }
       return failure("context deadline exceeded (Client.Timeout exceeded while awaiting headers)", url)
@@ -42,7 +44,7 @@ struct HTTPProbe: Probe {
   /// The request of one hop.
   private struct Request {
     var method: String
-    var url: CheckURL
+    var url: WebAddress
     var body: String
     /// Whether the configured `Host` is sent; otherwise the host of the URL.
     var keepsHost = true
@@ -55,8 +57,9 @@ struct HTTPProbe: Probe {
 
   private func send(_ request: Request, text: String, hop: Int, _ exchange: HTTPExchange) throws(NetworkFailure) {
     let httpRequest = HTTPRequest(
-      method: request.method, target: request.url.target, headers: try fields(request), body: Array(request.body.utf8))
-    exchange.perform(httpRequest, .tcp(request.url.hostPort), tls: request.url.isTLS ? tls : nil) { result in
+      method: request.method, target: request.url.requestTarget, headers: try fields(request),
+      body: Array(request.body.utf8))
+    exchange.perform(httpRequest, .tcp(try request.url.hostPort), tls: request.url.isSecure ? tls : nil) { result in
       let reply: HTTPReply
       switch result {
       case .failure(let error): return exchange.attempt.finish(failure(error.text, text))
@@ -99,20 +102,22 @@ struct HTTPProbe: Probe {
     else { return nil }
     do throws(NetworkFailure) {
       var next = request
-      next.url = try request.url.following(location)
+      guard let (address, isAbsolute) = request.url.following(location) else {
+        throw NetworkFailure("unsupported protocol scheme, or no host, in the redirect")
+      }
+      next.url = try WebAddress(ofCheck: address.text)
       if reply.status < 307 {
         if request.method != "HEAD" { next.method = "GET" }
         next.body = ""
       }
-      let (first, host) = (
-        request.firstHost ?? request.url.hostPort.host.lowercased(), next.url.hostPort.host.lowercased()
-      )
+      let (first, host) = (request.firstHost ?? request.url.host.lowercased(), next.url.host.lowercased())
       next.firstHost = first
-      next.keepsHost = request.keepsHost && !CheckURL.isAbsolute(location)
+      next.keepsHost = request.keepsHost && !isAbsolute
       // The rule that Go documents for its client: the same domain, or one below it.
       let isBelow = host.hasSuffix(".\(first)") && !host.contains(":")
       next.keepsCredentials = request.keepsCredentials && (host == first || isBelow)
-      next.referrer = request.url.isTLS && !next.url.isTLS ? nil : request.url.withoutCredentials
+      let referrer = "\(request.url.scheme)://\(request.url.hostField)\(request.url.requestTarget)"
+      next.referrer = request.url.isSecure && !next.url.isSecure ? nil : referrer
       return (location, .success(next))
     } catch {
       return (location, .failure(error))
@@ -124,7 +129,7 @@ struct HTTPProbe: Probe {
       throw NetworkFailure("net/http: invalid method \"\(request.method)\"")
     }
     var fields = HTTPHeaders()
-    var host = request.url.authority
+    var host = request.url.hostField
     for (name, values) in headers.sorted(by: { $0.key < $1.key }) {
       guard !name.isEmpty, name.utf8.allSatisfy(isTokenByte) else {
         throw NetworkFailure("net/http: invalid header field name \"\(name)\"")

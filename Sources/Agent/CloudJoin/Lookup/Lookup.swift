@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulFiles
 import ProconsulOutbound
 import Synchronization
 
@@ -55,7 +56,11 @@ final class Lookup: Sendable {
 
   func text(ofFile path: String) async throws -> String {
     guard let content = try await host.read(path) else { throw DiscoveryError("\(path) does not exist") }
-    return String(decoding: content, as: UTF8.self)
+    do {
+      return try TextFile.string(content)
+    } catch {
+      throw DiscoveryError("\(path): \(error)")
+    }
   }
 
   /// The standard output of a program that succeeds.

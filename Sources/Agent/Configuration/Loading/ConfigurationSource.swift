@@ -1,4 +1,5 @@
 import Model
+import ProconsulFiles
 import ProconsulHCL
 
 /// The format of a configuration text.
@@ -42,13 +43,14 @@ package struct ConfigurationSource: Sendable, Equatable {
     }
   }
 
-  /// The text as UTF-8.
-  private func text() throws(ConfigurationError) -> (text: [UInt8], warnings: [String]) {
+  private func text() throws(ConfigurationError) -> (text: String, warnings: [String]) {
     do throws(TextFile.Problem) {
-      return (try TextFile.utf8(bytes), [])
+      return (try TextFile.string(bytes), [])
     } catch {
       // Consul replaces invalid bytes in JSON, so such files must be accepted here, too.
-      if format == .json, case .notUTF8 = error { return (bytes, ["\(name): \(error)"]) }
+      if format == .json, case .notUTF8 = error {
+        return (String(decoding: bytes, as: UTF8.self), ["\(name): \(error)"])
+      }
       throw .source(name, .invalid(error.description))
     }
   }

@@ -79,7 +79,7 @@ enum Validation {
       )
     }
     let options = ui.metricsProviderOptionsJSON
-    if !options.isEmpty, (try? HCL.parseJSON(Array(options.utf8))) == nil || !options.contains("{") {
+    if !options.isEmpty, (try? HCL.parseJSON(options)) == nil || !options.contains("{") {
       throw .invalid(
         "ui_config.metrics_provider_options_json is not a JSON object: correct or remove it")
     }

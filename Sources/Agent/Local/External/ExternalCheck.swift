@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulZlib
 
 /// A check of a node without an agent, as an agent has to run it. The metadata and the check's id are those of Consul ESM.
 struct ExternalCheck: Sendable, Equatable {
@@ -58,9 +59,9 @@ struct ExternalCheck: Sendable, Equatable {
 
   /// Rendezvous hashing (Thaler and Ravishankar, 1998): when an agent comes or goes, only its own nodes move.
   private static func owner(of node: String, among agents: [String]) -> String? {
-    let seed = UInt64(CRC32.checksum(node.folded.utf8)) << 32
+    let seed = UInt64(crc32_z(0, node.folded, node.folded.utf8.count)) << 32
     let scores = agents.map { agent in
-      var random = SeededRandom(seed: seed | UInt64(CRC32.checksum(agent.utf8)))
+      var random = SeededRandom(seed: seed | UInt64(crc32_z(0, agent, agent.utf8.count)))
       return (score: random.next(), agent: agent)
     }
     return scores.max { $0 < $1 }?.agent

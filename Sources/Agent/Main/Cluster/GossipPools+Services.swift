@@ -97,7 +97,7 @@ extension KeyOperation {
   }
 
   private static func bytes(_ key: String) throws(AgentError) -> [UInt8] {
-    switch Model.Base64.decode(key) {
+    switch Base64.decode(key) {
     case .success(let bytes): return bytes
     case .failure(let error): throw .configuration(GossipKey.problem(key) ?? error.description)
     }

@@ -64,7 +64,7 @@ final class PartitionKey: Sendable {
   }
 
   static func decode(_ text: String) -> [UInt8]? {
-    (try? Model.Base64.decode(text).get()).flatMap { $0.count == 32 ? $0 : nil }
+    (try? Base64.decode(text).get()).flatMap { $0.count == 32 ? $0 : nil }
   }
 
   static func decodeAll(_ keys: Secret) -> [[UInt8]] {
@@ -130,7 +130,7 @@ final class PartitionKey: Sendable {
   private func keep(_ key: [UInt8]) async {
     guard let path else { return }
     do {
-      try await NIOThreadPool.singleton.runIfActive { try SmallFile.replace(path, with: Model.Base64.encode(key)) }
+      try await NIOThreadPool.singleton.runIfActive { try SmallFile.replace(path, with: Base64.encode(key)) }
     } catch {
       LogOutput.logger("agent.gossip").warning(
         "cannot store the gossip key of the partition, so the agent needs a reachable server at its next start",

@@ -96,9 +96,8 @@ package final class OutboundClient: ProviderTransport {
   private static func head(of request: OutboundRequest, to address: WebAddress) throws(OutboundFailure)
     -> HTTPRequestHead
   {
-    let scheme = request.url.prefix { $0 != ":" }.lowercased()
-    guard ["http", "https", "http+unix"].contains(scheme) else {
-      throw OutboundFailure("unsupported protocol scheme \(scheme.goQuoted)")
+    guard ["http", "https", "http+unix"].contains(address.scheme) else {
+      throw OutboundFailure("unsupported protocol scheme \(address.scheme.goQuoted)")
     }
     // What a URL may not contain (RFC 3986, section 2) is escaped, and what is escaped already stays so.
     let target = PercentEncoding.encode(address.target.utf8) {
@@ -107,8 +106,8 @@ package final class OutboundClient: ProviderTransport {
     var head = HTTPRequestHead(
       version: .http1_1, method: .init(rawValue: request.method.rawValue),
       uri: target.hasPrefix("/") ? target : "/" + target)
-    head.headers.add(name: "Host", value: scheme == "http+unix" ? "localhost" : address.authority)
-    if let user = request.credentials { head.headers.add(name: "Authorization", value: "Basic \(user.revealed)") }
+    head.headers.add(name: "Host", value: address.scheme == "http+unix" ? "localhost" : address.authority)
+    if let user = address.credentials { head.headers.add(name: "Authorization", value: "Basic \(Base64.encode(user))") }
     for (name, value) in request.headers { head.headers.replaceOrAdd(name: name, value: value) }
     head.headers.remove(name: "Transfer-Encoding")
     if request.method != .get || !request.body.isEmpty {

@@ -27,34 +27,25 @@ public struct AgentAddress: Sendable, Equatable {
   /// - Parameter secure: whether TLS is enabled by other means; `http://` does not disable it.
   /// - Throws: `ClientError.configuration` for an unknown scheme or an invalid `host:port`.
   public init(parsing text: String, secure: Bool = false) throws(ClientError) {
-    var rest = Substring(text)
-    isSecure = secure
-    if let separator = text.firstRange(of: "://") {
-      let scheme = text[..<separator.lowerBound]
-      rest = text[separator.upperBound...]
-      switch scheme {
-      case "http": break
-      case "https": isSecure = true
-      case "unix":
-        endpoint = .unixSocket(String(rest))
-        pathPrefix = ""
-        return
-      default: throw .configuration("Unknown protocol scheme: \(scheme)")
-      }
+    if text.hasPrefix("unix://") {
+      self.init(endpoint: .unixSocket(String(text.dropFirst("unix://".count))), isSecure: secure)
+      return
     }
-    let slash = rest.firstIndex(of: "/") ?? rest.endIndex
-    pathPrefix = String(rest[slash...].drop { $0 == "/" })
-    while pathPrefix.last == "/" { pathPrefix.removeLast() }
-    endpoint = try Self.hostAndPort(rest[..<slash], defaultPort: isSecure ? 443 : 80)
+    guard let url = WebAddress(splitting: text.contains("://") ? text : "http://" + text), url.user == nil,
+      !text.contains(where: "?#".contains)
+    else { throw .configuration("Invalid address: \(text)") }
+    guard ["http", "https"].contains(url.scheme) else { throw .configuration("Unknown protocol scheme: \(url.scheme)") }
+    try self.init(url, defaultPort: secure || url.isSecure ? 443 : 80, secure: secure || url.isSecure)
+    pathPrefix = url.path.split(separator: "/").joined(separator: "/")
   }
 
-  private static func hostAndPort(_ text: Substring, defaultPort: Int) throws(ClientError) -> Endpoint {
-    guard let parts = HostAndPort(text), let port = parts.portNumber(or: defaultPort), (1...65535).contains(port),
-      text.first == "[" || !parts.host.contains(":"),
-      parts.host.allSatisfy({ !$0.isWhitespace && $0 != "%" && $0 != "?" })
-    else { throw .configuration("Invalid address: \(text)") }
+  init(_ url: WebAddress, defaultPort: Int, secure: Bool) throws(ClientError) {
+    guard url.port != 0, !url.authority.hasSuffix(":"), url.authority.first == "[" || !url.host.contains(":"),
+      !url.host.contains(where: { $0.isWhitespace || $0 == "%" })
+    else { throw .configuration("Invalid address: \(url.authority)") }
     // As in a listen address, an empty host means localhost.
-    return .host(parts.host.isEmpty ? "127.0.0.1" : parts.host, port: port)
+    let host = url.host.isEmpty ? "127.0.0.1" : url.host
+    self.init(endpoint: .host(host, port: url.portText.isEmpty ? defaultPort : url.port), isSecure: secure)
   }
 
   /// `http://host:port`

@@ -55,7 +55,7 @@ package enum FileReader {
   /// Converts the text of a user's file or stream to UTF-8.
   package static func text(_ bytes: [UInt8], name: String) throws(FileError) -> [UInt8] {
     do throws(TextFile.Problem) {
-      return try TextFile.utf8(bytes)
+      return Array(try TextFile.string(bytes).utf8)
     } catch {
       throw FileError(path: name, error)
     }

@@ -18,24 +18,19 @@ public struct ServiceURL: Sendable, Equatable {
   ///
   /// - Throws: `ClientError.configuration`, also for a parameter that is unknown.
   public init(_ url: String, configuration: ClientConfiguration = ClientConfiguration()) throws(ClientError) {
-    let (place, query) = Self.split(url.dropFirst("consul://".count), at: "?")
-    let (authority, name) = Self.split(place, at: "/")
-    guard url.hasPrefix("consul://"), !name.isEmpty else {
+    guard let url = WebAddress(splitting: url), url.scheme == "consul", url.path.count > 1 else {
       throw .configuration("A service's URL is consul://HOST:PORT/SERVICE")
     }
     self.configuration = configuration
-    service = try Self.decode(name)
-    let (login, host) = authority.contains("@") ? Self.split(authority, at: "@") : ("", authority)
-    if !host.isEmpty {
-      let hasPort = host.last != "]" && host.contains(":")
-      self.configuration.address = try AgentAddress(
-        parsing: host + (hasPort ? "" : ":8500"), secure: configuration.address.isSecure)
+    service = try Self.decode(url.path.dropFirst())
+    if !url.authority.isEmpty {
+      self.configuration.address = try AgentAddress(url, defaultPort: 8500, secure: configuration.address.isSecure)
     }
-    if !login.isEmpty {
-      let (user, password) = Self.split(login, at: ":")
+    if let login = url.user, !login.isEmpty {
+      let (user, password) = Self.split(login[...], at: ":")
       self.configuration.credentials = .init(user: try Self.decode(user), password: try Self.decode(password))
     }
-    for (name, value) in query.split(separator: "&").map({ Self.split($0, at: "=") }) {
+    for (name, value) in url.query.split(separator: "&").map({ Self.split($0, at: "=") }) {
       try set(name, to: try Self.decode(value))
     }
   }

@@ -1,5 +1,6 @@
 import Basics
 import Model
+import ProconsulZlib
 
 /// Encodes and decodes packets and streams: label, encryption, checksum, compression (wire/gossip.md, sections 1 and 3).
 package struct PacketCodec: Sendable {
@@ -38,7 +39,7 @@ package struct PacketCodec: Sendable {
       if compressed.count < message.count { content = compressed }
     }
     if checksum {
-      let sum = CRC32.checksum(content)
+      let sum = UInt32(crc32_z(0, content, content.count))
       content = [MessageType.hasChecksum.rawValue] + sum.bigEndianBytes + content
     }
     if encrypts, let key = keyring.primary {
@@ -71,8 +72,9 @@ package struct PacketCodec: Sendable {
     guard bytes.first == MessageType.hasChecksum.rawValue else { return bytes }
     guard bytes.count >= 5 else { throw .truncated(part: "checksum") }
     let expected = bytes[1..<5].reduce(UInt32(0)) { $0 << 8 | UInt32($1) }
-    guard CRC32.checksum(bytes[5...]) == expected else { throw .wrongChecksum }
-    return Array(bytes[5...])
+    let content = Array(bytes[5...])
+    guard crc32_z(0, content, content.count) == expected else { throw .wrongChecksum }
+    return content
   }
 
   private static func compressed(_ message: [UInt8]) -> [UInt8] {

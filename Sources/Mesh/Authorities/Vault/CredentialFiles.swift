@@ -20,7 +20,7 @@ struct CredentialFiles: Sendable {
     // Judged before the file system is asked, so that the answer does not tell which other files exist.
     guard isNamed || (Self.is(path, below: folders) && !path.split(separator: "/").contains("..")), !path.contains("\0")
     else { throw outside(path) }
-    let bytes: [UInt8]
+    let text: String
     do {
       let real = try FileSystem.resolve(path)
       guard isNamed || Self.is(real, below: folders.compactMap { try? FileSystem.resolve($0) }) else {
@@ -29,14 +29,12 @@ struct CredentialFiles: Sendable {
       let file = try OpenFile(real, [.read, .noFollow, .nonBlocking])
       defer { withExtendedLifetime(file) {} }
       guard try file.status().kind == .regular else { throw unreadable(path, "it is not a regular file") }
-      bytes = try Files.read(descriptor: file.descriptor, name: path, limit: Self.sizeMax)
+      text = try TextFile.string(Files.read(descriptor: file.descriptor, name: path, limit: Self.sizeMax)).trimmed
     } catch {
       throw error as? CAProviderError ?? unreadable(path, (error as? SystemError)?.reason ?? "\(error)")
     }
-    guard let first = bytes.firstIndex(where: { $0 > 0x20 }), let last = bytes.lastIndex(where: { $0 > 0x20 }) else {
-      throw unreadable(path, "it is empty")
-    }
-    return String(decoding: bytes[first...last], as: UTF8.self)
+    guard !text.isEmpty else { throw unreadable(path, "it is empty") }
+    return text
   }
 
   private static func `is`(_ path: String, below folders: [String]) -> Bool {

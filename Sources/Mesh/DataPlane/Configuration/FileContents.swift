@@ -5,8 +5,10 @@ import ProconsulSystem
 func contents(of path: String) throws(ProxyError) -> String {
   if path.isEmpty { return "" }
   do {
-    return String(decoding: try Files.read(path, limit: 4 << 20, waitsForPipes: false), as: UTF8.self)
-  } catch {
+    return try TextFile.string(Files.read(path, limit: 4 << 20, waitsForPipes: false))
+  } catch let error as SystemError {
     throw ProxyError("\(path): \(error.isTooLarge ? "larger than 4 MiB" : error.reason)")
+  } catch {
+    throw ProxyError("\(path): \(error)")
   }
 }

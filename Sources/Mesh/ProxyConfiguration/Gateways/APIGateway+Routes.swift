@@ -2,6 +2,7 @@ import Basics
 import Model
 import ProconsulMeshRules
 import ProconsulProxySpec
+import ProconsulZlib
 
 /// The routes of all entries bound to a port, grouped by host.
 struct RoutedHosts {
@@ -13,7 +14,7 @@ struct RoutedHosts {
     func virtualHost(port: Int) -> VirtualHost {
       // The sort is stable, so equally specific routes keep their order.
       let ordered = routes.count == 1 ? routes : routes.sorted { $0.match.precedence > $1.match.precedence }
-      return VirtualHost("\(name)-\(String(CRC32.checksum(host.utf8), radix: 16))", [host], port: port, ordered)
+      return VirtualHost("\(name)-\(String(crc32_z(0, host, host.utf8.count), radix: 16))", [host], port: port, ordered)
     }
   }
 

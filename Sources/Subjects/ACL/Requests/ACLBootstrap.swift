@@ -107,10 +107,10 @@ struct ACLBootstrapResetFile: Sendable {
     guard let path else { return 0 }
     var reason = "it contains no number"
     do {
-      let text = String(decoding: try Files.read(path, limit: 4096), as: UTF8.self)
+      let text = try TextFile.string(Files.read(path, limit: 4096))
       if let index = UInt64(text.filter { !$0.isWhitespace }) { return index }
     } catch {
-      if error.isMissing { return 0 }
+      if (error as? SystemError)?.isMissing == true { return 0 }
       reason = "\(error)"
     }
     LogOutput.logger("agent.server.acl").warning(

@@ -1,3 +1,4 @@
+import Basics
 import ProconsulCodec
 import ProconsulOutbound
 
@@ -31,16 +32,10 @@ extension AWSCredentialSources {
   /// Whether credentials may be fetched from a URL: it is encrypted or stays on the container's host.
   static func isPrivate(_ url: String) -> Bool {
     if url.hasPrefix("https://") { return true }
-    guard url.hasPrefix("http://") else { return false }
-    let place = url.dropFirst("http://".count).prefix { !["/", "?", "#"].contains($0) }
-    if place.contains("@") { return false }
-    let host = place.hasPrefix("[") ? place.prefix { $0 != "]" } + "]" : place.prefix { $0 != ":" }
+    guard let address = WebAddress(url), address.scheme == "http", address.user == nil else { return false }
     // The AWS addresses serve ECS tasks and EKS pods.
-    if ["localhost", "[::1]", "169.254.170.2", "169.254.170.23", "[fd00:ec2::23]"].contains(String(host)) {
-      return true
-    }
-    let numbers = host.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
-    return numbers.count == 4 && numbers[0] == 127 && !numbers.contains(nil)
+    return ["localhost", "169.254.170.2", "169.254.170.23", "fd00:ec2::23"].contains(address.host)
+      || IPAddress(address.host)?.isLoopback == true
   }
 
   /// The role of an EC2 instance. The metadata service requires a token (version 2).

@@ -51,11 +51,13 @@ public enum Base64 {
 
   /// The two base64 characters for each 12-bit value.
   private static let pairs = alphabet.flatMap { first in alphabet.map { (UInt16(first) << 8 | UInt16($0)).bigEndian } }
-  private static let values: [UInt8] = {
-    var table = [UInt8](repeating: 0xFF, count: 256)
-    for (value, letter) in alphabet.enumerated() { table[Int(letter)] = UInt8(value) }
-    return table
-  }()
+  private static let values = table(of: alphabet)
+  private static let urlValues = table(of: alphabet.dropLast(2) + "-_".utf8)
+
+  /// The value of each byte in an alphabet; 0xFF for the others.
+  private static func table(of alphabet: [UInt8]) -> [UInt8] {
+    (0...255).map { UInt8(alphabet.firstIndex(of: $0) ?? 0xFF) }
+  }
 
   /// Encodes `bytes` into `out`, which must hold four bytes per three of input, and returns the length.
   static func encode(_ bytes: UnsafeRawBufferPointer, into out: UnsafeMutablePointer<UInt8>) -> Int {
@@ -88,19 +90,28 @@ public enum Base64 {
   /// Line breaks are skipped; anything else outside the alphabet is refused.
   public static func decode(_ text: String) -> Result<[UInt8], InvalidText> {
     var text = text
+    return text.withUTF8 { decode($0, isURLSafe: false) }
+  }
+
+  /// Like `decode`, but the padding may be missing.
+  package static func decode(unpadded text: String) -> [UInt8]? {
+    try? decode(text + String(repeating: "=", count: -text.utf8.count & 3)).get()
+  }
+
+  /// - Parameter isURLSafe: selects the alphabet of section 5, and allows neither padding nor line breaks.
+  package static func decode(_ text: UnsafeBufferPointer<UInt8>, isURLSafe: Bool) -> Result<[UInt8], InvalidText> {
     var outcome: InvalidText?
-    let decoded = text.withUTF8 { text in
-      [UInt8](unsafeUninitializedCapacity: text.count / 4 * 3 + 2) { out, count in
-        outcome = values.withUnsafeBufferPointer { decode(text, by: $0, into: out, count: &count) }
+    let decoded = [UInt8](unsafeUninitializedCapacity: text.count / 4 * 3 + 2) { out, count in
+      outcome = (isURLSafe ? urlValues : values).withUnsafeBufferPointer {
+        decode(text, by: $0, isStrict: isURLSafe, into: out, count: &count)
       }
     }
     return outcome.map { .failure($0) } ?? .success(decoded)
   }
 
   private static func decode(
-    _ text: UnsafeBufferPointer<UInt8>, by values: UnsafeBufferPointer<UInt8>,
-    into out: UnsafeMutableBufferPointer<UInt8>,
-    count: inout Int
+    _ text: UnsafeBufferPointer<UInt8>, by values: UnsafeBufferPointer<UInt8>, isStrict: Bool,
+    into out: UnsafeMutableBufferPointer<UInt8>, count: inout Int
   ) -> InvalidText? {
     func append(_ bits: UInt32) {
       out[count] = UInt8(truncatingIfNeeded: bits)
@@ -110,26 +121,27 @@ public enum Base64 {
     var digits = 0
     var padding = 0
     for (offset, byte) in text.enumerated() {
-      if byte == 0x0A || byte == 0x0D { continue }
-      if byte == UInt8(ascii: "=") {
-        guard digits % 4 + padding >= 2, digits % 4 != 0 || padding > 0, padding < 2 else {
+      let value = values[Int(byte)]
+      guard value != 0xFF, padding == 0 else {
+        if !isStrict, byte == 0x0A || byte == 0x0D { continue }
+        guard !isStrict, byte == UInt8(ascii: "="), digits % 4 + padding >= 2, padding < 2 else {
           return InvalidText(offset: offset)
         }
         padding += 1
         continue
       }
-      let value = values[Int(byte)]
-      guard value != 0xFF, padding == 0 else { return InvalidText(offset: offset) }
       group = group << 6 | UInt32(value)
       digits += 1
-      if digits % 4 == 0 {
+      if digits & 3 == 0 {
         append(group >> 16)
         append(group >> 8)
         append(group)
-        group = 0
       }
     }
-    guard (digits + padding) % 4 == 0 else { return InvalidText(offset: text.count) }
+    guard isStrict ? digits % 4 != 1 : (digits + padding) % 4 == 0 else {
+      // As in Consul, an incomplete group without padding is reported at its start.
+      return InvalidText(offset: text.count - (padding == 0 ? digits % 4 : 0))
+    }
     switch digits % 4 {
     case 2: append(group >> 4)
     case 3:

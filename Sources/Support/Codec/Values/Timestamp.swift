@@ -1,3 +1,5 @@
+import ProconsulSystem
+
 /// An instant: seconds and nanoseconds since 0001-01-01T00:00:00Z, where zero means "unset", as in Go.
 public struct Timestamp: Sendable, Hashable, Comparable {
   /// Seconds between year 1 and the Unix epoch.
@@ -42,11 +44,9 @@ public struct Timestamp: Sendable, Hashable, Comparable {
 extension Timestamp: CustomStringConvertible {
   /// RFC 3339 in UTC, with as many fractional digits as needed.
   public var description: String {
-    let (days, ofDay) = Self.floorDivide(unixSeconds, 86_400)
-    let (year, month, day) = Self.civil(fromDays: days)
-    func two(_ value: Int64) -> String { String(value).leftPadded(to: 2) }
-    var text = "\(String(year).leftPadded(to: 4))-\(two(month))-\(two(day))"
-    text += "T\(two(ofDay / 3600)):\(two(ofDay % 3600 / 60)):\(two(ofDay % 60))"
+    let time = CalendarTime(unixSeconds: unixSeconds)
+    // glibc's `%Y` writes no leading zeros.
+    var text = String(time.year).leftPadded(to: 4) + time.formatted("-%m-%dT%H:%M:%S")
     if nanoseconds > 0 {
       var digits = String(nanoseconds).leftPadded(to: 9)
       while digits.hasSuffix("0") { digits.removeLast() }
@@ -56,77 +56,39 @@ extension Timestamp: CustomStringConvertible {
   }
 
   /// RFC 850 in UTC: `Sunday, 06-Nov-94 08:49:37 GMT`, but with `UTC` at the end, as Go writes it.
-  public var longText: String {
-    let (days, _) = Self.floorDivide(unixSeconds, 86_400)
-    let (year, month, day) = Self.civil(fromDays: days)
-    let time = description.split(separator: "T").last?.prefix(8) ?? ""
-    let weekdays = ["Thursday", "Friday", "Saturday", "Sunday", "Monday", "Tuesday", "Wednesday"]
-    let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-    let weekday = weekdays[Int(Self.floorDivide(days, 7).remainder)]
-    let date = "\(String(day).leftPadded(to: 2))-\(months[Int(month) - 1])-\(String(year % 100).leftPadded(to: 2))"
-    return "\(weekday), \(date) \(time) UTC"
-  }
+  public var longText: String { CalendarTime(unixSeconds: unixSeconds).formatted("%A, %d-%b-%y %H:%M:%S UTC") }
 
-  /// Floor division: the remainder is in `0..<b` for every `a`.
-  private static func floorDivide(_ a: Int64, _ b: Int64) -> (quotient: Int64, remainder: Int64) {
-    let (quotient, remainder) = a.quotientAndRemainder(dividingBy: b)
-    return remainder < 0 ? (quotient - 1, remainder + b) : (quotient, remainder)
-  }
-
-  /// The proleptic Gregorian date of a day number since 1970-01-01 (Howard Hinnant, "chrono-compatible low-level date
-  /// algorithms").
-  private static func civil(fromDays days: Int64) -> (year: Int64, month: Int64, day: Int64) {
-    let z = days + 719_468
-    let (era, ofEra) = floorDivide(z, 146_097)
-    let yearOfEra = (ofEra - ofEra / 1460 + ofEra / 36_524 - ofEra / 146_096) / 365
-    let ofYear = ofEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-    let shifted = (5 * ofYear + 2) / 153
-    let month = shifted < 10 ? shifted + 3 : shifted - 9
-    return (yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, ofYear - (153 * shifted + 2) / 5 + 1)
-  }
-
-  private static func days(fromCivil year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
-    let y = month <= 2 ? year - 1 : year
-    let (era, yearOfEra) = floorDivide(y, 400)
-    let ofYear = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1
-    return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + ofYear - 719_468
-  }
-
-  /// Reads RFC 3339 text.
+  /// Reads RFC 3339 text. As in Go, the letters are upper case, there are no leap seconds, and a comma may precede the
+  /// fraction.
   public init?(_ text: String) {
-    let bytes = Array(text.utf8)
-    func number(_ from: Int, _ count: Int) -> Int64? {
-      guard from + count <= bytes.count, bytes[from..<from + count].allSatisfy({ (0x30...0x39).contains($0) })
+    guard var unixSeconds = Self.unixSeconds(exactly: String(text.prefix(19))) else { return nil }
+    var rest = text.dropFirst(19)
+    var nanoseconds: Int32 = 0
+    if rest.first == "." || rest.first == "," {
+      let digits = rest.dropFirst().prefix { $0.isASCII && $0.isNumber }
+      guard !digits.isEmpty, let fraction = Int32((digits + "00000000").prefix(9)) else { return nil }
+      nanoseconds = fraction
+      rest = rest[digits.endIndex...]
+    }
+    if rest != "Z" {
+      guard rest.first == "+" || rest.first == "-",
+        let offset = Self.unixSeconds(exactly: "1970-01-01T\(rest.dropFirst()):00")
       else { return nil }
-      return Int64(String(decoding: bytes[from..<from + count], as: UTF8.self))
+      unixSeconds += rest.first == "+" ? -offset : offset
     }
-    guard bytes.count >= 20, bytes[4] == UInt8(ascii: "-"), bytes[7] == UInt8(ascii: "-"), bytes[10] | 0x20 == 0x74,
-      let year = number(0, 4), let month = number(5, 2), let day = number(8, 2), let hour = number(11, 2),
-      let minute = number(14, 2), let second = number(17, 2), (1...12).contains(month), (1...31).contains(day),
-      (0...23).contains(hour), (0...59).contains(minute), (0...60).contains(second)
-    else { return nil }
-    var index = 19
-    var nanos: Int32 = 0
-    if bytes[index] == UInt8(ascii: ".") {
-      let digits = bytes[(index + 1)...].prefix { (0x30...0x39).contains($0) }
-      guard !digits.isEmpty else { return nil }
-      let nine = String(decoding: digits.prefix(9), as: UTF8.self)
-      nanos = Int32(nine + String(repeating: "0", count: 9 - nine.count)) ?? 0
-      index += 1 + digits.count
-    }
-    guard index < bytes.count else { return nil }
-    var zone: Int64 = 0
-    if bytes[index] | 0x20 != 0x7A {
-      guard let hours = number(index + 1, 2), let minutes = number(index + 4, 2) else { return nil }
-      zone = (hours * 3600 + minutes * 60) * (bytes[index] == UInt8(ascii: "-") ? -1 : 1)
-    }
-    let days = Self.days(fromCivil: year, month, day)
-    let unixSeconds = days * 86_400 + hour * 3600 + minute * 60 + second - zone
     // Timestamps are always written in UTC, where the year must still have four digits.
-    guard (0...9999).contains(Self.civil(fromDays: Self.floorDivide(unixSeconds, 86_400).quotient).year) else {
-      return nil
-    }
-    self.init(unixSeconds: unixSeconds, nanoseconds: nanos)
+    guard (0...9999).contains(CalendarTime(unixSeconds: unixSeconds).year) else { return nil }
+    self.init(unixSeconds: unixSeconds, nanoseconds: nanoseconds)
+  }
+
+  /// Reads `2006-01-02T15:04:05`. Only a text that would be written the same way counts, which settles its form and the
+  /// range of each field.
+  private static func unixSeconds(exactly text: String) -> Int64? {
+    let parts = text.utf8.split { !$0.isASCIIDigit }.compactMap { Int16(Substring($0)) }
+    guard parts.count == 6 else { return nil }
+    let seconds = CalendarTime.unixSeconds(
+      year: parts[0], month: parts[1], day: parts[2], hour: parts[3], minute: parts[4], second: parts[5])
+    return Timestamp(unixSeconds: seconds).description == text + "Z" ? seconds : nil
   }
 }
 

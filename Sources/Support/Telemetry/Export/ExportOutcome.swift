@@ -43,8 +43,7 @@ package enum ExportOutcome: Sendable, Equatable {
 
   /// The `RetryInfo` in a `google.rpc.Status`, whose base 64 may lack its padding.
   private static func delay(details: String) -> Duration? {
-    let padding = String(repeating: "=", count: (4 - details.utf8.count % 4) % 4)
-    guard let status = try? Base64.decode(details + padding).get() else { return nil }
+    guard let status = Base64.decode(unpadded: details) else { return nil }
     return try? status.withUnsafeBytes { bytes in
       var reader = ProtobufReader(bytes)
       while try reader.next() {

@@ -99,15 +99,8 @@ package struct LogRecord: Sendable {
   }
 
   private static func timeText(_ nanoseconds: Int64, digits: Int = 3) -> String {
-    let time = CalendarTime(unixSeconds: nanoseconds / 1_000_000_000)
-    func padded(_ value: some BinaryInteger, _ width: Int) -> String {
-      let text = String(value)
-      return String(repeating: "0", count: max(0, width - text.count)) + text
-    }
-    var scale: Int64 = 1
-    for _ in digits..<9 { scale *= 10 }
-    let date = "\(padded(time.year, 4))-\(padded(time.month, 2))-\(padded(time.day, 2))"
-    let clock = "\(padded(time.hour, 2)):\(padded(time.minute, 2)):\(padded(time.second, 2))"
-    return "\(date)T\(clock).\(padded(nanoseconds % 1_000_000_000 / scale, digits))Z"
+    let time = CalendarTime(unixSeconds: nanoseconds / 1_000_000_000).formatted("%Y-%m-%dT%H:%M:%S")
+    // The leading 1 keeps the zeros after it.
+    return "\(time).\(String(1_000_000_000 + nanoseconds % 1_000_000_000).dropFirst().prefix(digits))Z"
   }
 }

@@ -1,4 +1,5 @@
 import ProconsulCodec
+import ProconsulSystem
 
 /// The metrics of ten seconds.
 package struct MetricsInterval: Sendable, Equatable {
@@ -67,10 +68,7 @@ package struct MetricsInterval: Sendable, Equatable {
   }
 
   /// `2026-01-02 03:04:50 +0000 UTC`
-  package var timestamp: String {
-    let text = Timestamp(unixSeconds: start).description
-    return "\(text.prefix(10)) \(text.dropFirst(11).dropLast()) +0000 UTC"
-  }
+  package var timestamp: String { CalendarTime(unixSeconds: start).formatted("%Y-%m-%d %H:%M:%S +0000 UTC") }
 }
 
 private func < (a: (String, [MetricLabel]), b: (String, [MetricLabel])) -> Bool {

@@ -68,15 +68,14 @@ public enum PEMFiles {
     }
   }
 
-  /// Converts the text to UTF-8. Anything may surround the PEM blocks.
+  /// Converts the text to UTF-8.
   private static func text(_ contents: [UInt8], _ path: String) throws(PEMFileError) -> [UInt8] {
-    do throws(TextFile.Problem) {
-      return try TextFile.utf8(contents)
+    do {
+      return Array(try TextFile.string(contents).utf8)
     } catch {
-      switch error {
-      case .notUTF8, .nullCharacter: return contents
-      case .unmarkedUTF16, .damagedUTF16, .utf32: throw .noText(path: path, error)
-      }
+      // Any bytes may surround the blocks (RFC 7468, section 2).
+      if contents.contains("-----BEGIN ".utf8) { return contents }
+      throw .noText(path: path, reason: error.description)
     }
   }
 

@@ -55,9 +55,9 @@ import Testing
   }
 
   private func checkWhateverIsParsed(_ bytes: [UInt8], _ seed: UInt64) {
-    for parsed in [try? HCL.parse(bytes), try? HCL.parseJSON(bytes)] {
+    for parsed in [try? HCL.parse(bytes), try? HCL.parseJSON(String(decoding: bytes, as: UTF8.self))] {
       guard let parsed else { continue }
-      let again = try? HCL.parseJSON(Array(parsed.plain.json.utf8))
+      let again = try? HCL.parseJSON(parsed.plain.json)
       #expect(again?.plain == parsed.plain, "seed \(seed): \(String(decoding: bytes, as: UTF8.self).debugDescription)")
     }
     // Whatever the text says, decoding it ends with values or with an error.

@@ -63,6 +63,8 @@ import Testing
     ),
     ("node_meta { \"\" = \"v\" }", "node_meta invalid: invalid metadata pair ('', 'v'): the key is empty"),
     ("encrypt = \"short\"", "encrypt has invalid key: illegal base64 data at input byte 4"),
+    ("encrypt = \"abcdefg\"", "encrypt has invalid key: illegal base64 data at input byte 4"),
+    ("encrypt = \"abcdef=\"", "encrypt has invalid key: illegal base64 data at input byte 7"),
     ("encrypt = \"notbase64\"", "encrypt has invalid key: illegal base64 data at input byte 8"),
     ("encrypt = \"c2hvcnQ=\"", "encrypt has invalid key: key size must be 16, 24 or 32 bytes"),
     (

@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test func aFileOfKeysMayHaveCommentsAndComeFromWindows() throws {
-    let identities = try AgeIdentity.all(in: "\u{FEFF}# public key: \(Self.recipient)\r\n\r\n \(Self.secret) \r\n")
+    let identities = try AgeIdentity.all(in: "# public key: \(Self.recipient)\r\n\r\n \(Self.secret) \r\n")
     #expect(try identities.map(\.recipient) == AgeRecipient.all(in: Self.recipient))
     #expect(throws: AgeError.self) { try AgeRecipient.all(in: "# nobody\n") }
   }

@@ -28,7 +28,7 @@ import Testing
     ("a = [1] a = [2]", #"{"a":[2]}"#),
     ("# c\n// c\n/* c\nc */ a = 1 # c", #"{"a":1}"#),
     ("a = 1\r\nb = 2\r\n", #"{"a":1,"b":2}"#),
-    ("\u{FEFF}a = 1", #"{"a":1}"#),
+    ("\u{FEFF}a = 1", #"{"a":1}"#), ("\u{FEFF}{\"a\": 1}", #"{"a":1}"#),
     ("größe = \"é\"", #"{"größe":"é"}"#),
     ("a = \"${ f(\"x\", { y = 1 }) }\"", #"{"a":"${ f(\"x\", { y = 1 }) }"}"#),
     ("a = <<EOF\none\n  two\nEOF\n", #"{"a":"one\n  two\n"}"#),
@@ -77,13 +77,9 @@ import Testing
     #expect(error?.description == message)
   }
 
-  @Test func invalidEncodingIsRejected() {
-    for bytes in [
-      Array("a = \"".utf8) + [0xC3, 0x28] + Array("\"".utf8), [0xFF], Array("a = <<E\n".utf8) + [0xFF, 0x0A, 0x45],
-    ] {
-      let error = #expect(throws: HCLError.self) { try HCL.parse(bytes) }
-      #expect(error?.reason == .invalidEncoding)
-    }
+  @Test func escapesMustSpellUTF8() {
+    let error = #expect(throws: HCLError.self) { try HCL.parse(#"a = "\xc3\x28""#) }
+    #expect(error?.reason == .invalidEncoding)
   }
 
   @Test func positionsOfKeysAndValuesAreKept() throws {
@@ -110,7 +106,7 @@ import Testing
     let nested = String(repeating: "a {", count: 200) + String(repeating: "}", count: 200)
     #expect(throws: HCLError.self) { try HCL.parse(nested) }
     #expect(throws: HCLError.self) { try HCL.parse("a = " + String(repeating: "[", count: 100_000)) }
-    #expect(throws: HCLError.self) { try HCL.parseJSON(Array(String(repeating: "[", count: 100_000).utf8)) }
+    #expect(throws: HCLError.self) { try HCL.parseJSON(String(repeating: "[", count: 100_000)) }
     let error = #expect(throws: HCLError.self) { try HCL.parse("a = 1", limits: .init(size: 4)) }
     #expect(error?.reason == .tooLarge(limit: 4))
     let deepest = HCL.Limits().depth
@@ -123,7 +119,7 @@ import Testing
 }
 
 @Suite struct JSONDocumentTests {
-  private func parse(_ text: String) throws(HCLError) -> HCLObject { try HCL.parseJSON(Array(text.utf8)) }
+  private func parse(_ text: String) throws(HCLError) -> HCLObject { try HCL.parseJSON(text) }
 
   @Test(arguments: [
     ("", "{}"), (" \n", "{}"), ("{}", "{}"), ("null", "{}"),

@@ -1,3 +1,4 @@
+import Basics
 import Testing
 
 @testable import ProconsulOutbound
@@ -23,6 +24,29 @@ struct RedirectTests {
   @Test(arguments: ["https://b.test/", "http://a.test/", "https://a.test:444/"])
   func anotherServerGetsNoCredentials(location: String) {
     #expect(redirect(307, to: location)?.headers.map(\.name) == ["X-Index"])
+  }
+
+  @Test(arguments: [
+    ("/status", "http://u@h:1/status"), ("next", "http://u@h:1/a/next"), ("../up", "http://u@h:1/up"),
+    ("?q", "http://u@h:1/a/b?q"), ("./c/./d/..", "http://u@h:1/a/c/"), ("../../../..", "http://u@h:1/"),
+    ("#part", "http://u@h:1/a/b?c"), ("/x?u=http://z/../", "http://u@h:1/x?u=http://z/../"),
+    ("/a%2Fb|c//[d]/100%?e=%20 é#f", "http://u@h:1/a%2Fb|c//[d]/100%?e=%20 é"), ("//other/x", "http://other/x"),
+    ("HTTPS://far:2", "https://far:2"), ("http://[::1]:2/a/../b", "http://[::1]:2/b"), ("mailto:a", nil),
+    ("http:a", nil),
+  ])
+  func locationsAreResolvedAndKeepTheirEscapes(location: String, expected: String?) {
+    #expect(WebAddress("http://u@h:1/a/b?c")?.following(location)?.address.text == expected)
+  }
+
+  @Test(
+    arguments: [
+      ("https://h", "h", 443), ("HTTP://u:p@ss@h:/?a@b", "h", 80), ("http://::1:2/", "::1", 2),
+      ("http://[::1]", "::1", 80),
+      ("http://[fe80::1%25lo]:3", "fe80::1%lo", 3), ("http+unix://%2Fa%25.sock/", "%2Fa%25.sock", 80),
+      ("http://h:82OO", nil, nil), ("http://h:65536", nil, nil), ("http://:80", nil, nil), ("h/?u=http://z", nil, nil),
+    ] as [(String, String?, Int?)])
+  func aURLNeedsAHostAndAValidPort(text: String, host: String?, port: Int?) {
+    #expect(WebAddress(text)?.host == host && WebAddress(text)?.port == port)
   }
 
   @Test func otherResponsesAreFinal() {

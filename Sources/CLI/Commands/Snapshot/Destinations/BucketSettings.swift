@@ -118,6 +118,6 @@ struct GoogleSettings: Record {
 }
 
 private func endpointProblem(_ url: String) -> String? {
-  let isValid = url.contains("://") && WebAddress(url) != nil && !url.contains { "@?#".contains($0) }
+  let isValid = WebAddress(url) != nil && !url.contains { "@?#".contains($0) }
   return url.isEmpty || isValid ? nil : "endpoint is not of the form https://HOST[:PORT][/PATH]"
 }

@@ -1,6 +1,7 @@
 import Basics
 import NIOCore
 import NIOPosix
+import ProconsulOutbound
 import ProconsulTestIsolation
 import Testing
 
@@ -39,40 +40,30 @@ import Testing
       ("http://h/a b\"é", "h", 80, "h", "/a%20b%22%C3%A9"),
     ])
   func urls(text: String, host: String, port: Int, authority: String, target: String) throws {
-    let url = try CheckURL(text)
-    #expect(url.hostPort == HostPort(host: host, port: port))
-    #expect(url.authority == authority)
-    #expect(url.target == target)
-    #expect(url.isTLS == text.lowercased().hasPrefix("https"))
+    let url = try WebAddress(ofCheck: text)
+    #expect(try url.hostPort == HostPort(host: host, port: port))
+    #expect(url.hostField == authority)
+    #expect(url.requestTarget == target)
+    #expect(url.isSecure == text.lowercased().hasPrefix("https"))
   }
 
   @Test func credentialsAreDecoded() throws {
-    #expect(try CheckURL("http://u:p%40w@h/").credentials == Array("u:p@w".utf8))
-    #expect(try CheckURL("http://%FF@h/").credentials == [0xff, 0x3a])
-    #expect(try CheckURL("http://h/@x").credentials == nil)
+    #expect(try WebAddress(ofCheck: "http://u:p%40w@h/").credentials == Array("u:p@w".utf8))
+    #expect(try WebAddress(ofCheck: "http://%FF@h/").credentials == [0xff, 0x3a])
+    #expect(try WebAddress(ofCheck: "http://h/@x").credentials == nil)
   }
 
   @Test(
     arguments: [
       ("ftp://h/", "unsupported protocol scheme \"ftp\""),
       ("h/x", "unsupported protocol scheme \"\"; begin the URL with http:// or https://"),
-      ("http:///x", "http: no Host in request URL"),
+      ("http://[::1:80/", "address [::1:80: missing ']' in address"),
+      ("http://h:http/", "address h:http: invalid port"), ("http:///x", "http: no Host in request URL"),
       ("http://h/\r\nX: y", "parse \"http://h/\\r\\nX: y\": net/url: invalid control character in URL"),
       ("http://a b/", "parse \"http://a b/\": invalid character in host name"),
     ])
   func malformedURLsSayWhy(text: String, reason: String) {
-    #expect(throws: NetworkFailure(reason)) { try CheckURL(text) }
-  }
-
-  @Test(
-    arguments: [
-      ("/status", "http://h:1/status"), ("next", "http://h:1/a/next"), ("../up", "http://h:1/up"),
-      ("?q", "http://h:1/a/b?q"), ("./c/./d/..", "http://h:1/a/c/"), ("//other/x", "http://other/x"),
-      ("https://far:2/y", "https://far:2/y"), ("../../../..", "http://h:1/"),
-      ("/x?u=http://z/", "http://h:1/x?u=http://z/"), ("http://far/a/../b", "http://far/b"),
-    ])
-  func redirectionsAreResolved(location: String, expected: String) throws {
-    #expect(try CheckURL("http://h:1/a/b?c").following(location) == CheckURL(expected))
+    #expect(throws: NetworkFailure(reason)) { try WebAddress(ofCheck: text) }
   }
 
   @Test(
@@ -103,10 +94,10 @@ import Testing
       let length = Int.random(in: 0...14, using: &random)
       let text = String((0..<length).compactMap { _ in letters.randomElement(using: &random) })
       _ = try? HostPort(text)
-      guard let url = try? CheckURL("http://" + text) else { continue }
-      #expect(url.target.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f }, "seed \(seed)")
-      #expect(url.authority.utf8.allSatisfy { $0 > 0x20 }, "seed \(seed)")
-      _ = try? url.following(text)
+      guard let url = try? WebAddress(ofCheck: "http://" + text) else { continue }
+      #expect(url.requestTarget.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f }, "seed \(seed)")
+      #expect(url.hostField.utf8.allSatisfy { $0 > 0x20 }, "seed \(seed)")
+      _ = url.following(text)
     }
   }
 }
