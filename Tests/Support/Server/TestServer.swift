@@ -121,12 +121,7 @@ final class TestServer: Sendable {
 
   /// Not every request is held during an election, so a test that began earlier would race with it.
   private func waitUntilLeading() async throws {
-    struct NotElected: Error {}
-    let deadline = ContinuousClock.now + .seconds(60)
-    while !node.isLeader {
-      guard ContinuousClock.now < deadline else { throw NotElected() }
-      try await Task.sleep(for: .milliseconds(1))
-    }
+    try await eventually("the server leads") { node.isLeader }
   }
 
   func stop() async {

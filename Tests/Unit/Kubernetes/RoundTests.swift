@@ -41,9 +41,9 @@ import Testing
     var failure = try await round.write("write", for: nil) { await release.wait(atMost: .seconds(600)) }
     #expect(failure == StepFailure.unanswered)
     release.raise()
-    while failure == StepFailure.unanswered {
-      try await Task.sleep(for: .milliseconds(10))
+    try await eventually("the write is answered") {
       failure = try await round.write("write", for: nil) { throw ObjectProblem("repeated") }
+      return failure != StepFailure.unanswered
     }
     #expect(failure == nil)
   }

@@ -7,7 +7,7 @@ private let running = Atomic(0)
 /// Fails if another call is in progress. It suspends, so that another one could begin.
 private func expectToRunAlone() async throws {
   #expect(running.add(1, ordering: .relaxed).oldValue == 0)
-  try await Task.sleep(for: .milliseconds(5))
+  try await letPass(.milliseconds(5), "another call could begin")
   running.subtract(1, ordering: .relaxed)
 }
 

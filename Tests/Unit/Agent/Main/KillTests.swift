@@ -27,8 +27,7 @@ import Testing
       let agent = try AgentProcess(arguments: arguments, log: folder + "/log")
       defer { agent.waitUntilGone() }
       if Int.random(in: 0..<8, using: &random) == 0 {
-        // At some point during startup.
-        usleep(UInt32.random(in: 0..<100_000, using: &random))
+        letPass(.microseconds(UInt32.random(in: 0..<100_000, using: &random)), "a part of the start")
         agent.kill()
         continue
       }
@@ -47,15 +46,11 @@ import Testing
   }
 
   private func waitForLeader(_ agent: AgentProcess) throws {
-    while true {
+    try blockUntil {
       try agent.requireAlive()
-      if var client = BlockingClient(address: Self.address, port: 8500) {
-        while let response = client.send("GET", "/v1/status/leader") {
-          if response.status == 200, response.body.count > 4 { return }
-          usleep(1000)
-        }
-      }
-      usleep(2000)
+      var client = BlockingClient(address: Self.address, port: 8500)
+      guard let response = client?.send("GET", "/v1/status/leader") else { return false }
+      return response.status == 200 && response.body.count > 4
     }
   }
 
@@ -188,16 +183,14 @@ private struct Listing {
   /// Retries until the leader has applied all acknowledged writes.
   static func read(_ address: String) throws -> Listing {
     guard var client = BlockingClient(address: address, port: 8500) else { throw AgentFailure("nobody listens") }
-    while let response = client.send("GET", "/v1/kv/kill/?recurse&consistent") {
-      if response.status == 500 {
-        usleep(1000)
-        continue
-      }
-      guard let index = response.headers["x-consul-index"].flatMap({ UInt64($0) }) else { break }
-      if response.status == 404 { return Listing(entries: [], index: index, status: 404) }
-      let entries = try JSONDecoder().decode([Entry].self, from: Data(response.body))
-      return Listing(entries: entries, index: index, status: response.status)
+    let failure = AgentFailure("the agent does not list its keys")
+    let response: BlockingClient.Response = try blockForValue {
+      guard let response = client.send("GET", "/v1/kv/kill/?recurse&consistent") else { throw failure }
+      return response.status == 500 ? nil : response
     }
-    throw AgentFailure("the agent does not list its keys")
+    guard let index = response.headers["x-consul-index"].flatMap({ UInt64($0) }) else { throw failure }
+    if response.status == 404 { return Listing(entries: [], index: index, status: 404) }
+    let entries = try JSONDecoder().decode([Entry].self, from: Data(response.body))
+    return Listing(entries: entries, index: index, status: response.status)
   }
 }

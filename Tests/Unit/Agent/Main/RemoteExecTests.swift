@@ -24,9 +24,9 @@ import Testing
     }
     let client = try ConsulClient(
       ClientConfiguration(address: AgentAddress(endpoint: .host(Self.address, port: 8500))))
-    while (try? await client.kv.put(KVPair(key: "started"))) == nil {
+    try await eventually("the agent takes a write") {
       try agent.requireAlive()
-      usleep(2000)
+      return (try? await client.kv.put(KVPair(key: "started"))) != nil
     }
     var job = RemoteJob()
     job.script = Array("echo one; echo two >&2; exit 3".utf8)

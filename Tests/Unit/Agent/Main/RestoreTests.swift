@@ -47,9 +47,9 @@ import Testing
   }
 
   private func wait(for agent: AgentProcess, _ client: ConsulClient) async throws {
-    while (try? await put("started", [], client)) == nil {
+    try await eventually("the agent takes a write") {
       try agent.requireAlive()
-      usleep(2000)
+      return (try? await put("started", [], client)) != nil
     }
   }
 

@@ -54,10 +54,9 @@ import Testing
       agent.waitUntilGone()
     }
     let early = try client(old, folder)
-    while true {
+    try await eventually("there is a leader") {
       try agent.requireAlive()
-      if let leader = try? await early.status.leader(), !leader.isEmpty { break }
-      usleep(2000)
+      return (try? await early.status.leader())?.isEmpty == false
     }
     try write(new, to: folder)
     try await early.perform(APIRequest("PUT", "/v1/agent/reload"))

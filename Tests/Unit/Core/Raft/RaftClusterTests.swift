@@ -48,12 +48,12 @@ import Testing
 
     /// The leader, once a quorum confirms one.
     func awaitLeader() -> RaftNode {
-      while true {
+      blockForValue {
         for node in nodes.withLock({ Array($0.values) }) {
           let verified: Void? = try? node.wait { node.verifyLeader(completion: $0) }
           if verified != nil { return node }
         }
-        usleep(1000)
+        return nil
       }
     }
 
@@ -67,7 +67,7 @@ import Testing
 
     /// Waits until every running server has applied this index; followers learn it within the commit timeout.
     func awaitApplied(_ index: LogIndex) {
-      while nodes.withLock({ $0.values.contains { $0.appliedIndex < index } }) { usleep(1000) }
+      blockUntil { nodes.withLock { $0.values.allSatisfy { $0.appliedIndex >= index } } }
     }
   }
 

@@ -304,7 +304,7 @@ import Testing
     _ = try node.propose("x").get()
     #expect(node.currentStatus.lastSnapshotIndex == 0)
     node.setSnapshotPolicy(SnapshotPolicy(threshold: 1, interval: .milliseconds(1)))
-    while node.currentStatus.lastSnapshotIndex == 0 { try await Task.sleep(for: .milliseconds(2)) }
+    try await eventually("there is a snapshot") { node.currentStatus.lastSnapshotIndex != 0 }
     #expect(node.currentStatus.snapshots.threshold == 1)
     node.shutdown()
   }

@@ -35,7 +35,7 @@ import Testing
           store: store, logger: LogLines().logger,
           stop: { reason in
             continuation.resume(returning: reason)
-            while true { Thread.sleep(forTimeInterval: 1000) }
+            while true { pause() }
           }, applied: { _ in })
         var results: [any Sendable] = []
         applier.apply(entries[...], results: &results)

@@ -13,8 +13,8 @@ import Testing
     weak let row = server.node.store.current.tables.index[exact: IndexName.kvs]
     try #require(row != nil)
     server.node.leaderTasks.startLeading()
-    // Some tasks read the state on another thread. One that is later than this escapes the test, but cannot fail it.
-    try await Task.sleep(for: .milliseconds(200))
+    // Nothing shows when a task has read the state. One that is later than this escapes the test, but cannot fail it.
+    try await letPass(.milliseconds(200), "tasks on other threads get a head start")
     try await server.put("key", "value")
     try await eventually("the replaced row is freed") { row == nil }
   }

@@ -12,10 +12,10 @@ import Testing
 @Suite(.exclusive) struct OldConfigurationTests {
   /// Retries a request until there is a leader.
   private func ask(_ address: String, _ path: String) async throws -> BlockingClient.Response {
-    while true {
+    try await eventualValue {
       var client = BlockingClient(address: address, port: 8500)
-      if let response = client?.send("GET", path), response.status != 500 { return response }
-      try await Task.sleep(for: .milliseconds(10))
+      guard let response = client?.send("GET", path), response.status != 500 else { return nil }
+      return response
     }
   }
 

@@ -48,11 +48,9 @@ import Testing
         }
       }
       // Consensus takes its rules on its own thread.
-      for _ in 0..<500 where agents.map({ $0.inForce(part) }) == before { try await Task.sleep(for: .milliseconds(2)) }
-      #expect(agents.map { $0.inForce(part) } != before, "\(setting.path) has no effect on \(part)")
+      try await eventually("\(setting.path) has an effect on \(part)") { agents.map { $0.inForce(part) } != before }
       for agent in agents { try await agent.reload(nil, nil) }
-      for _ in 0..<500 where agents.map({ $0.inForce(part) }) != before { try await Task.sleep(for: .milliseconds(2)) }
-      #expect(agents.map { $0.inForce(part) } == before, "\(setting.path) cannot be taken back")
+      try await eventually("\(setting.path) is taken back") { agents.map { $0.inForce(part) } == before }
     }
     for agent in agents { await agent.agent.stop() }
   }
@@ -91,16 +89,12 @@ import Testing
     let client = try AgentFolder.client(address, token: "root")
     func ask(_ method: String, _ path: String, _ body: String = "") async throws {
       // Until there is a leader, which makes the token.
-      while try await client.send(APIRequest(method, path, body: Array(body.utf8))).status != 200 {
-        try await Task.sleep(for: .milliseconds(10))
-      }
+      try await eventually { try await client.send(APIRequest(method, path, body: Array(body.utf8))).status == 200 }
     }
     func handlerIsCalled(withValue value: String) async throws {
       try await ask("PUT", "/v1/kv/k", value)
       let text = "\"" + Data(value.utf8).base64EncodedString() + "\""
-      while (try? String(contentsOfFile: file, encoding: .utf8))?.contains(text) != true {
-        try await Task.sleep(for: .milliseconds(10))
-      }
+      try await eventually { (try? String(contentsOfFile: file, encoding: .utf8))?.contains(text) == true }
     }
     func useToken(_ secret: String) async throws {
       var flags = running.flags

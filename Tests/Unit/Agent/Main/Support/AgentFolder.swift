@@ -1,5 +1,6 @@
 import ConsulClient
 import Foundation
+import ProconsulTestIsolation
 
 /// A directory for the files of agent processes. Both are removed with this object.
 final class AgentFolder {
@@ -76,11 +77,13 @@ final class AgentFolder {
 
   /// Retries until there is a result, as long as all agents are running. The time limit of the test ends endless waits.
   func until<Value>(_ attempt: () async throws -> Value?) async throws -> Value {
-    while true {
-      for agent in agents { try agent.requireAlive() }
-      if let value = try? await attempt() { return value }
-      try? await Task.sleep(for: .milliseconds(20))
-      if Task.isCancelled { throw AgentFailure("the time is over:\n\(agents.map(\.output).joined(separator: "\n\n"))") }
+    do {
+      return try await eventualValue(within: .seconds(3600)) {
+        for agent in agents { try agent.requireAlive() }
+        return try? await attempt()
+      }
+    } catch is CancellationError {
+      throw AgentFailure("the time is over:\n\(agents.map(\.output).joined(separator: "\n\n"))")
     }
   }
 

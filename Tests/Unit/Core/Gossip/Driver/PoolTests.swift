@@ -52,25 +52,6 @@ struct TestPool: Sendable {
   func status(of name: String) -> MemberStatus? { pool.members.first { $0.name == name }?.status }
 }
 
-struct NotReached: Error {
-  let place: SourceLocation
-}
-
-/// Waits for a condition; the timeout only matters for failing tests.
-///
-/// - Parameter limit: long enough for several push/pulls, which repair a broadcast that missed a member.
-func eventually(
-  _ limit: Duration = .seconds(90), at place: SourceLocation = #_sourceLocation,
-  _ condition: @Sendable () async throws -> Bool
-) async throws {
-  let end = ContinuousClock.now + limit
-  while ContinuousClock.now < end {
-    if try await condition() { return }
-    try await Task.sleep(for: .milliseconds(20))
-  }
-  throw NotReached(place: place)
-}
-
 @Suite(.exclusive) struct PoolTests {
   @Test func poolsJoinExchangeEventsAndLeave() async throws {
     let a = try await TestPool.start("a") { $0.tags = ["role": "x"] }

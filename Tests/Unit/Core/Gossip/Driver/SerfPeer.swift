@@ -39,7 +39,7 @@ struct ChildProgram: Sendable {
   /// Waits for the process and returns its exit code; -1 after a signal.
   func end() async throws -> CInt {
     var status: CInt = 0
-    while waitpid(identifier, &status, WNOHANG) == 0 { try await Task.sleep(for: .milliseconds(10)) }
+    try await eventually("the process has ended") { waitpid(identifier, &status, WNOHANG) != 0 }
     return status & 0x7F == 0 ? status >> 8 & 0xFF : -1
   }
 }

@@ -73,10 +73,10 @@ import TransportSecurity
     let watched = try await leaves.certificate(for: "watched", on: server.loop)
     let watch = leaves.certificate(for: "watched", token: "", minIndex: .max, on: server.loop) { _ in }
     _ = try await leaves.certificate(for: "gone", on: server.loop)
-    while leaves.count > 1 { try await Task.sleep(for: .milliseconds(10)) }
+    try await eventually("the idle certificate is dropped") { leaves.count <= 1 }
     #expect(try await leaves.certificate(for: "watched", on: server.loop).value == watched.value)
     watch?.cancel()
-    while leaves.count > 0 { try await Task.sleep(for: .milliseconds(10)) }
+    try await eventually("the other is dropped") { leaves.count == 0 }
     leaves.shutdown()
     await server.stop()
   }

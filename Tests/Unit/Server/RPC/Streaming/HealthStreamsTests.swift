@@ -159,11 +159,11 @@ import Testing
     client.servers.includesConsul = false
     _ = try await client.health("web")
     let used = try #require(client.servers.first)
-    while client.streams.standby(besides: used) == nil { try await Task.sleep(for: .milliseconds(5)) }
+    try await eventually("there is a spare connection") { client.streams.standby(besides: used) != nil }
     let connected = client.servers.addresses.filter(client.connections.isOpen)
 
     for server in servers where server.address == used { await server.stop() }
-    while client.servers.first == used { try await Task.sleep(for: .milliseconds(5)) }
+    try await eventually("the agent has moved") { client.servers.first != used }
     #expect(connected.contains(try #require(client.servers.first)))
     client.stop()
     for server in servers where server.address != used { await server.stop() }
@@ -188,7 +188,7 @@ import Testing
     async let answer = client.health("web")
     // The subscription is refused before the election can begin.
     while client.cache.entries.isEmpty { await Task.yield() }
-    try await Task.sleep(for: .milliseconds(200))
+    try await letPass(.milliseconds(200), "the time without a leader")
     let second = try await TestServer(2, of: hosts)
     #expect(nodes(try await answer) == [])
     client.stop()

@@ -99,18 +99,3 @@ extension TestServer {
     return try await self.query(query, options).value
   }
 }
-
-/// Waits until something is so; a busy machine may take its time.
-func eventually(
-  _ comment: Comment? = nil, at place: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool
-) async throws {
-  let clock = ContinuousClock()
-  let deadline = clock.now + .seconds(60)
-  while try await !condition() {
-    guard clock.now < deadline else {
-      Issue.record(comment ?? "it did not become so", sourceLocation: place)
-      return
-    }
-    try await Task.sleep(for: .milliseconds(2))
-  }
-}
