@@ -29,6 +29,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--binary", default=PROJECT / ".build/release/proconsul", help="the program under test")
     group.addoption("--unoptimised", default=PROJECT / ".build/quick/release/proconsul", help="the build that has planted bugs")
     group.addoption("--consul", default=PROJECT / ".build/consul/consul", help="a real Consul, from Tests/integration/download.sh")
+    group.addoption("--extended", choices=["also", "no", "only"], default="also", help="whether tests with the marker `extended` run")
     group.addoption("--rounds", type=int, help="rounds of changing addresses (default: 21), and of planned restarts (9)")
     group.addoption("--outage", type=int, default=0, help="further seconds for which real programs have to do without servers")
     group.addoption("--seed", type=int, default=0, help="determines the random choices of tests")
@@ -98,7 +99,23 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """In a parallel run the longest tests begin first."""
+    _select_by_extended(config, items)
+    _begin_with_the_longest(config, items)
+
+
+def _select_by_extended(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """This is no part of `-m`, so that one expression names a stage's tests, and the two scripts of CI divide them without a gap."""
+    if (choice := config.getoption("extended")) == "also":
+        return
+
+    def is_chosen(item: pytest.Item) -> bool:
+        return bool(item.get_closest_marker("extended")) == (choice == "only")
+
+    config.hook.pytest_deselected(items=[item for item in items if not is_chosen(item)])
+    items[:] = filter(is_chosen, items)
+
+
+def _begin_with_the_longest(config: pytest.Config, items: list[pytest.Item]) -> None:
     workers = getattr(config, "workerinput", {}).get("workercount", 0)
     # The tests of one Kubernetes build on each other.
     if not workers or any(item.get_closest_marker("kubernetes") for item in items):

@@ -8,14 +8,13 @@ import gzip
 import re
 import subprocess
 import tempfile
-import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import dns.message
 import dns.query
-from harness import Agent, Cluster, enter_own_network, program, wait_until
+from harness import Agent, Cluster, enter_own_network, let_pass, program, wait_until
 from harness.secured import create_token, secured_cluster
 
 ROUNDS = 40
@@ -80,8 +79,7 @@ def exercise(cluster: Cluster) -> None:
         agent.put("/v1/agent/token/default", {"Token": token})
         load(agent, token)
     wait_until("a snapshot", lambda: any(cluster.servers[0].data_dir.glob("raft/snapshots/*")), PATIENCE)
-    # For the work on timers.
-    time.sleep(30)
+    let_pass(30, "the timers do their work")
     for agent in reversed(cluster.agents):
         agent.stop(PATIENCE)
 

@@ -31,6 +31,7 @@ def test_cheap_measures_yield_figures(binary, tmp_path):
     assert printed == pytest.approx(writes["ours"][0] / writes["fdatasync"][0], abs=0.01)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_churn_runs_every_kind_of_cycle_to_its_end(binary, tmp_path):
     result = benchmark(binary, "--json", tmp_path / "figures.json", "--seconds", "8", "--scale", "1", "churn")
@@ -41,6 +42,7 @@ def test_churn_runs_every_kind_of_cycle_to_its_end(binary, tmp_path):
         assert figures[f"server_{gauge}_growth"] == figures[f"server_{gauge}_last"] - figures[f"server_{gauge}_second"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_our_side_of_the_comparison_with_etcd_yields_figures(binary, tmp_path):
     program("h2load", "Debian: nghttp2-client")

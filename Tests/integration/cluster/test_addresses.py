@@ -8,10 +8,9 @@ import contextlib
 import functools
 import random
 import shutil
-import time
 
 import pytest
-from harness import Cluster, NoAnswer, wait_until, wait_until_passes
+from harness import Cluster, NoAnswer, let_pass, pace, wait_until, wait_until_passes
 
 from .rounds import parametrize
 
@@ -45,7 +44,7 @@ class Movers:
                 server.stop()
             else:
                 server.kill()
-        time.sleep(self.random.choice([0, 0, 1, 4]))
+        let_pass(self.random.choice([0, 0, 1, 4]), "the servers are down")
         started = list(places.items())
         self.random.shuffle(started)
         for server, place in started:
@@ -55,7 +54,7 @@ class Movers:
             server.ip = ip
             server.name = name
             server.start()
-            time.sleep(self.random.choice([0, 0, 0.5]))
+            pace(self.random.choice([0, 0, 0.5]))
 
     def new_name(self):
         self.count += 1
@@ -126,6 +125,7 @@ def pytest_generate_tests(metafunc):
     parametrize(metafunc, default=3 * len(ROUNDS), each=len(ROUNDS))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 def test_servers_take_part_again_at_other_addresses(binary, seed, rounds):
     generator = random.Random(f"{seed} {rounds[0]}")

@@ -24,6 +24,7 @@ def serves(client, service):
     wait_until("the catalog has it", lambda: client.ask(f"/v1/catalog/service/{service}"))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 @pytest.mark.parametrize("server_kind", ["consul", "binary"])
 def test_a_client_with_auto_config_changes_programs_without_a_new_intro_token(request, binary, consul, tmp_path, server_kind):
@@ -87,6 +88,7 @@ def test_a_client_that_meets_servers_before_it_has_its_certificate_catches_up_wh
         assert client.request("GET", "/v1/agent/connect/ca/roots").headers["X-Cache"] == "HIT"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_server_that_restarts_without_a_quorum_accepts_its_clients(binary, tmp_path):
     files = server_certificate(binary, tmp_path)

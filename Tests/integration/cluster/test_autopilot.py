@@ -84,6 +84,7 @@ def test_a_standby_takes_the_vote_of_a_lost_zone_and_a_read_replica_never_votes(
         assert replica.get("/v1/kv/load/?keys&stale")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_complete_set_of_newer_servers_takes_over_the_votes(binary):
     autopilot = {"autopilot": AUTOPILOT | {"upgrade_version_tag": "build"}}

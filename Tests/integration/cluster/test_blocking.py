@@ -50,6 +50,7 @@ class Watcher:
         return None
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 @pytest.mark.parametrize("namespaces", [(), ("default", "team", "team")], ids=["plain", "namespaces"])
 def test_whenever_a_body_changes_the_index_rises_and_the_blocking_query_returns(binary, seed, request, namespaces):

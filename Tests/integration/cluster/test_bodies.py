@@ -8,10 +8,9 @@ import collections
 import concurrent.futures
 import json
 import random
-import time
 
 import pytest
-from harness import Cluster, NoAnswer, wait_until_passes
+from harness import Cluster, NoAnswer, wait_until_passes, wait_until_steady
 
 BODIES_PER_SERVER = 5000
 
@@ -129,9 +128,11 @@ def state(server):
 
 def agreed_state(cluster):
     """The state that all servers have, once nothing changes any more: agents may still be telling the catalog of their services."""
+    def kept(found):
+        return {path: found[path] for path in KEPT}
+
     def settled():
-        earlier = state(cluster.servers[0])
-        time.sleep(1)
+        earlier = wait_until_steady("the state", lambda: kept(state(cluster.servers[0])), 1)
         first, *others = [state(server) for server in cluster.servers]
         assert not [path for path in first if any(other[path] != first[path] for other in others)], "the servers differ"
         assert not [path for path in KEPT if earlier[path] != first[path]], "the state still changes"

@@ -16,6 +16,7 @@ def lines(changes):
     return [(it["Operation"], (it.get("Check") or {}).get("Status") or it.get("Service", {}).get("ID"), it.get("Cause")) for it in changes]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_the_timeline_names_cause_and_author_and_outlasts_a_restart_but_a_restore_is_a_gap(binary, tmp_path):
     with https_cluster(binary, tmp_path, "127.1") as cluster:
@@ -48,6 +49,7 @@ def test_the_timeline_names_cause_and_author_and_outlasts_a_restart_but_a_restor
         assert "Changes were missed" in watch.output()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_central_maintenance_outlasts_anti_entropy_and_needs_no_agent(binary, consul):
     with Cluster(binary, "127.1", servers=1, clients=1) as cluster, Agent(consul, "127.1.9.1", mode="client", join=["127.1.1.1"]) as old:

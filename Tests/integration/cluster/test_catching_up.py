@@ -17,6 +17,7 @@ def throttle(server):
     subprocess.run([program("nft", "Debian: nftables"), "-f", "-"], input=rules, text=True, check=True)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_server_that_waits_for_its_snapshot_passes_stale_reads_to_the_leader(own_network, binary):
     with Cluster(binary, config={"raft_trailing_logs": 1}) as cluster:
@@ -66,6 +67,7 @@ def test_a_server_that_starts_without_a_leader_does_not_honour_a_token_that_was_
         assert [leader.request("GET", "/v1/agent/self", token=token).status for token in (deleted, created)] == [403, 200]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_stream_that_moves_to_a_server_that_is_behind_does_not_go_back(own_network, binary):
     with Cluster(binary, clients=1) as cluster:
@@ -91,6 +93,7 @@ def test_a_stream_that_moves_to_a_server_that_is_behind_does_not_go_back(own_net
                 assert port_at(client, f"index={index}&wait=2s") == port_at(client, "cached") == [2]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_cache_notices_a_policy_that_was_narrowed_while_its_agent_had_no_server(binary, tmp_path):
     with https_cluster(binary, tmp_path, "127.1") as cluster:

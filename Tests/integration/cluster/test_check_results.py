@@ -1,8 +1,7 @@
 """What an agent does with the results of its checks: it logs their causes, and deregisters services that stay critical."""
-import time
 
 import pytest
-from harness import Agent, wait_until
+from harness import Agent, assert_stays, wait_until
 
 FAILURES = {
     "refused": ({"TCP": "127.12.1.1:1", "Interval": "1s"}, "connection refused"),
@@ -25,12 +24,13 @@ def test_a_check_that_fails_from_the_start_is_logged_once_with_its_cause(binary)
             return [line for line in agent.log.read_text().splitlines() if "[WARN]" in line and f"check={name} " in line]
 
         wait_until("each check is logged", lambda: all(map(warnings, FAILURES)))
-        time.sleep(2)
+        assert_stays("the warnings of each check", lambda: {name: len(warnings(name)) for name in FAILURES}, dict.fromkeys(FAILURES, 1), 2)
         for name, (_, cause) in FAILURES.items():
             [line] = warnings(name)
             assert cause in line and f"service={name}" in line
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_the_period_until_deregistration_starts_with_the_first_failure_of_a_registration(binary):
     period = 6
@@ -45,5 +45,4 @@ def test_the_period_until_deregistration_starts_with_the_first_failure_of_a_regi
         register("restarted", TTL="1h")
         register("never-up", TCP=f"{agent.ip}:1", Interval="1s")
         wait_until("the failed services are gone", lambda: not {"dead", "never-up"} & agent.get("/v1/agent/services").keys())
-        time.sleep(2)
-        assert agent.get("/v1/agent/services").keys() == {"unchecked", "restarted"}
+        assert_stays("the services", lambda: set(agent.get("/v1/agent/services")), {"unchecked", "restarted"}, 2)

@@ -1,14 +1,15 @@
 """Servers with different histories never merge."""
 import json
 import shutil
-import time
 
 import pytest
-from harness import Agent, Cluster, wait_until
+from harness import Agent, Cluster, assert_stays, let_pass, wait_until
 
 QUICK = {"gossip_lan": {"probe_interval": "300ms", "probe_timeout": "250ms"},
          "autopilot": {"server_stabilization_time": "200ms", "cleanup_dead_servers": False}}
 FINDING = "clusters with different histories"
+# Seconds for which an agent may revise its first choice of a cluster.
+SETTLING = 1
 
 
 def cluster_id(server):
@@ -43,14 +44,13 @@ def test_a_second_bootstrap_stays_apart_until_the_operator_follows_the_advice(bi
         first, client = cluster.agents
         first.put("/v1/kv/color", "new")
         second.put("/v1/kv/color", "old")
-        time.sleep(1.1)
+        let_pass(SETTLING + 0.1, "the client's choice becomes final")
         second.put(f"/v1/agent/join/{client.ip}")
         for agent in first, second, client:
             wait_until("the finding", lambda agent=agent: FINDING in diagnosis(agent)[1])
             assert diagnosis(agent)[0] == 2
         client.restart()
-        time.sleep(3)
-        assert (peers(first), peers(second)) == ([first.ip], [second.ip])
+        assert_stays("the peers", lambda: (peers(first), peers(second)), ([first.ip], [second.ip]), 3)
         assert [color(agent) for agent in (first, client, second)] == ["new", "new", "old"]
         assert [it["Address"] for it in first.get("/v1/catalog/service/consul")] == [first.ip]
 
@@ -68,18 +68,19 @@ def test_a_second_bootstrap_stays_apart_until_the_operator_follows_the_advice(bi
 def test_a_server_that_bootstraps_again_on_an_empty_disk_cannot_overwrite_its_cluster(binary):
     with Cluster(binary, "127.89", QUICK, clients=1) as cluster:
         *kept, emptied = cluster.servers
-        shared_id(cluster.servers)
+        former = shared_id(cluster.servers)
         kept[0].put("/v1/kv/color", "new")
         emptied.kill()
         shutil.rmtree(emptied.data_dir / "raft")
         emptied.config["bootstrap_expect"] = 1
         emptied.start()
         wait_until("the finding", lambda: FINDING in diagnosis(cluster.clients[0])[1])
-        time.sleep(3)
+        assert_stays("which servers have the former ID", lambda: [it for it in cluster.servers if cluster_id(it) == former], kept, 3)
         cluster.clients[0].put("/v1/kv/size", "large")
         assert [color(agent) for agent in (*kept, cluster.clients[0], emptied)] == ["new", "new", "new", ""]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_after_peers_json_a_lost_server_follows_only_if_it_has_nothing_that_the_recovery_lacks(binary):
     with Cluster(binary, "127.90", QUICK, servers=5, clients=1) as cluster:
@@ -103,8 +104,8 @@ def test_after_peers_json_a_lost_server_follows_only_if_it_has_nothing_that_the_
         shared_id([survivor, behind])
         wait_until("it has the state", lambda: behind.request("GET", "/v1/kv/color?raw&stale").text == "new")
         wait_until("the finding", lambda: f"recovered from {former} with peers.json" in diagnosis(client)[1])
-        time.sleep(2)
-        assert (cluster_id(ahead), color(client)) == (former, "new")
+        assert_stays("the ID of the server that is ahead", lambda: cluster_id(ahead), former, 2)
+        assert color(client) == "new"
         wait_until("the advice fits", lambda: f"{survivor.name} in another cluster" in ahead.process.output())
         assert "Restart the missing servers" not in diagnosis(ahead)[1]
 
@@ -114,7 +115,7 @@ def test_after_peers_json_a_lost_server_follows_only_if_it_has_nothing_that_the_
         wait_until("the client sees them", lambda: all(server.name in diagnosis(client)[1] for server in others))
         client.restart()
         wait_until("the client reads", lambda: client.ask("/v1/kv/color?consistent"))
-        time.sleep(1.5)
+        let_pass(SETTLING + 0.5, "the client's choice becomes final")
         assert color(client) == "new"
         for server in others:
             server.kill()
@@ -131,7 +132,7 @@ def test_peers_json_with_all_servers_keeps_them_together(binary, count):
     with Cluster(binary, "127.91", QUICK) as cluster:
         former = shared_id(cluster.servers)
         cluster.servers[0].put("/v1/kv/color", "blue")
-        time.sleep(1)
+        wait_until("all have the key", lambda: all(it.request("GET", "/v1/kv/color?raw&stale").text == "blue" for it in cluster.servers))
         for server in cluster.servers:
             server.pause()
         for server in cluster.servers:

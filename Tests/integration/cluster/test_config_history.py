@@ -98,6 +98,7 @@ def test_pruning_refuses_an_empty_folder_also_beside_a_full_one(alone, tmp_path)
     assert {"one", "two"} <= set(protocols(alone))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_harmless_change_is_harmless_through_every_agent(cluster):
     for agent in cluster.agents:
@@ -192,6 +193,7 @@ def test_routes_are_bound_after_an_apply_and_their_status_is_no_drift(alone):
     wait_until("the binding is gone", lambda: alone.get("/v1/config/bound-api-gateway") == [])
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_secondary_datacenter_previews_its_own_instances_and_copies_what_is_valid_only_together(binary):
     secondary = {"datacenter": "dc2", "primary_datacenter": "dc1", "retry_join_wan": ["127.1.1.1"], "retry_interval_wan": "1s"}
@@ -231,6 +233,7 @@ def test_a_secondary_datacenter_previews_its_own_instances_and_copies_what_is_va
             assert "web -> api: becomes denied" in config(agent, "diff -fail-on-harm", [denial]).stderr
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 @pytest.mark.parametrize("leader", ["ours", "consul"])
 def test_beside_a_server_of_consul_an_apply_writes_nothing(binary, consul, leader):

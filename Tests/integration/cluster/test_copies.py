@@ -1,10 +1,9 @@
 """A copy of a machine never harms the original."""
 import json
 import shutil
-import time
 
 import pytest
-from harness import DEADLINE, Agent, Cluster, wait_until
+from harness import DEADLINE, Agent, Cluster, assert_stays, wait_until
 
 QUICK = {"gossip_lan": {"probe_interval": "300ms", "probe_timeout": "250ms"}}
 
@@ -53,8 +52,7 @@ def test_a_copy_stops_and_changes_nothing(cluster, role, keeps_name, files):
     finally:
         copy.close()
     assert f"this machine is a copy of {original.name} at {original.ip}" in words and "machine image" in words
-    time.sleep(0.5)
-    assert traces(cluster) == before
+    assert_stays("the cluster", lambda: traces(cluster), before, 0.5)
     original.assert_running()
 
 
@@ -64,8 +62,7 @@ def test_another_machine_with_the_name_of_a_client_leaves_its_services_alone(clu
     before = traces(cluster)
     with Agent(original.binary, "127.84.9.2", original.config, mode="client", name=original.name, join=original.join) as namesake:
         namesake.register("db", "db", "10.0.0.2", 80)
-        time.sleep(4)
-        assert traces(cluster) == before and not original.get("/v1/catalog/service/db")
+        assert_stays("the cluster", lambda: (traces(cluster), original.get("/v1/catalog/service/db")), (before, []), 4)
 
 
 def test_a_copy_that_keeps_meeting_the_original_does_not_take_over_when_the_original_is_down(binary):
@@ -116,7 +113,9 @@ def test_an_original_that_was_frozen_takes_its_place_back(binary):
 def test_an_agent_that_was_killed_returns_under_a_new_name_at_a_new_address(binary):
     with Cluster(binary, "127.87", QUICK, servers=1, clients=1) as cluster:
         server, client = cluster.agents
-        time.sleep(1)
+        members = client.data_dir / "serf/local.snapshot"
+        wait_until("the client has saved the server's address", lambda: members.exists() and server.ip in members.read_text())
+        wait_until("the client has synced", lambda: (server.ask(f"/v1/catalog/node/{client.name}") or {}).get("Node", {}).get("Meta"))
         client.kill()
         client.name, client.ip, client.join = "renamed", "127.87.9.1", []
         client.start()

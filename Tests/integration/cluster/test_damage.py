@@ -64,6 +64,7 @@ def test_damage_at_the_end_of_the_log_does_not_pass_for_a_torn_write(binary):
         lose_the_only_other_copy(datacenter, datacenter.leader_first(), "zeroed", zero_the_record)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_server_that_has_lost_its_state_abstains_until_it_has_caught_up(binary):
     # Without pre-votes the servers are asked for real votes, and failed elections show sooner.
@@ -92,6 +93,7 @@ def test_a_server_that_has_lost_its_state_abstains_until_it_has_caught_up(binary
         datacenter.wait_for_keys(emptied)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_server_that_starts_from_an_old_copy_of_its_disk_abstains(binary, tmp_path):
     with Datacenter(binary) as datacenter:
@@ -130,6 +132,7 @@ def abstains_beside(other, binary):
         lose_the_only_other_copy(datacenter, [leader, ours, behind], "last", delete_raft)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_beside_consul_a_damaged_server_catches_up_from_a_leader_and_abstains_without_one(binary, consul):
     abstains_beside(consul, binary)

@@ -10,11 +10,10 @@ import re
 import resource
 import signal
 import socket
-import time
 from pathlib import Path
 
 import pytest
-from harness import DEADLINE, Agent, wait_until
+from harness import DEADLINE, Agent, let_pass, wait_until, wait_until_steady
 
 HARD, SOFT = 512, 256
 CLIENTS, QUERIES = 4, 200
@@ -53,18 +52,12 @@ def limit(server, soft):
 
 def share_of_a_core(server, seconds):
     before = server.process.cpu_seconds()
-    time.sleep(seconds)
+    let_pass(seconds, "the measurement")
     return (server.process.cpu_seconds() - before) / seconds
 
 
 def log_lines(server, text):
     return [line for line in server.process.output().splitlines() if re.search(text, line, re.IGNORECASE)]
-
-
-def accepts_no_more(server):
-    before = len(os.listdir(f"/proc/{server.process.pid}/fd"))
-    time.sleep(0.3)
-    return len(os.listdir(f"/proc/{server.process.pid}/fd")) <= before
 
 
 def waiting_queries(server, source, index):
@@ -129,7 +122,7 @@ def test_a_server_serves_and_writes_while_clients_hold_all_descriptors(server, c
     for number in range(CLIENTS):
         sockets += waiting_queries(server, f"127.0.9.{number + 1}", index)
     wait_until("the log tells of the shortage", lambda: log_lines(server, "too many open files"))
-    wait_until("no more clients are accepted", lambda: accepts_no_more(server))
+    wait_until_steady("no more clients are accepted", lambda: len(os.listdir(f"/proc/{server.process.pid}/fd")), 0.3)
     assert share_of_a_core(server, 3) < BUSY
 
     taken = sum(write(client, f"crowded/{number}", VALUE, written) for number in range(50))

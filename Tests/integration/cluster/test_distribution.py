@@ -1,12 +1,11 @@
 """What the manual calls random or weighted is so in every state in which an agent answers."""
 import collections
 import contextlib
-import time
 
 import dns.message
 import dns.query
 import pytest
-from harness import Cluster, wait_until
+from harness import Cluster, pace, wait_until
 
 from .traffic import METRICS, kept_busy
 
@@ -78,6 +77,7 @@ def assert_shares(what, draw, shares):
     assert chi_square < 40, f"{what}: {dict(counts)}"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 @pytest.mark.parametrize("dns_config", [{}, {"order_by_weight": True, "use_cache": True}], ids=["default", "weighted and cached"])
 def test_each_instance_comes_first_as_often_as_it_should(binary, dns_config):
@@ -88,6 +88,7 @@ def test_each_instance_comes_first_as_often_as_it_should(binary, dns_config):
                 assert_shares(f"{name} at {state}", lambda lookup=lookup, agent=agent: lookup(agent), range(1, 6) if is_weighted else [1] * 5)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_a_prepared_query_is_written_to_disk_only_when_its_instances_change(binary):
     with datacenter(binary, {}) as cluster:
@@ -100,7 +101,7 @@ def test_a_prepared_query_is_written_to_disk_only_when_its_instances_change(bina
                 first_record(client, "web.query.consul")
                 first_of_query(client, "limit=2")
                 versions.add(file.stat().st_mtime_ns if file.exists() else 0)
-                time.sleep(0.25)
+                pace(0.25)
             return len(versions) - 1
 
         # The agent saves other answers during its first seconds. It compares results every ten seconds.

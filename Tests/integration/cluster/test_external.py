@@ -16,6 +16,7 @@ def statuses(agent, check):
     return [it["Status"] for it in agent.ask("/v1/health/state/any") or [] if it["CheckID"] == check]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_agents_share_the_checks_of_external_nodes_and_take_over_from_one_that_dies(own_network, binary, tmp_path):
     config = GOSSIP | {"external_checks": {"enabled": True, "ping_interval": "1s"}}

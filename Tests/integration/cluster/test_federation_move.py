@@ -69,6 +69,7 @@ def test_a_secondary_that_moves_first_keeps_replicating(binary, consul, tmp_path
         assert_stop_is_reported(federation, federation.sites[1].agent)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_primary_that_moves_first_accepts_only_what_its_secondary_can_replicate(binary, consul, tmp_path):
     with Federation(binary, consul, tmp_path, datacenters=2, servers=1) as federation:
@@ -83,6 +84,7 @@ def test_a_primary_that_moves_first_accepts_only_what_its_secondary_can_replicat
         assert_stop_is_reported(federation, federation.primary)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_consul_leads_again_after_proconsul_has_rotated_the_root(binary, consul):
     config = {"connect": {"enabled": True}, "autopilot": {"server_stabilization_time": "1s"}}

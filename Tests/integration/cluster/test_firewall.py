@@ -4,13 +4,14 @@ import socket
 import time
 
 import pytest
-from harness import Cluster, wait_until
+from harness import Cluster, let_pass, wait_until
 from harness.firewall import SHORTEST_MEMORY, ForgetfulFirewall
 
 # Seconds. A call on a forgotten connection takes 10 to time out.
 RECOVERY = 8
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_after_a_silence_blocking_queries_are_answered_and_followers_elect_a_leader_at_once(own_network, binary):
     firewall = ForgetfulFirewall(SHORTEST_MEMORY)
@@ -25,7 +26,7 @@ def test_after_a_silence_blocking_queries_are_answered_and_followers_elect_a_lea
         path = f"/v1/kv/silent?raw&index={client.request('GET', '/v1/kv/silent').consul_index}"
         queries = [pool.submit(agent.request, "GET", path, timeout=SHORTEST_MEMORY + 20) for agent in cluster.agents]
         with socket.create_server(("127.0.0.1", 81)) as listener, socket.create_connection(("127.0.0.1", 81)) as unprobed:
-            time.sleep(SHORTEST_MEMORY + 2)
+            let_pass(SHORTEST_MEMORY + 2, "the firewall forgets silent connections")
             unprobed.sendall(b"lost")
             leader.put("/v1/kv/silent", "after")
             assert [query.result().text for query in queries] == ["after"] * len(queries)

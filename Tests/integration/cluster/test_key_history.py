@@ -4,10 +4,9 @@ import concurrent.futures
 import json
 import random
 import threading
-import time
 
 import pytest
-from harness import Agent, Cluster, NoAnswer, wait_until
+from harness import Agent, Cluster, NoAnswer, pace, wait_until
 from harness.secured import create_token, https_cluster
 
 
@@ -64,7 +63,7 @@ class Mirror:
             try:
                 self.step()
             except NoAnswer:
-                time.sleep(0.02)
+                pace(0.02)
 
     def has_caught_up(self, leader):
         self.step()
@@ -82,7 +81,7 @@ def write_at_random(servers, draw, done):
         try:
             draw.choice(servers).request("PUT", "/v1/txn", operations, timeout=3)
         except NoAnswer:
-            time.sleep(0.02)
+            pace(0.02)
 
 
 @pytest.mark.duration(20)
@@ -143,6 +142,7 @@ def test_a_reader_is_told_when_its_cluster_was_built_anew(binary):
         assert rebuilt.request("GET", "/v1/kv-list/").headers["X-Consul-History"] != seen.headers["X-Consul-History"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_former_values_leave_the_file_with_a_restore_and_with_their_retention(binary):
     with Agent(binary, config={"kv_history": {"prefixes": [{"prefix": "kept/"}], "retention": "1s"}}, mode="server", tuned=False) as server:
@@ -258,6 +258,7 @@ def development_agent(binary):
         yield agent
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_beside_a_leader_of_consul_changes_are_derived_and_ttls_are_refused(binary, consul):
     cluster = Cluster(binary, servers=2)
@@ -281,6 +282,7 @@ def test_beside_a_leader_of_consul_changes_are_derived_and_ttls_are_refused(bina
         wait_until("a reader learns of the restore", lambda: ours.request("GET", f"/v1/kv-changes/?stale&wait=1s&index={index}").status == 410)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_leader_with_a_follower_of_consul_rolls_back_and_purges_but_refuses_ttls(binary, consul):
     cluster = Cluster(binary, servers=2)

@@ -19,7 +19,15 @@ import threading
 import time
 
 import pytest
-from harness import DEADLINE, Agent, Cluster, NoAnswer, wait_until, wait_until_passes
+from harness import (
+    DEADLINE,
+    Agent,
+    Cluster,
+    NoAnswer,
+    let_pass,
+    wait_until,
+    wait_until_passes,
+)
 from rig import checks
 from rig.history import History
 from rig.machines.datacenter import EXTERNAL_NODE
@@ -230,7 +238,7 @@ class Application:
         response = self.client.call("GET", f"/v1/health/service/web?wait=2s&index={self.index}", timeout=8)
         status, text, index = response.status, response.body, response.consul_index
         if status != 200:
-            return time.sleep(0.1)
+            return let_pass(0.1, "a client backs off")
         self.index = index if index >= self.index else 0
         found = self.instances(text)
         if found != self.expected:
@@ -244,6 +252,7 @@ class Application:
             raise AssertionError(f"{self.name} shows its lock to a token without rights")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(100)
 def test_a_datacenter_moves_from_consul_and_back_while_clients_use_it(binary, consul, seed):
     with Datacenter(consul) as datacenter, concurrent.futures.ThreadPoolExecutor() as pool, contextlib.ExitStack() as ends:

@@ -58,6 +58,7 @@ def decisions(log):
     return {(event["request"]["operation"], event.get("response", {}).get("decision")) for event in events}
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_changes_arrive_after_either_leader_is_killed(binary, tmp_path):
     with peered(binary, tmp_path, 3) as (east, west, _):

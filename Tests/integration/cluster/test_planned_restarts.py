@@ -34,6 +34,7 @@ def test_no_request_fails_while_servers_restart_one_at_a_time(binary, tmp_path, 
         assert [failure for writer in writers for failure in writer.result()] == []
 
 
+@pytest.mark.extended
 @pytest.mark.duration(35)
 @pytest.mark.parametrize("leads", [False, True])
 def test_a_server_that_left_while_another_was_down_restores_the_quorum_when_it_returns(binary, leads):

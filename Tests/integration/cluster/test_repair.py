@@ -91,6 +91,7 @@ def test_servers_with_damage_in_different_entries_repair_each_other(binary):
         wait_for_repair(third, "commit", "cluster-id")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_servers_name_an_entry_without_an_intact_copy_and_go_on_only_with_peers_json(binary):
     with Datacenter(binary) as datacenter:
@@ -118,6 +119,7 @@ def test_servers_name_an_entry_without_an_intact_copy_and_go_on_only_with_peers_
         datacenter.wait_for_keys()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_leader_repairs_the_damage_that_it_meets_when_others_read_its_files(binary):
     with Datacenter(binary, {"raft_trailing_logs": 1, "raft_snapshot_threshold": 100_000}) as datacenter:
@@ -191,6 +193,7 @@ def test_a_single_server_names_the_entries_that_it_has_lost_and_goes_on_only_wit
         datacenter.wait_for_keys()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(45)
 def test_running_servers_find_damage_in_files_that_nobody_reads(binary):
     with Datacenter(binary, {"raft_snapshot_threshold": 5, "raft_snapshot_interval": "500ms"}) as datacenter:

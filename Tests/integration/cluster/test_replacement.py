@@ -111,6 +111,7 @@ def test_tags_set_through_the_catalog_survive_a_change_of_a_check(cluster, agent
     assert server.get("/v1/catalog/service/tagged")[0]["ServiceTags"] == ["new"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_second_agent_gets_a_name_only_when_the_first_is_dead(cluster, agent):
     # It has its service from the start, as it may end before it could be told of one.

@@ -8,7 +8,7 @@ import dns.edns
 import dns.message
 import dns.query
 import pytest
-from harness import Agent, Cluster, wait_until, wait_until_passes
+from harness import Agent, Cluster, pace, wait_until, wait_until_passes
 from harness.secured import ROOT_TOKEN, create_token, https_cluster
 
 from .names import resolve
@@ -131,6 +131,7 @@ def test_no_token_sees_more_than_it_did_and_the_disk_has_no_secret(cluster):
     assert not file.exists()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_certificate_is_kept_again_for_a_token_that_is_enabled_again_but_not_for_a_deleted_one(cluster):
     [server], [client] = cluster.servers, cluster.clients
@@ -149,7 +150,7 @@ def test_a_certificate_is_kept_again_for_a_token_that_is_enabled_again_but_not_f
         """The agent also stores the certificate of a disabled token for a moment, until a refusal of the token arrives."""
         counts = []
         for _ in range(5):
-            time.sleep(0.2)
+            pace(0.2)
             # The gauge of the answers' size is up to ten seconds old.
             counts.append(int(re.search(r"last good answers \((\d+),", client.request("GET", "/v1/operator/diagnose").text)[1]))
         return min(counts)
@@ -165,6 +166,7 @@ def test_a_certificate_is_kept_again_for_a_token_that_is_enabled_again_but_not_f
     assert client.request("GET", leaf, token=deleted).status == 403
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_own_checks_and_dead_nodes_stay_current(binary):
     with Cluster(binary, "127.1", QUICK_FAILURE, servers=1, clients=3) as cluster:
@@ -241,6 +243,7 @@ def wait_for_outage(client):
     wait_until("the agent has noticed", lambda: AGE in client.request("GET", "/v1/catalog/datacenters").headers)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_default_reads_are_served_unless_the_caller_or_the_operator_objects(cluster):
     [server], [client] = cluster.servers, cluster.clients
@@ -261,6 +264,7 @@ def test_default_reads_are_served_unless_the_caller_or_the_operator_objects(clus
     wait_until("the file is gone", lambda: not (client.data_dir / "last-good-answers").exists())
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_stale_and_listed_keys_are_kept_but_no_lock(cluster):
     [server], [client] = cluster.servers, cluster.clients
@@ -287,6 +291,7 @@ def test_stale_and_listed_keys_are_kept_but_no_lock(cluster):
     assert (statuses("config/absent"), statuses("other?stale", "config/leader")) == ({404}, {500})
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_own_instances_are_current_for_the_tokens_that_may_see_them_and_each_change_has_a_higher_index(cluster):
     [server], [client] = cluster.servers, cluster.clients
@@ -328,6 +333,7 @@ def test_own_instances_are_current_for_the_tokens_that_may_see_them_and_each_cha
     wait_until("the watcher follows the server", lambda: next_ports() == [0])
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_one_paused_server_is_no_outage(binary):
     with Cluster(binary, "127.1", servers=3, clients=1) as cluster:
@@ -343,6 +349,7 @@ def test_one_paused_server_is_no_outage(binary):
             cluster.wait_until_whole()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 @pytest.mark.parametrize("remedy", ["restore", "accept"])
 def test_wiped_servers_erase_no_answer(cluster, tmp_path, remedy):
@@ -380,6 +387,7 @@ def test_a_listed_service_can_be_in_a_namespace(binary):
         assert resolve(client, "kept.service.shop.ns.consul") == ["192.0.2.1"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_correction_shows_nothing_that_the_servers_have_just_hidden(cluster):
     [server], [client] = cluster.servers, cluster.clients

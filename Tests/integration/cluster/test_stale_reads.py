@@ -46,6 +46,7 @@ def test_a_quiet_agent_asks_the_servers(cluster):
     assert hits(client) == 0
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_answers_follow_the_catalog_and_the_token(cluster):
     server, client = cluster.servers[0], cluster.clients[0]
@@ -68,6 +69,7 @@ def test_answers_follow_the_catalog_and_the_token(cluster):
         wait_until("the token is refused", lambda: client.request("GET", WEB, token=token).status == 403, 10)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_what_a_stream_has_brought_is_the_last_good_answer(cluster):
     client = cluster.clients[0]

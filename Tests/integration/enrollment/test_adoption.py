@@ -24,6 +24,7 @@ def restart(agent, cluster):
     cluster.wait_until_whole()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 @pytest.mark.parametrize("before", ["open", "files", "auto_encrypt"])
 def test_a_running_datacenter_adopts_enrollment_without_a_failed_request(binary, tmp_path, before):

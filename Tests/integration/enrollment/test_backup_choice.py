@@ -71,6 +71,7 @@ def test_a_recovery_never_passes_over_a_damaged_newest_snapshot(datacenter, tmp_
     assert color(datacenter.found(new)) == "earlier"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_a_damaged_local_snapshot_is_found_and_replaced(create):
     server = create(PROMETHEUS).first

@@ -51,6 +51,7 @@ def start_envoy(agent, authority):
     mesh.sidecars("web")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_stored_chain_of_eleven_certificates_is_shortened_for_other_programs(datacenter):
     server = datacenter.first

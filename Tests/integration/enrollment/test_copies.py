@@ -8,6 +8,7 @@ from harness.enrolled import credentials
 from .tools import refusal
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("mode", ["client", "server"])
 def test_a_copy_stops_whichever_files_its_image_has(datacenter, mode):

@@ -1,9 +1,8 @@
 """Machines that come and go."""
 import json
-import time
 
 import pytest
-from harness import DEADLINE, wait_until, wait_until_passes
+from harness import DEADLINE, assert_stays, let_pass, wait_until, wait_until_passes
 from harness.enrolled import credentials
 
 from .tools import refusal
@@ -46,6 +45,7 @@ def wait_until_working(datacenter, agent):
     wait_until(f"{agent.name} works", is_registered)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("size", "generations"), [
     pytest.param(4, 3, marks=pytest.mark.duration(60)),
     pytest.param(20, 11, marks=[pytest.mark.slow_limits, pytest.mark.duration(400)]),
@@ -70,6 +70,7 @@ def test_a_group_with_recycled_names_and_addresses_is_replaced_and_leaves_nothin
     assert [key for key in keys if "/machine/" in key or "/expelled/" in key] == ["proconsul-enrollment/machine/default/server-1"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_successor_waits_for_as_long_as_the_holder_of_its_name_lives(datacenter):
     token = datacenter.join_token(*EPHEMERAL)
@@ -77,8 +78,7 @@ def test_a_successor_waits_for_as_long_as_the_holder_of_its_name_lives(datacente
     successor = datacenter.machine("web-1", f"-join-token={token}").start()
     wait_until("it waits", lambda: "the name is free once" in successor.process.output())
     # Only the passing of the whole time shows that it does not count for a live machine.
-    time.sleep(FORGET_AFTER + 2)
-    assert successor.is_running and not credentials(successor)["Grant"]
+    assert_stays("the successor waits", lambda: successor.is_running and not credentials(successor)["Grant"], True, FORGET_AFTER + 2)
     wait_until_working(datacenter, holder)
 
     holder.kill()
@@ -98,6 +98,7 @@ def test_a_machine_that_leaves_is_forgotten_before_its_time_and_a_permanent_one_
     assert enrolled(datacenter.first) == {"server-1", "client-1"}
 
 
+@pytest.mark.extended
 @pytest.mark.duration(45)
 @pytest.mark.parametrize(("go", "come"), [("kill", "start"), ("pause", "resume")])
 def test_a_forgotten_machine_returns_only_while_its_token_is_valid(datacenter, go, come):
@@ -120,6 +121,7 @@ def test_a_forgotten_machine_returns_only_while_its_token_is_valid(datacenter, g
     wait_until_forgotten(server)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_an_outage_of_the_servers_does_not_count(datacenter):
     server, token = datacenter.first, datacenter.join_token(*EPHEMERAL)
@@ -127,7 +129,7 @@ def test_an_outage_of_the_servers_does_not_count(datacenter):
     before = credentials(survivor)["Grant"]["AgentToken"]
     server.kill()
     lost.kill()
-    time.sleep(2 * FORGET_AFTER)
+    let_pass(2 * FORGET_AFTER, "the outage")
     datacenter.wait_until_serving(server.start())
     assert enrolled(server) == {"server-1", "web-1", "web-2"}
     wait_until("the new leader forgets the lost one", lambda: enrolled(server) == {"server-1", "web-1"})
@@ -159,6 +161,7 @@ def test_a_name_in_a_partition_is_recycled(create):
     assert not [it for it in server.get("/v1/acl/tokens?partition=blue") if "web-1" in it["Description"]]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 def test_the_next_leader_forgets_a_machine(datacenter):
     first, second, _, client = datacenter.grow()

@@ -82,6 +82,7 @@ def test_the_datacenter_has_what_the_security_model_assumes(datacenter):
         assert stranger.cli("join", server.ip, check=False).returncode == 1
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_the_same_command_line_restarts_an_agent_with_an_expired_token_and_without_servers(datacenter):
     token = datacenter.join_token("-ttl=3s")
@@ -157,6 +158,7 @@ def test_init_never_replaces_existing_data(binary):
         assert server.request("GET", "/v1/kv/color?raw").text == "blue"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_wiped_first_server_cannot_disturb_its_datacenter_and_rejoins_with_a_token(datacenter):
     wiped, second, _, client = datacenter.grow()

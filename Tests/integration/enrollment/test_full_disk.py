@@ -21,6 +21,7 @@ def diagnosis(agent):
     return agent.cli("operator", "diagnose", check=False).stdout
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_client_follows_rotations_from_memory_and_catches_up_after_a_restart(datacenter):
     server, client = datacenter.first, datacenter.add("client-1")

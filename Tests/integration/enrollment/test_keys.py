@@ -1,10 +1,9 @@
 """Certificates renew themselves, keys are rotated, machines return after an absence, and expelled machines do not."""
 import os
 import ssl
-import time
 
 import pytest
-from harness import server_certificate, wait_until
+from harness import assert_stays, server_certificate, wait_until
 from harness.enrolled import credentials
 from rig.machines.clock import Clock, with_dynamic_libraries
 
@@ -26,6 +25,7 @@ def authority(agent):
     return agent.cli("operator", "enrollment", "ca").stdout
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_certificates_of_servers_and_clients_renew_themselves(create):
     datacenter = create(SHORT)
@@ -62,6 +62,7 @@ def test_the_ca_and_the_gossip_key_are_rotated_without_a_failed_request(datacent
     datacenter.add("client-2", token=earlier_token)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_server_and_a_client_that_have_missed_rotations_return(datacenter):
     first, _, server, client = datacenter.grow()
@@ -77,6 +78,7 @@ def test_a_server_and_a_client_that_have_missed_rotations_return(datacenter):
     assert list(gossip_keys(first).values()) == [4]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_rotation_waits_for_an_agent_that_cannot_use_the_new_keys(datacenter, tmp_path):
     files = server_certificate(datacenter.binary, tmp_path)
@@ -86,15 +88,20 @@ def test_a_rotation_waits_for_an_agent_that_cannot_use_the_new_keys(datacenter, 
     (client.data_dir / "serf/local.keyring.tmp/full").mkdir(parents=True)
     server.put("/v1/operator/enrollment?change=rotate-gossip-key")
     wait_until("the failure", lambda: "cannot update the credentials" in client.process.output())
-    time.sleep(3)
-    status = server.get("/v1/operator/enrollment")
-    assert (status["StepsTaken"], status["WaitingFor"]) == (0, ["client-1"])
+
+    def progress():
+        status = server.get("/v1/operator/enrollment")
+        return status["StepsTaken"], status["WaitingFor"]
+
+    wait_until("only the client is behind", lambda: progress() == (0, ["client-1"]))
+    assert_stays("the rotation", progress, (0, ["client-1"]), 3)
     os.rename(tmp_path / "away", files["key_file"])
     wait_until_changes_end(server)
     assert list(gossip_keys(client).values()) == [2]
     assert "EventMemberFailed" not in server.process.output()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_whole_datacenter_returns_after_two_months(datacenter, tmp_path):
     agents = datacenter.grow()
@@ -135,6 +142,7 @@ def test_an_expelled_client_loses_its_certificate_its_token_and_the_gossip_key(d
     datacenter.wait_until_serving(client.start())
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_an_expelled_server_leaves_raft_and_its_copy_of_the_ca_becomes_worthless(datacenter):
     first, _, third, client = datacenter.grow()
@@ -153,6 +161,7 @@ def test_an_expelled_server_leaves_raft_and_its_copy_of_the_ca_becomes_worthless
     client.put("/v1/kv/color", "blue")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_restore_undoes_neither_a_rotation_nor_an_expulsion(datacenter):
     server = datacenter.first

@@ -44,6 +44,7 @@ def allow(mesh, service, *sources):
 
 
 # One test for both proxies and the peer, because the rotation takes most of the time.
+@pytest.mark.extended
 @pytest.mark.duration(50)
 def test_the_advice_of_expel_ends_the_access_of_the_machine_and_of_no_other(create):
     east, west = create(), create({"datacenter": "west"}, prefix="127.81")

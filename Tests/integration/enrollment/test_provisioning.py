@@ -1,10 +1,9 @@
 """A datacenter whose secrets exist before its machines."""
 import json
 import subprocess
-import time
 
 import pytest
-from harness import Agent, wait_until
+from harness import Agent, let_pass, wait_until
 from harness.enrolled import Enrolled, credentials
 
 from .tools import answers_ping, gossip_keys, members, refusal
@@ -71,6 +70,7 @@ def test_all_machines_start_at_once(binary):
         datacenter.wait_until_serving(server)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(90)
 def test_a_replacement_joins_after_more_rotations_than_a_pin_survives(binary):
     with Provisioned(binary) as datacenter:
@@ -87,6 +87,7 @@ def test_a_replacement_joins_after_more_rotations_than_a_pin_survives(binary):
         assert "no server of an existing datacenter responds" not in replacement.process.output()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 def test_a_replacement_that_starts_while_the_servers_are_down_joins_when_they_return(binary):
     with Provisioned(binary) as datacenter:
@@ -106,6 +107,7 @@ def test_a_replacement_that_starts_while_the_servers_are_down_joins_when_they_re
         assert "FoundingToken" not in credentials(late)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_new_servers_create_nothing_beside_a_survivor_without_a_quorum(binary):
     with Provisioned(binary) as datacenter:
@@ -121,12 +123,13 @@ def test_new_servers_create_nothing_beside_a_survivor_without_a_quorum(binary):
 
 def test_after_its_deadline_the_token_creates_no_datacenter(binary):
     with Provisioned(binary, "-create-within=1s") as datacenter:
-        time.sleep(1)
+        let_pass(1, "the token's deadline passes")
         server = datacenter.server(1)
         wait_until("it waits", lambda: "the token could create one only until" in server.process.output())
         assert not credentials(server)["Grant"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_revoked_founding_token_adds_no_server(binary):
     with Provisioned(binary) as datacenter:

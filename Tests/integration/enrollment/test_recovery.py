@@ -80,6 +80,7 @@ def test_one_command_recovers_the_datacenter_and_the_clients_return(create, tmp_
     assert members(new) == {"server-1", "server-2", "client-1", "client-2"}
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_clients_with_a_newer_gossip_key_than_the_snapshot_find_a_server_at_a_new_address(datacenter, tmp_path):
     client = datacenter.add("client-1")

@@ -1,4 +1,4 @@
-"""Waits for conditions. Deadlines find what hangs, not what is slow: the machine may be very busy."""
+"""The only ways in which a test waits. Deadlines find what hangs, not what is slow: the machine may be very busy."""
 import time
 from collections.abc import Callable
 from typing import TypeVar
@@ -30,6 +30,49 @@ def wait_until_passes(what: str, check: Callable[[], T], seconds: float = DEADLI
     """Repeats `check` until its assertions hold and its requests are answered, and returns its value."""
     __tracebackhide__ = True
     return _repeat(what, check, (AssertionError, NoAnswer, OSError), seconds)
+
+
+def wait_until_steady(what: str, read: Callable[[], T], seconds: float) -> T:
+    """Returns the value of `read` once it has been the same for `seconds`. For work whose end nothing announces."""
+    __tracebackhide__ = True
+    known, since = read(), time.monotonic()
+
+    def attempt() -> T:
+        nonlocal known, since
+        asked = time.monotonic()
+        if (latest := read()) != known:
+            known, since = latest, time.monotonic()
+        if asked - since < seconds:
+            raise _NotYet(f"it still changes, and is {latest!r}")
+        return latest
+
+    return _repeat(what, attempt, (_NotYet,), DEADLINE)
+
+
+def assert_stays(what: str, read: Callable[[], T], expected: T, seconds: float) -> None:
+    """Shows that something does not happen: `read` returns `expected` from now on, and still after `seconds`."""
+    __tracebackhide__ = True
+    began = time.monotonic()
+    while True:
+        passed = time.monotonic() - began
+        if (value := read()) != expected:
+            raise AssertionError(f"{what}: {value!r} instead of {expected!r}, after {passed:.1f} s")
+        if passed >= seconds:
+            return
+        time.sleep(min(LONGEST_PAUSE, seconds - passed))
+
+
+def let_pass(seconds: float, why: str) -> None:
+    """For time that is part of the scenario: a lifetime, the length of a fault or of a measurement, the delay of a slow peer.
+
+    If the test needs something to have happened by then, it has to use `wait_until`. `why` is for the reader of the call.
+    """
+    time.sleep(max(seconds, 0))
+
+
+def pace(seconds: float) -> None:
+    """The pause between the rounds of a loop that makes load or takes samples."""
+    time.sleep(seconds)
 
 
 class _NotYet(Exception):

@@ -21,6 +21,8 @@ from .workloads import (
     within,
 )
 
+pytestmark = pytest.mark.extended
+
 UPSTREAMS = {"connect-service-upstreams": "billing:9000,api.svc.admin.port:9001,ledger:9002"}
 
 

@@ -2,7 +2,6 @@
 import collections
 import contextlib
 import json
-import time
 
 import pytest
 from harness import wait_until
@@ -46,6 +45,11 @@ def calls(kubernetes, *addresses):
     assert failed == 0 and all(answers.values()), answers
 
 
+def wait_for_calls(kubernetes, count):
+    """Within `calls`: until so many more have been made."""
+    kubernetes.execute("shop", f"goal=$(($(wc -l < /tmp/answers) + {count})); until [ $(wc -l < /tmp/answers) -ge $goal ]; do sleep 0.1; done")
+
+
 def member(name, owner, labels, ports=(8080,), command=SERVE):
     """A pod of the service account `owner`."""
     template = pod(owner, command=["sh", "-c", command], ports=[{"containerPort": port} for port in ports])
@@ -81,7 +85,7 @@ def test_each_service_reaches_only_its_own_pods_of_a_shared_account(kubernetes, 
         kubernetes.run("kubectl create namespace staging; kubectl --namespace=staging create serviceaccount pg")
         start(kubernetes, member("stray", "pg", {"chart": "pg", "role": "primary"}), namespace="staging")
         wait_until("all pods", lambda: len(installation.instances("pg", "passing")) == 5)
-        time.sleep(3)
+        wait_for_calls(kubernetes, 120)
     assert {address: set(counts) for address, counts in answers.items()} == {"pg-rw": {"pg-1"}, "pg-any": {"pg-1", "pg-2"}}
     assert kubernetes.run("kubectl exec migration --container=migration -- wget -qO- http://pg-rw") == "pg-1"
 
@@ -202,7 +206,7 @@ class TestResources:
         with calls(kubernetes, "alias", virtual, "old"):
             kubernetes.run("kubectl delete deployment old --cascade=foreground")
             wait_until("the end of the old pod", lambda: not installation.instances("old"))
-            time.sleep(2)
+            wait_for_calls(kubernetes, 120)
         assert {call(kubernetes, "shop", address) for address in ("alias", virtual, "old")} == {kubernetes.pods("api")[0]["metadata"]["name"]}
         kubernetes.run("kubectl delete serviceresolver alias old")
 
@@ -212,7 +216,7 @@ class TestResources:
         with calls(kubernetes, "api"):
             for kind, name, spec in RESOURCES[1:]:
                 self.put(kubernetes, kind, name, spec)
-                time.sleep(0.5)
+                wait_for_calls(kubernetes, 10)
                 self.assert_all_ready(kubernetes)
 
 

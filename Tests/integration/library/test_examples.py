@@ -7,11 +7,10 @@ import socketserver
 import ssl
 import subprocess
 import threading
-import time
 
 import grpc
 import pytest
-from harness import DEADLINE, PROJECT, Agent, Missing, get, wait_until
+from harness import DEADLINE, PROJECT, Agent, Missing, get, let_pass, wait_until
 from harness.secured import create_token, secured_cluster
 from mesh.certificates import LIFETIME, OwnAuthority
 from operations.tools import blocks
@@ -201,5 +200,5 @@ def test_a_native_service_refuses_forged_denied_and_expired_callers_also_with_a_
         agent.put(intention, {"Action": "deny"})
         wait_until("a denied caller is refused", lambda: is_refused(connect))
         agent.put(intention, {"Action": "allow"})
-        time.sleep(LIFETIME + 1)
+        let_pass(LIFETIME + 1, "the caller's certificate expires")
         assert is_refused(connect), "an expired caller is served"

@@ -1,9 +1,8 @@
 """A service that does what a request's path says, and two proxies in front of it."""
 import hashlib
-import time
 from collections.abc import Mapping
 
-from harness import wait_until
+from harness import let_pass, wait_until
 
 from .calls import ask, exchange
 from .mesh import Mesh
@@ -24,7 +23,7 @@ class Scripted(Answering):
 
     def answer(self) -> None:
         self.server.seen.append(self.path)
-        time.sleep(self.server.delay)
+        let_pass(self.server.delay, "a slow service")
         if self.path == "/slow" or self.server.is_stuck:
             self.server.release.wait()
         if self.server.is_ill:

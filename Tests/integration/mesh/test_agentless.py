@@ -42,6 +42,7 @@ def intend(agent, action):
     agent.put("/v1/config", intentions)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(60)
 def test_proxies_wait_for_their_registration_and_outlast_every_server(dc, kind):
     host = dc.client

@@ -35,6 +35,7 @@ def enforced(decision):
     return decision | ({"Permissions": [enforced(one) for one in decision["Permissions"]]} if "Permissions" in decision else {})
 
 
+@pytest.mark.extended
 @pytest.mark.duration(50)
 def test_what_random_intentions_report_is_what_enforcing_them_denies(binary, tmp_path, kind, seed):
     choices = random.Random(seed)
@@ -89,6 +90,7 @@ def would_pass(sources, name, path):
     return decisions[0].get("Action") == "allow"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_an_open_connection_is_reported_and_the_written_intention_keeps_it_allowed(mesh):
     mesh.service("db", 5432, handler=Greeting)
@@ -118,6 +120,7 @@ def test_an_open_connection_is_reported_and_the_written_intention_keeps_it_allow
     assert greeting(mesh.at(9191)) == "db"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_the_calls_of_a_peer_are_reported_under_its_name(clusters):  # noqa: F811
     east, west = clusters
@@ -169,6 +172,7 @@ def test_the_intentions_of_all_namespaces_are_written_at_once(start_mesh):
         assert (source["Name"], source.get("Namespace", "default")) == ("web", "default")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 @pytest.mark.parametrize("kind", ["builtin"])
 @pytest.mark.parametrize(("requests", "written"), [([("GET", f"/{n}") for n in range(70)], 64), ([("GET", "/a"), ("PROPFIND", "/b")], 1)])
@@ -185,6 +189,7 @@ def test_requests_that_no_permission_was_written_for_keep_the_report_incomplete(
     assert [permission["HTTP"]["Methods"] for permission in allowed] == [["GET"]] * written
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_pooled_connection_from_before_the_audit_is_reported_or_warned_of(mesh, kind):
     mesh.speak("api")

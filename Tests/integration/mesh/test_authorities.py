@@ -105,6 +105,7 @@ def switch(mesh, traffic, configuration):
     return root
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_traffic_goes_on_while_vault_comes_is_sealed_and_goes(binary, tmp_path, vault):
     vault.make_root("root")
@@ -167,6 +168,7 @@ def test_traffic_goes_on_while_vault_comes_is_sealed_and_goes(binary, tmp_path, 
         assert token not in server.log.read_text() + agent.log.read_text()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_new_cluster_logs_in_renews_and_keeps_its_root(binary, tmp_path, vault):
     vault.allow("mesh", "dc1", "root", creates_root=True)
@@ -269,6 +271,7 @@ def start_secondary(binary, primary, connect, **options):
     return Agent(binary, "127.79.0.2", config, **options)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_each_datacenter_has_its_own_provider_under_one_root(binary, tmp_path, vault):
     vault.allow("dc1", "dc1", "root", creates_root=True, cross_signs=True)

@@ -17,6 +17,7 @@ def test_a_new_root_loses_no_request(mesh, api):
     assert who(api) == "api"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_tcp_connection_outlives_a_renewal_and_a_new_root(mesh):
     mesh.envoy_options = ["--drain-time-s", "1"]

@@ -90,6 +90,7 @@ def test_failover_leads_to_the_other_datacenter_and_beyond(datacenters):
     wait_until("backup answers when the gateway there is dead", lambda: who(api) == "backup")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_an_upstream_fails_over_as_its_prepared_query_says(datacenters):
     one, two = datacenters
@@ -107,6 +108,7 @@ def test_an_upstream_fails_over_as_its_prepared_query_says(datacenters):
     wait_until("an instance here takes over", lambda: greeting(one.at(9191)) == "db")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_new_root_reaches_the_secondary_without_a_lost_request(datacenters):
     one, two = datacenters

@@ -38,6 +38,7 @@ def addresses(agent, name, kind):
     return [str(record) for records in response.answer for record in records]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_applications_use_either_loopback_address(mesh, user):  # noqa: F811
     program("nft", "Debian: nftables")
@@ -83,6 +84,7 @@ def test_envoy_defaults_to_ipv6_where_the_agent_listens_there(own_network, binar
     assert f'"address": "{grpc_host}"' in json.dumps(bootstrap["static_resources"]["clusters"][0])
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_servers_with_different_ranges_assign_the_same_addresses(binary):
     cluster = Cluster(binary, "127.80", servers=2)

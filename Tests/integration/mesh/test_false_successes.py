@@ -48,6 +48,7 @@ def test_the_address_of_a_gateway_is_checked(mesh):
     assert register("-address=192.0.2.7:8443", "-bind-address=lan=0.0.0.0:8443").stderr == register(f"-address={mesh.at(8443)}").stderr == ""
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_a_rejected_secret_is_shown_until_envoy_has_loaded_it(mesh, tmp_path):
     files = server_certificate(mesh.agent.binary, tmp_path)

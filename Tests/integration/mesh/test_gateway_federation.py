@@ -72,6 +72,7 @@ def use_every_protocol(first, second):
     assert pool["Keys"][key] == len(first.cluster.servers + second.cluster.servers), pool
 
 
+@pytest.mark.extended
 @pytest.mark.duration(45)
 def test_calls_and_traffic_outlive_a_leader_and_a_gateway(federate):
     first, second = federate(servers=3)
@@ -103,6 +104,7 @@ def test_calls_and_traffic_outlive_a_leader_and_a_gateway(federate):
     wait_until("web reaches api", lambda: all(who(api) == "api" for _ in range(20)))
 
 
+@pytest.mark.extended
 @builtin_only
 @pytest.mark.duration(25)
 @pytest.mark.parametrize("place", [0, 1], ids=["as_primary", "as_secondary"])
@@ -112,6 +114,7 @@ def test_consul_federates_with_us(federate, consul, place):
     use_every_protocol(first, second)
 
 
+@pytest.mark.extended
 @builtin_only
 @pytest.mark.duration(25)
 def test_snapshots_of_consul_arrive_whole(federate, consul):

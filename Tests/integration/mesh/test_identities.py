@@ -3,10 +3,9 @@ import contextlib
 import functools
 import socket
 import threading
-import time
 
 import pytest
-from harness import wait_until
+from harness import let_pass, wait_until
 
 from .calls import connect, rest
 from .certificates import LIFETIME, OwnAuthority
@@ -70,7 +69,7 @@ def test_an_expired_certificate_is_refused_at_both_ends(start_mesh):
                 assert connection.recv(10) == b"db\n" and connection.session_reused == is_resumed
                 session = connection.session
             assert rest(connect(mesh.at(9191))) == b"vault\n"
-        time.sleep(LIFETIME + 1)
+        let_pass(LIFETIME + 1, "the certificates expire")
         assert rest(caller.wrap_socket(connect(mesh.at(21000)), session=session)) == b""
         wait_until("db's proxy counts it", lambda: far.refused("handshake") == 1)
         assert rest(connect(mesh.at(9191))) == b""

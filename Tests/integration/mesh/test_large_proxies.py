@@ -55,6 +55,7 @@ class Datacenter:
         self.agent.put("/v1/config", {"Kind": "mesh", "TLS": {"Outgoing": {"TLSMinVersion": f"TLSv1_{2 + variant % 2}"}}})
 
 
+@pytest.mark.extended
 @pytest.mark.duration(10)
 @pytest.mark.parametrize("kind", PROXIES)
 def test_a_connected_proxy_has_what_a_new_one_gets_after_each_change(binary, kind):
@@ -82,6 +83,7 @@ def test_a_connected_proxy_has_what_a_new_one_gets_after_each_change(binary, kin
             assert len(states) >= 6
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_large_gateway_follows_each_change_on_a_client_agent_with_acls_and_tls(binary, tmp_path, kind):
     with https_cluster(binary, tmp_path, "127.78") as cluster:

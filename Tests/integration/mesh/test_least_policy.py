@@ -9,6 +9,7 @@ from .mesh import Mesh
 WIDE = " ".join(f'{kind}_prefix "" {{ policy = "write" }}' for kind in ("agent", "key", "node", "service", "session"))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(60)
 @pytest.mark.parametrize(("kind", "default_policy"), [("builtin", "deny"), ("envoy", "deny"), ("builtin", "allow")])
 def test_programs_that_were_idle_during_the_recording_work_after_a_restart(binary, tmp_path, kind, default_policy):
@@ -65,6 +66,7 @@ def test_programs_that_were_idle_during_the_recording_work_after_a_restart(binar
         assert {client.request("GET", "/v1/kv/secret/key", token=token).status for token in tokens.values()} == {403}
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_reports_warn_of_an_empty_upstream_and_of_a_failed_agent(binary, tmp_path, kind):
     with https_cluster(binary, tmp_path, "127.78", {}) as cluster:

@@ -7,6 +7,7 @@ from .calls import who
 from .mesh import Mesh
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 def test_an_instance_in_central_maintenance_gets_no_calls(binary, tmp_path, kind):
     with https_cluster(binary, tmp_path, "127.78", {"default_intention_policy": "allow"}) as cluster:

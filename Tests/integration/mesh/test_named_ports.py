@@ -50,6 +50,7 @@ def srv_ports(agent, name):
     return sorted(record.port for records in response.answer for record in records)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_ports_reach_the_catalog_and_dns_and_survive_restarts(cluster):
     server, client = cluster.agents
@@ -87,6 +88,7 @@ def test_ports_reach_the_catalog_and_dns_and_survive_restarts(cluster):
                lambda: [row["ServicePorts"] for row in server.get("/v1/catalog/service/api") if row["ServiceID"] == "api"] == [PORTS])
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_upstreams_reach_each_port_and_intentions_hold_on_all(cluster, kind):
     mesh = SecuredMesh(cluster.clients[0], kind)

@@ -134,6 +134,7 @@ def test_grpc_passes_an_api_gateway_that_presents_its_mesh_certificate(mesh, ech
         context.wrap_socket(connect(sidecar)).close()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_host_with_a_certificate_from_sds_is_never_served_in_plaintext(mesh):
     """Envoy accepts the listeners, although the cluster has no such certificates. The built-in proxy cannot ask for any."""

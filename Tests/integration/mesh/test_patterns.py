@@ -49,6 +49,7 @@ def differences(agent, seed, count, reference=compiled):
     return found
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_filters_accept_and_match_what_re2_does(binary, seed):
     with Agent(binary) as agent:

@@ -3,7 +3,7 @@ import contextlib
 import time
 
 import pytest
-from harness import wait_until
+from harness import pace, wait_until
 
 from .calls import Traffic, ask, who
 from .certificates import rotate_root, shown_leaf
@@ -58,10 +58,11 @@ def recover(api):
         successes += 1
         if ask(api, timeout=2)[0] != 200:
             failures, successes, last_failure = failures + 1, 0, time.monotonic()
-        time.sleep(Traffic.PAUSE)
+        pace(Traffic.PAUSE)
     return f"{failures} failed within {last_failure - start:.1f} s"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(60)
 def test_traffic_outlives_leaders_roots_a_gateway_and_a_partition(sites):
     east, west = sites

@@ -123,6 +123,7 @@ def test_a_peer_cannot_pass_as_another(start_mesh):
     assert [name for name, context in forgeries.items() if status_at_gateway(east, context) == 200] == []
 
 
+@pytest.mark.extended
 @envoy_only
 @pytest.mark.duration(15)
 def test_the_stream_passes_through_gateways_and_brings_new_roots(clusters):

@@ -7,10 +7,9 @@ import socketserver
 import struct
 import subprocess
 import threading
-import time
 
 import pytest
-from harness import program, wait_until
+from harness import pace, program, wait_until
 from harness.secured import https_cluster
 
 from .calls import connect, rest
@@ -103,7 +102,7 @@ def test_a_service_that_sends_without_end_notices_that_its_client_is_gone(mesh):
             with contextlib.suppress(OSError):
                 while True:
                     self.request.sendall(b"tick")
-                    time.sleep(0.01)
+                    pace(0.01)
             has_noticed.set()
 
     def gets_a_tick():
@@ -118,6 +117,7 @@ def test_a_service_that_sends_without_end_notices_that_its_client_is_gone(mesh):
     assert has_noticed.wait(30)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_no_byte_is_lost_or_reaches_another_connection_whatever_the_clients_do(link):
     def client(seed):
@@ -137,6 +137,7 @@ def test_no_byte_is_lost_or_reaches_another_connection_whatever_the_clients_do(l
     assert link.caller.refused("malformed_request") == link.callee.refused("malformed_request") == 0
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_proxies_at_a_client_agent_with_acls_reuse_a_connection_until_its_intention_is_deleted(binary, tmp_path):
     with https_cluster(binary, tmp_path, "127.79") as cluster:
@@ -158,6 +159,7 @@ def test_an_intention_ends_the_reuse(link):
     wait_until("no connection is left", lambda: not link.connections())
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_no_connection_is_used_again_after_a_new_root(link):
     leaves = {name: link.mesh.leaf(name) for name in ("db", "web")}

@@ -9,11 +9,10 @@ import os
 import random
 import socket
 import ssl
-import time
 from typing import NamedTuple
 
 import pytest
-from harness import wait_until, wait_until_passes
+from harness import wait_until, wait_until_passes, wait_until_steady
 
 from .calls import ask
 from .certificates import self_signed
@@ -139,12 +138,7 @@ def answers(ip):
 
 
 def settled_answers(ip):
-    known, since = answers(ip), time.monotonic()
-    while time.monotonic() - since < SETTLED:
-        time.sleep(0.3)
-        if (latest := answers(ip)) != known:
-            known, since = latest, time.monotonic()
-    return known
+    return wait_until_steady("the answers of the gateways", lambda: answers(ip), SETTLED)
 
 
 def is_named(call, service, preview):
@@ -158,6 +152,7 @@ def is_named(call, service, preview):
     return denied or stranded or lost
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_every_call_that_a_change_stops_is_named_by_its_preview(start_mesh, tmp_path, seed):
     mesh = start_mesh({"default_intention_policy": "deny"})

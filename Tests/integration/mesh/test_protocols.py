@@ -12,7 +12,7 @@ import time
 import grpc
 import hpack
 import pytest
-from harness import DEADLINE, wait_until
+from harness import DEADLINE, wait_until, wait_until_steady
 from joserfc import jwk, jwt
 
 from .calls import ask, connect, exchange, greeting, rest
@@ -63,15 +63,11 @@ def test_200_mb_for_a_slow_reader_wait_at_the_service(pair, version):
     def megabytes():
         return pair.near.process.memory() + pair.far.process.memory()
 
-    def is_service_blocked():
-        sent = pair.instances[0].sent
-        time.sleep(1)
-        return pair.instances[0].sent == sent > 0
-
     pair.route("patient", RequestTimeout="1h")
     before = megabytes()
     with subprocess.Popen(["curl", "-sS", "-m300", version, f"http://{pair.api}/large"], stdout=subprocess.PIPE) as reader:
-        wait_until("the service sends no more", is_service_blocked)
+        wait_until("the service sends", lambda: pair.instances[0].sent)
+        wait_until_steady("the service sends no more", lambda: pair.instances[0].sent, 1)
         assert megabytes() < before + 30
         assert sum(map(len, iter(lambda: reader.stdout.read(1 << 20), b""))) == 200 << 20
 

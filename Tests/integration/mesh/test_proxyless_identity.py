@@ -53,6 +53,7 @@ def plain_call(address):
             return error.code()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 def test_a_server_enforces_intentions_through_a_new_root_and_closes_without_its_token(site):
     site.intend({"Name": "web", "Permissions": [{"Action": "allow", "HTTP": {"PathExact": "/demo.Hello/Who"}}]})

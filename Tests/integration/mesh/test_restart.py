@@ -30,6 +30,7 @@ def test_proxies_outlive_their_agent_and_follow_the_next(start_mesh):
     wait_until("proxies hear of changes again", lambda: ask(api)[0] == 403)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_restarting_the_client_agent_of_a_service_fails_none_of_its_callers_requests(binary, tmp_path, kind):
     cluster = https_cluster(binary, tmp_path, "127.76")

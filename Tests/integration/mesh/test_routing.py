@@ -31,6 +31,7 @@ def api(mesh):
     return api
 
 
+@pytest.mark.extended
 @pytest.mark.duration(45)
 def test_a_splitter_sends_its_share_to_the_canary(mesh, api):
     mesh.configure("""

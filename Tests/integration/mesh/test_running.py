@@ -52,6 +52,7 @@ def proxies_of(mesh):
     return found
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_managed_proxies_survive_kills_and_restarts_of_the_agent(start_mesh):
     """They come back when they die, and a restart of the agent replaces them without a failed request."""

@@ -13,6 +13,7 @@ from .mesh import Mesh
 OUTAGE_SECONDS = float(os.environ.get("OUTAGE_SECONDS", "0"))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 @pytest.mark.timeout(600 + OUTAGE_SECONDS)
 @pytest.mark.parametrize("fault", ["killed", "frozen", "no-quorum"])

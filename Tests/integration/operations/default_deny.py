@@ -83,4 +83,11 @@ ALLOWING_EVERYTHING = [
     Example(TRAFFIC),
 ]
 
-NO_REQUEST_FAILED = Example("sleep 3; touch stop; sort -u requests\n", "dns 127.0.0.1\nkey 200\nmesh 200\n")
+MORE_REQUESTS = r"""
+for kind in mesh key; do
+  goal=$(($(grep -c ^$kind requests) + 15))
+  until [ $(grep -c ^$kind requests) -ge $goal ]; do sleep 0.1; done
+done
+"""
+
+NO_REQUEST_FAILED = Example(f"{MORE_REQUESTS}touch stop; sort -u requests\n", "dns 127.0.0.1\nkey 200\nmesh 200\n")

@@ -80,6 +80,7 @@ def test_azure_takes_archives_with_a_key_or_a_workload_identity(agent, cloud):
     assert cloud.token_requests[-1].items() >= {"path": "/own/oauth2/v2.0/token", "client_id": "mine"}.items()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_backup_outlasts_a_busy_google(agent):
     address = f"{agent.ip}:10001"

@@ -59,6 +59,7 @@ def enroll_again(datacenter, client):
     client.start()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_recovery_from_before_a_rotation_of_the_ca(binary, tmp_path):
     with Enrolled(binary) as datacenter:
@@ -86,6 +87,7 @@ def test_a_recovery_from_before_a_rotation_of_the_ca(binary, tmp_path):
         finds(new, "none failed", 0)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_servers_that_were_rebuilt_with_init(binary):
     with Enrolled(binary) as datacenter:
@@ -105,6 +107,7 @@ def test_servers_that_were_rebuilt_with_init(binary):
         turns_green(new, client)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_servers_that_were_rebuilt_without_enrollment(binary):
     with Cluster(binary, "127.121", {**QUICK_GOSSIP, "encrypt": key("a")}, servers=1, clients=1) as cluster:
@@ -133,6 +136,7 @@ def test_an_agent_that_receives_no_gossip_packets(binary):
         turns_green(client)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_closed_server_port(binary):
     with Cluster(binary, "127.122", QUICK_GOSSIP, clients=2) as cluster:
@@ -148,6 +152,7 @@ def test_a_closed_server_port(binary):
         is_green(third, healthy)()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_certificate_of_another_ca_and_a_deleted_agent_token(binary, tmp_path):
     other = tmp_path / "other"

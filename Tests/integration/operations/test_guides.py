@@ -60,6 +60,7 @@ def test_the_guide_to_partitions_leads_to_an_agent_that_finds_an_exported_servic
         shell.follow(page)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 def test_the_guide_to_default_deny_gets_there_without_a_failed_request(shell):
     page = "docs/guides/default-deny.md"
@@ -72,6 +73,7 @@ def test_the_guide_to_default_deny_gets_there_without_a_failed_request(shell):
     shell.check(NO_REQUEST_FAILED)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("proxy", ["envoy", "builtin"])
 @pytest.mark.parametrize("name", ["peering", "partitions"])

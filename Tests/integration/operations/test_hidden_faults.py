@@ -54,6 +54,7 @@ def test_a_certificate_that_no_peer_accepts_is_refused_by_a_reload_and_reported_
         assert reason in problems(agent, "certificates")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_client_with_auto_encrypt_drops_a_ca_that_the_servers_have_dropped(binary, tmp_path):
     files = server_certificate(binary, tmp_path)
@@ -78,6 +79,7 @@ def test_a_client_with_auto_encrypt_drops_a_ca_that_the_servers_have_dropped(bin
         cluster.wait_until_whole()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_missing_tokens_are_reported_until_they_are_set(binary):
     without_tokens = {"primary_datacenter": "dc1", "acl": {"enabled": True, "default_policy": "deny"}, "service": {"name": "web"}}

@@ -37,6 +37,7 @@ def curl(binary, tmp_path_factory):
         yield Curl(client, folder)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_snapshot_of_several_windows_is_saved_and_restored(curl):
     for number in range(12):

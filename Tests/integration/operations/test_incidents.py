@@ -1,10 +1,17 @@
 """Things go wrong, and the commands for that name the cause."""
 import contextlib
 import http.client
-import time
 
 import pytest
-from harness import DEADLINE, Agent, server_certificate, wait_until, wait_until_passes
+from harness import (
+    DEADLINE,
+    Agent,
+    assert_stays,
+    let_pass,
+    server_certificate,
+    wait_until,
+    wait_until_passes,
+)
 
 from .tools import ACL, QUICK_GOSSIP, ROOT, command, finds
 
@@ -38,6 +45,7 @@ def test_diagnose_names_missing_servers_and_an_expiring_certificate(binary, tmp_
         finds(server, f"The certificate of {server.name} expires", 2)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_catalog_doctor_finds_leftovers_and_removes_only_dead_clients(start_datacenter):
     (leader, _, third), client = start_datacenter(QUICK_GOSSIP)
@@ -52,10 +60,13 @@ def test_catalog_doctor_finds_leftovers_and_removes_only_dead_clients(start_data
     for agent in client, third:
         finds(leader, f"The agent of {agent.name}", 1, "catalog doctor")
     assert f"Removed {client.name}" in command(leader, "catalog doctor -clean")[1]
+
+    def remaining():
+        return {node["Node"] for node in leader.get("/v1/catalog/nodes")} & {"external", third.name, client.name}
+
+    wait_until("the client is gone", lambda: client.name not in remaining())
     # The leader looks at a changed member again after a second.
-    time.sleep(2)
-    nodes = {node["Node"] for node in leader.ask("/v1/catalog/nodes")}
-    assert client.name not in nodes and {"external", third.name} <= nodes, nodes
+    assert_stays("the nodes", remaining, {"external", third.name}, 2)
     client.start()
     wait_until("the instance is back", lambda: len(leader.ask("/v1/catalog/service/web")) == 2)
 
@@ -68,8 +79,7 @@ def test_a_held_write_counts_as_slow_and_a_blocking_query_does_not(start_datacen
     leader.pause()
     with contextlib.closing(http.client.HTTPConnection(follower.ip, 8500, timeout=DEADLINE)) as held:
         held.request("PUT", "/v1/kv/held", "a", {"X-Consul-Token": ROOT})
-        # Twice the threshold.
-        time.sleep(2)
+        let_pass(2, "the write is held for twice the threshold")
         leader.resume()
         held.getresponse().read()
     for _ in range(7):

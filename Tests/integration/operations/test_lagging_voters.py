@@ -11,6 +11,7 @@ def tolerance(agent):
     return (agent.ask("/v1/operator/autopilot/state") or {}).get("FailureTolerance")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 @pytest.mark.parametrize("writes", [30, 420])
 def test_a_voter_that_cannot_store_a_snapshot_does_not_count(start_datacenter, tmp_path, writes):

@@ -49,6 +49,7 @@ def test_long_names_fill_neither_logs_nor_responses(start_agent, tmp_path):
         assert log.stat().st_size < 100_000, log
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_connections_are_limited_and_silent_ones_closed(start_agent):
     agent = start_agent({**ACL, "limits": {"grpc_max_conns_per_client": 2}})

@@ -5,11 +5,10 @@ import http.client
 import select
 import socket
 import threading
-import time
 
 import grpc
 import pytest
-from harness import DEADLINE, wait_until
+from harness import DEADLINE, let_pass, wait_until
 
 from .tools import command
 
@@ -43,6 +42,7 @@ def flood(agent, path, connections):
             thread.join()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_flood_of_reads_is_refused_and_others_are_served(start_datacenter):
     settings = {"limits": {"http_max_conns_per_client": 0, "overload": {"max_delay": "100ms"}}}
@@ -81,7 +81,7 @@ def test_refused_writes_are_not_stored(start_datacenter):
                 # Their disks stall in the middle of it.
                 for follower in followers if number == 200 else []:
                     follower.pause()
-            time.sleep(0.05)
+            let_pass(0.05, "the stall")
             for follower in followers:
                 follower.resume()
             for key, connection in zip(keys, connections, strict=True):

@@ -10,7 +10,7 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from harness import DEADLINE, wait_until
+from harness import DEADLINE, let_pass, wait_until
 from mesh.certificates import LIFETIME, pem
 
 from .tools import ACL, ROOT, command
@@ -119,7 +119,7 @@ def test_no_listener_resumes_a_session_of_an_expired_certificate(start, tmp_path
     ]
     for is_resumed in False, True:
         assert [caller.call() for caller in callers] == [(is_resumed, True)] * len(callers)
-    time.sleep(max(expired - time.time(), 0))
+    let_pass(expired - time.time(), "the caller's certificate expires")
     outcomes = [caller.call() for caller in callers]
     assert outcomes == [(True, False)] * len(callers), outcomes
 

@@ -78,6 +78,7 @@ def test_one_of_two_instances_saves_and_says_so_and_the_other_takes_over(binary,
     assert restored_value(binary, archives(moved)[-1], "marker") == b"after the first"
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_archives_go_to_a_bucket_that_checks_signatures(binary, tmp_path):
     Process([program("moto_server", "moto from PyPI"), "-H", "127.0.0.1", "-p", "5555"], tmp_path / "moto.log")

@@ -4,12 +4,11 @@ import fcntl
 import json
 import os
 import shutil
-import time
 
 import dns.message
 import dns.query
 import pytest
-from harness import DEADLINE, server_certificate, wait_until
+from harness import DEADLINE, let_pass, server_certificate, wait_until
 
 from .faults import cut, hanging
 from .tools import ACL, ROOT, finds
@@ -47,6 +46,7 @@ def assert_old(server, seconds):
             assert (response.status, "No cluster leader" in response.text) == (500, True), (request, response.text)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_leader_whose_raft_thread_is_stuck_is_replaced(start_datacenter):
     (leader, second, third), client = start_datacenter(SETTINGS)
@@ -77,6 +77,7 @@ def encrypted(binary, tmp_path):
     return {**SETTINGS, "tls": {"internal_rpc": server_certificate(binary, tmp_path) | verifying}}
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_clients_leave_a_server_that_is_cut_off(own_network, start_datacenter, encrypted):
     servers, client = start_datacenter(encrypted)
@@ -93,7 +94,7 @@ def test_clients_leave_a_server_that_is_cut_off(own_network, start_datacenter, e
         watches = [pool.submit(client.request, "GET", f"{path}?stale&index={index}&wait=10m", timeout=DEADLINE) for path, index in indexes.items()]
         pool.shutdown(wait=False)
         # Nothing shows when they have arrived. The test holds as well if they are late.
-        time.sleep(0.5)
+        let_pass(0.5, "the queries get a head start")
     with cut(servers[1], [leader, servers[2]]):
         leader.put("/v1/kv/a", "1")
         register(leader, "192.0.2.2")
@@ -109,13 +110,13 @@ def test_clients_leave_a_server_that_is_cut_off(own_network, start_datacenter, e
     leader, = wait_until("a leader", lambda: [server for server in servers if server.ask("/v1/status/leader") == f"{server.ip}:8300"])
     leader.get("/v1/catalog/services?cached")
     with cut(leader, [server for server in servers if server is not leader]):
-        # The age that its answers have to admit to, and the time of a heartbeat.
-        time.sleep(2.5)
+        let_pass(2.5, "the age that its answers have to admit to, and a heartbeat")
         assert_old(leader, 2)
     with cut(client, servers):
         wait_until("the cache tells its age", lambda: client.request("GET", "/v1/health/service/web?cached").headers.get("X-Consul-LastContact") != "0")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_leader_whose_disk_hangs_is_replaced(start_datacenter):
     (leader, second, _), client = start_datacenter(SETTINGS)

@@ -30,6 +30,7 @@ def findings(agent):
     return {finding["Check"]: finding for finding in agent.get("/v1/operator/diagnose")["Findings"]}
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_a_busy_token_is_named_and_slowed_until_its_throttle_is_deleted(cluster):
     client = cluster.clients[0]
@@ -58,6 +59,7 @@ def test_a_busy_token_is_named_and_slowed_until_its_throttle_is_deleted(cluster)
     wait_until("all servers have lifted it", lambda: "throttles" not in findings(client))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_a_throttled_address_is_refused_what_would_wait_long_and_can_lift_its_throttle(cluster):
     client = cluster.clients[0]

@@ -38,6 +38,7 @@ def least_policy(agent, accessor, *flags):
     return agent.cli("acl", "token", "least-policy", f"-accessor-id={accessor}", *flags, check=False).stdout.splitlines()[1:]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_the_last_use_names_its_agent_needs_no_write_for_each_request_and_survives_restarts(cluster):
     [server], [client] = cluster.servers, cluster.clients
@@ -75,6 +76,7 @@ def test_the_last_use_names_its_agent_needs_no_write_for_each_request_and_surviv
     assert wait_until("the tracking begins", lambda: client.get("/v1/acl/token-uses").get("TrackedSince")).endswith(":00:00Z")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 @pytest.mark.parametrize("replicates", [True, False], ids=["replicated", "not replicated"])
 def test_a_use_in_a_secondary_datacenter_is_seen_in_the_primary(binary, agent, replicates):
@@ -153,6 +155,7 @@ def test_the_least_policy_of_a_management_token_allows_what_it_did_at_all_agents
     assert least_policy(client, accessor, "-diff") == ["The token needs each of its rules."]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_template_with_a_glob_is_rendered_for_each_token_and_follows_its_changes(cluster):
     client = cluster.clients[0]
@@ -184,6 +187,7 @@ def test_a_template_with_a_glob_is_rendered_for_each_token_and_follows_its_chang
     assert client.request("GET", "/v1/kv/team/shop/secrets/a", token=made["SecretID"]).status == 403
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_what_consul_would_ignore_is_refused_beside_it_and_fails_closed_when_it_joins_later(agent, consul):
     glob = {"Name": "glob", "Rules": 'agent_prefix "" { policy = "read" } agent_glob "old*" { policy = "deny" }'}

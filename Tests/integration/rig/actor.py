@@ -1,11 +1,10 @@
 """One client of a workload. It sends one request at a time, and records each."""
 import base64
-import time
 from collections.abc import Callable, Container
 from random import Random
 from typing import Any
 
-from harness import Client, NoAnswer, Response
+from harness import Client, NoAnswer, Response, let_pass
 
 from .machines.machine import Machine
 from .record import Operation, Outcome, Record
@@ -49,7 +48,7 @@ class Actor:
             response = self._connections[machine.name].call(method, path, body, patience, headers)
         except NoAnswer as problem:
             self._record.fail(operation, Outcome.UNKNOWN if problem.sent else Outcome.REFUSED, str(problem))
-            time.sleep(BACKOFF)
+            let_pass(BACKOFF, "a client backs off")
             return operation
         operation.status = response.status
         if age := response.headers.get("X-Consul-Last-Good-Age"):

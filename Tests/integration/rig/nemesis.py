@@ -1,9 +1,10 @@
 """Lets faults happen, one or two at a time, and waits for the datacenter to recover after each round."""
 import contextlib
 import itertools
-import time
 from collections.abc import Iterator
 from random import Random
+
+from harness import let_pass
 
 from .faults import FAULTS, Fault, operators
 from .machines.datacenter import Datacenter
@@ -36,12 +37,12 @@ def rounds(plan: Plan, machines: int) -> list[list[Fault]]:
 def disturb(datacenter: Datacenter) -> None:
     for number, faults in enumerate(rounds(datacenter.plan, len(datacenter.machines))):
         random = datacenter.plan.random(f"round {number}")
-        time.sleep(CALM)
+        let_pass(CALM, "the calm between faults")
         seconds = random.choice(DURATIONS)
         with contextlib.ExitStack() as lasting:
             for fault in faults:
                 lasting.enter_context(_recorded(fault, datacenter, random))
-                time.sleep(seconds / len(faults))
+                let_pass(seconds / len(faults), "the fault lasts")
         datacenter.settle()
 
 

@@ -4,11 +4,10 @@ import os
 import shutil
 import signal
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
-from harness import Agent, wait_until_passes
+from harness import Agent, pace, wait_until_passes
 from harness.enrolled import Enrolled
 from harness.namespaces import enter_own_mounts
 
@@ -60,7 +59,7 @@ def start_and_lose_power(agent, disk, syncs):
     agent.start()
     while not (is_complete := "running" in agent.process.output()) and trace.read_text().count("= 0") < syncs:
         agent.assert_running()
-        time.sleep(0.002)
+        pace(0.002)
     traced = int(Path(f"/proc/{agent.process.pid}/task/{agent.process.pid}/children").read_text())
     os.kill(traced, signal.SIGSTOP)
     disk.lose_power()
@@ -72,7 +71,7 @@ def start_and_lose_power(agent, disk, syncs):
 
 
 @pytest.mark.duration(30)
-@pytest.mark.parametrize("restores", [False, True])
+@pytest.mark.parametrize("restores", [False, pytest.param(True, marks=pytest.mark.extended)])
 def test_init_survives_a_loss_of_power_after_each_of_its_syncs(binary, disk, tmp_path, restores):
     flags = []
     if restores:
@@ -98,6 +97,7 @@ def test_init_survives_a_loss_of_power_after_each_of_its_syncs(binary, disk, tmp
     assert syncs > 10
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("mode", ["client", "server"])
 def test_a_join_survives_a_loss_of_power_after_each_of_its_syncs_and_uses_its_token_once(binary, disk, mode):

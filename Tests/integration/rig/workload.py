@@ -7,6 +7,8 @@ import time
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from typing import ClassVar, TypeVar
 
+from harness import pace
+
 from .actor import Actor
 from .history import History
 from .machines.datacenter import Datacenter, Unsettled
@@ -72,14 +74,14 @@ class Workload(abc.ABC):
         for _ in range(500):
             if (operation := request()).is_answered:
                 return operation
-            time.sleep(0.2)
+            pace(0.2)
         raise Unsettled(f"never answered: {operation}")
 
     def wait_for(self, condition: Callable[[], object], seconds: float) -> None:
         """Returns when the condition holds or the time is over. It is for `check` to say whether that was too late."""
         deadline = time.monotonic() + seconds
         while not condition() and time.monotonic() < deadline:
-            time.sleep(0.1)
+            pace(0.1)
 
     def end(self) -> None:
         self._is_stopped.set()

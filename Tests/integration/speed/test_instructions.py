@@ -2,13 +2,12 @@
 import json
 import platform
 import subprocess
-import time
 from pathlib import Path
 
 import dns.message
 import dns.query
 import pytest
-from harness import Missing, program, wait_until
+from harness import Missing, let_pass, program, wait_until
 from harness.callgrind import InstructionCounter
 from harness.secured import create_token, secured_cluster
 
@@ -93,7 +92,7 @@ def idle_rates(counters):
     """By role, the instructions per second of the timers that fire too often for any batch to miss them."""
     rates = {role: [] for role in counters}
     for _ in range(IDLE_PERIODS):
-        time.sleep(IDLE_SECONDS)
+        let_pass(IDLE_SECONDS, "the measurement")
         for role, counter in counters.items():
             rates[role].append(counter.take() / counter.seconds)
     return {role: min(found) for role, found in rates.items()}

@@ -47,6 +47,7 @@ def test_every_command_with_a_scope_is_listed():
     assert {call.command for call in READS + WRITES} | WITHOUT_CALL == SCOPED["partition"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("way", ["flag", "environment", "token"])
 @pytest.mark.parametrize("level", SCOPED)

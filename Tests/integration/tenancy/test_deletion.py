@@ -131,6 +131,7 @@ def test_a_restored_partition_has_its_bare_nodes_its_defaults_and_intentions_tha
     agent.cli("intention", "create", *place, "c", "db")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_the_local_tokens_of_an_orphan_get_their_policies_back(binary):
     acl = {"enabled": True, "default_policy": "deny", "enable_token_replication": True, "tokens": {"replication": ROOT_TOKEN, "agent": ROOT_TOKEN}}
@@ -194,6 +195,7 @@ def test_an_agent_keeps_the_services_of_a_namespace_that_a_restore_has_lost(agen
     wait_until("it is in the catalog again", lambda: agent.ask("/v1/catalog/service/old?ns=shop"))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_large_writes_erase_no_history_of_other_keys_or_namespaces(binary):
     history = {"max_bytes": 1 << 20, "prefixes": [{"prefix": "config/", "max_bytes": 1 << 16}]}

@@ -73,6 +73,7 @@ def test_the_least_policy_of_a_teams_token_can_be_stored_in_its_namespace(agent)
     work(token_in(agent, "shop", wait_until("the uses are reported", least_policy)))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_agents_follow_a_new_gossip_key_also_after_they_were_away(cluster, agent, join):
     server, = cluster.servers

@@ -64,6 +64,7 @@ def test_a_grpc_client_finds_the_instances_of_its_namespace(agent, tmp_path):
             caller.close()
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 @pytest.mark.parametrize("kind", KINDS)
 def test_mesh_gateways_lead_to_the_namespaces_of_another_datacenter(binary, kind):
@@ -85,6 +86,7 @@ def test_mesh_gateways_lead_to_the_namespaces_of_another_datacenter(binary, kind
         wait_until("each upstream reaches its own", lambda: [who(near.at(port)) for port in (9191, 9192)] == ["api-a", "api-b"])
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_no_namespace_is_made_while_a_server_runs_consul(binary, consul):
     cluster = Cluster(binary, "127.53", ENABLED | {"connect": {"enabled": False}})

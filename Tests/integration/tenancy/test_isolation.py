@@ -161,6 +161,7 @@ def test_no_write_changes_what_another_team_sees(agent, teams, ids):
     assert ids != "own" or not unexpected, "\n".join(unexpected)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_to_another_team_a_namespace_or_partition_looks_like_one_that_does_not_exist(agent, teams):
     own, other = teams
@@ -199,6 +200,7 @@ def test_the_routes_of_the_datacenter_neither_tell_nor_obey_a_team(agent, teams)
     assert not found
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_blocking_queries_wait_through_the_writes_of_another_team_and_end_with_their_own(agent, teams):
     writer, watcher = teams

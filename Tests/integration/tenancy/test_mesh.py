@@ -10,6 +10,7 @@ from .teams import create_namespace
 DISCOVERY = 'namespace_prefix "" { service_prefix "" { policy = "read" } node_prefix "" { policy = "read" } }'
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("kind", KINDS)
 def test_an_intention_tells_callers_of_one_name_apart(agent, kind):

@@ -132,6 +132,7 @@ def test_a_transaction_spans_namespaces_or_changes_none(agent):
     assert [(it["Namespace"], it["Value"]) for it in agent.get("/v1/kv/?recurse&ns=*")] == [(name, encoded(name)) for name in "ab"]
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_deletion_outlasts_its_leader(binary):
     with Cluster(binary, "127.53", ENABLED) as cluster:
@@ -179,6 +180,7 @@ def test_files_dns_and_the_audit_log_know_namespaces(cluster, agent):
                                                      for log in agent.folder.rglob("audit*.json") for line in log.read_text().splitlines()))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_a_secondary_datacenter_follows_namespaces_and_their_deletion(binary):
     with Agent(binary, "127.53.1.1", ENABLED | ACCESS_CONTROL, token=ROOT_TOKEN) as primary:

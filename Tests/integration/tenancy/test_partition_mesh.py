@@ -92,6 +92,7 @@ def test_a_service_of_a_partition_can_be_tapped(site):
     wait_until("the tap shows a call", lambda: who(east.at(9191)) == "api-east" and "GET" in tap.output())
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_without_gateways_a_sidecar_still_refuses_what_is_not_exported(site):
     east, west = site("east"), site("west")
@@ -106,6 +107,7 @@ def test_without_gateways_a_sidecar_still_refuses_what_is_not_exported(site):
     fails(west.at(9191))
 
 
+@pytest.mark.extended
 @pytest.mark.duration(40)
 def test_a_service_fails_over_along_its_group_to_a_partition_and_a_peer(site, binary):
     east, west = site("east"), site("west")
@@ -143,6 +145,7 @@ def test_a_service_fails_over_along_its_group_to_a_partition_and_a_peer(site, bi
             reaches(west.at(9191), "api-west")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_a_peer_calls_what_a_partition_exports_to_it(site, binary):
     east = site("east")
@@ -161,6 +164,7 @@ def test_a_peer_calls_what_a_partition_exports_to_it(site, binary):
         assert east.agent.get("/v1/peerings?partition=default") == []
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 @pytest.mark.parametrize("kind", KINDS)
 def test_sidecars_without_agents_work_in_a_partition_without_gossip(cluster, agent, kind):

@@ -26,6 +26,7 @@ def export(agent, partition, service, to):
                              "Services": [{"Name": service, "Consumers": [{"Partition": to}]}] if to else []})
 
 
+@pytest.mark.extended
 @pytest.mark.duration(25)
 def test_each_partition_has_its_own_pool_and_its_own_nodes(cluster, agent, join):
     server, = cluster.servers
@@ -135,6 +136,7 @@ def test_a_budget_counts_all_namespaces_of_its_partition(binary):
         assert agent.put("/v1/partition", {"Name": "east"})["Usage"]["Keys"] == 0
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 def test_agents_and_a_deletion_outlast_the_leader(binary):
     with Cluster(binary, "127.53", ENABLED) as cluster:
@@ -188,6 +190,7 @@ def test_only_so_many_partitions_have_gossip(binary):
         agent.put("/v1/partition/more", {})
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 @pytest.mark.parametrize("damage", [b"", b"\xff\x00 no key", base64.b64encode(bytes(32))], ids=["empty", "garbage", "another"])
 def test_an_agent_replaces_a_damaged_gossip_key(cluster, agent, join, damage):

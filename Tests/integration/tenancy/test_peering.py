@@ -21,6 +21,7 @@ def export_all(exporter, to):
     exporter.cli("services", "export", "-namespace=*", "-name=*", f"-consumer-peers={to}")
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_imports_keep_their_namespace_whether_or_not_it_exists_here(agent, binary):
     token = create_namespace(agent, "shop", Budget={"Instances": 1})
@@ -65,6 +66,7 @@ def test_a_peer_without_namespaces_gets_only_the_default(agent, binary):
         wait_until("diagnose says so", lambda: "takes only the default namespace" in agent.request("GET", "/v1/operator/diagnose").text)
 
 
+@pytest.mark.extended
 @pytest.mark.duration(30)
 @pytest.mark.parametrize("protocol", ["tcp", "http"])
 @pytest.mark.parametrize("kind", KINDS)

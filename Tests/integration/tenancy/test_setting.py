@@ -6,6 +6,7 @@ from harness.secured import ACCESS_CONTROL, ROOT_TOKEN
 from .teams import ENABLED, LOGIN_KEY, bearer_token
 
 
+@pytest.mark.extended
 @pytest.mark.duration(15)
 @pytest.mark.parametrize("role", ["client", "server"])
 def test_an_agent_that_has_used_namespaces_needs_the_setting(cluster, agent, role):

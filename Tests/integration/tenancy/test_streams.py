@@ -40,6 +40,7 @@ def assert_streams_agree(connection, scope):
         assert essentials(streamed.json()) == essentials(consistent.json())
 
 
+@pytest.mark.extended
 @pytest.mark.duration(20)
 def test_a_stream_shows_what_the_leader_shows_after_any_change(agent, seed):
     create_partition(agent, "east")

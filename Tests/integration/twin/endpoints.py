@@ -2,9 +2,10 @@
 import socket
 import socketserver
 import ssl
-import time
 import urllib.parse
 from collections.abc import Mapping, Sequence
+
+from harness import let_pass, pace
 
 # Ends a response: the server leaves the connection open until the client closes it.
 KEEP_OPEN = b"(keep open)"
@@ -34,7 +35,7 @@ class Hasty(Listener):
         # Consul drops a response that arrives before it has sent the request.
         request.recv(1, socket.MSG_PEEK)
         request.sendall(b"HTTP/1.1 200 OK\nContent-Type: text/plain\n\nsynced\n")
-        time.sleep(0.2)
+        let_pass(0.2, "the service closes late")
 
 
 class Web(Listener):
@@ -57,7 +58,7 @@ class Web(Listener):
             length = sum(int(field[15:]) for field in fields if field.lower().startswith(b"content-length:"))
             response = self._respond(line, fields, stream.read(length))
             for number, piece in enumerate([response] if isinstance(response, bytes) else response):
-                time.sleep(0.05 if number else 0)
+                pace(0.05 if number else 0)
                 if piece == KEEP_OPEN:
                     stream.read()
                 else:

@@ -1,8 +1,7 @@
 """How long tokens work, and what discovery does without permission."""
 import functools
-import time
 
-from harness import wait_until
+from harness import let_pass, wait_until
 
 from . import NEWER, About, Listed, Setting, scenario
 from .names import ask, header
@@ -44,7 +43,7 @@ def test_a_token_stops_working_when_it_is_deleted_narrowed_or_expired(side):
     paths = ["/v1/health/service/guarded", "/v1/health/service/guarded?stale", "/v1/agent/members"]
 
     def outcome(ending, path, token):
-        seconds = seconds_until(lambda: time.sleep(1) or not reading(agent, path, token)[1])
+        seconds = seconds_until(lambda: not reading(agent, path, token)[1], pause=1)
         # The agent itself may go on trusting a token for `token_ttl`, but need not.
         is_cached = path == "/v1/agent/members" and ending != "expired"
         return seconds < 36 if is_cached else About(seconds, 6), reading(agent, path, token)
@@ -67,7 +66,7 @@ def test_a_busy_agent_refuses_what_a_quiet_one_refuses(side):
     tokens = {"reader": new_token(side, "reader", READER), "no nodes": new_token(side, "no-nodes", 'service_prefix "" { policy = "read" }'),
               "unknown": {"SecretID": "5ec7e700-0000-4000-8000-00000000dead"}, "anonymous": {"SecretID": ""}}
     paths = [f"/v1/health/{kind}/refused?{mode}" for kind in ("service", "connect") for mode in ("stale", "cached")]
-    time.sleep(2)
+    side.settle()
 
     def read(state):
         return {f"{state}, {name}: {path}": reading(agent, path, token) for name, token in tokens.items() for path in paths}
@@ -90,10 +89,10 @@ def test_a_service_whose_token_is_gone_does_not_hold_up_the_others(side):
     tokens = {name: new_token(side, name, f'service "{name}" {{ policy = "write" }}') for name in ("orphan", "sibling", "departing")}
 
     def catalog():
-        time.sleep(5)
+        let_pass(5, "each side gets the same time to sync")
         return {it["ServiceID"]: it["Status"] for it in agent.get("/v1/health/node/syncing")}
 
-    time.sleep(2)
+    side.settle()
     for name, token in tokens.items():
         agent.call("PUT", "/v1/agent/service/register", {"Name": name, "Check": {"TTL": "1h", "Status": "passing"}}, token=token["SecretID"])
     observed = {"at first": catalog()}

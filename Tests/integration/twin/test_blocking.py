@@ -2,6 +2,8 @@
 import functools
 import time
 
+from harness import let_pass, wait_until_steady
+
 from . import About, Listed, Setting, scenario
 from .timing import side_by_side
 
@@ -66,8 +68,7 @@ CHANGES = {
     ["/v1/catalog/node/one", "/v1/catalog/node-services/one", "/v1/*/connect/api"], Listed("rises whenever the body changes", ours=[])))
 def test_the_index_rises_whenever_the_body_changes(side):
     agent = side.clients[0]
-    # The first syncs of the agents change their nodes.
-    time.sleep(10)
+    wait_until_steady("the first syncs of the agents have changed their nodes", lambda: agent.get("/v1/catalog/nodes"), 10)
 
     def read():
         return {route: agent.request("GET", route) for route in ROUTES}
@@ -124,7 +125,8 @@ def test_a_blocking_query_returns_for_its_own_changes_only(side):
         """Whether the query returns long before its time."""
         index = agent.request("GET", path).consul_index
         began = time.monotonic()
-        side_by_side({"query": lambda: agent.request("GET", f"{path}&index={index}&wait=6s"), "change": lambda: time.sleep(1) or change()})
+        side_by_side({"query": lambda: agent.request("GET", f"{path}&index={index}&wait=6s"),
+                      "change": lambda: let_pass(1, "the query blocks") or change()})
         return time.monotonic() - began < 5.5
 
     changes = {

@@ -5,7 +5,7 @@ import itertools
 import re
 import time
 
-from harness import wait_until
+from harness import let_pass, pace, wait_until
 
 from . import About, Listed, Setting, scenario
 from .names import ask, header
@@ -66,27 +66,27 @@ def test_only_a_service_that_stays_critical_is_deregistered(side):
 
     def removal(name, earliest=60, **check):
         register(name, **check)
-        seconds = seconds_until(lambda: time.sleep(1) or not exists(name), 150)
+        seconds = seconds_until(lambda: not exists(name), 150, pause=1)
         return {"early": seconds < earliest - 2, "seconds": About(seconds, REAPING)}
 
     def registers_again(name, **check):
         began = time.monotonic()
         url = application.url(name, lambda: 200 if time.monotonic() - began > 70 else 500)
         register(name, HTTP=url, Interval="2s")
-        time.sleep(45)
+        let_pass(45, "most of the period")
         register(name, HTTP=url, Interval="2s", **check)
-        time.sleep(65)
+        let_pass(65, "the rest of the period, and the time to reap")
         return exists(name)
 
     def survives(name, **check):
         register(name, **check)
-        time.sleep(110)
+        let_pass(110, "the period, and the time to reap")
         return exists(name)
 
     def in_maintenance():
         register("maintained", TTL="1h", Status="passing")
         agent.put("/v1/agent/service/maintenance/maintained?enable=true")
-        time.sleep(110)
+        let_pass(110, "the period, and the time to reap")
         return exists("maintained")
 
     flapping = itertools.cycle([500] * 20 + [429])
@@ -107,16 +107,20 @@ def test_only_a_service_that_stays_critical_is_deregistered(side):
 def test_checks_run_at_their_interval_and_begin_at_random(side):
     agent = side.new_client("intervals")
     application = Application(agent)
+
+    def after(seconds):
+        return lambda: let_pass(seconds, "a slow application") or 200
+
     delays = {}
     for number in range(40):
         add_check(agent, f"first-{number}", HTTP=application.url(f"first-{number}", lambda: 200), Interval="30s")
         delays[f"first-{number}"] = time.monotonic()
     add_check(agent, "quick", HTTP=application.url("quick", lambda: 200), Interval="3s")
     add_check(agent, "too-quick", HTTP=application.url("too-quick", lambda: 200), Interval="100ms")
-    add_check(agent, "slow", HTTP=application.url("slow", lambda: time.sleep(2) or 200), Interval="3s")
-    add_check(agent, "timeout", HTTP=application.url("timeout", lambda: time.sleep(20) or 200), Interval="3s", Timeout="2s")
-    add_check(agent, "default-timeout", HTTP=application.url("default-timeout", lambda: time.sleep(20) or 200), Interval="3s")
-    time.sleep(45)
+    add_check(agent, "slow", HTTP=application.url("slow", after(2)), Interval="3s")
+    add_check(agent, "timeout", HTTP=application.url("timeout", after(20)), Interval="3s", Timeout="2s")
+    add_check(agent, "default-timeout", HTTP=application.url("default-timeout", after(20)), Interval="3s")
+    let_pass(45, "the measurement")
 
     def period(name):
         times = application.requests[name]
@@ -170,7 +174,7 @@ def test_a_ttl_expires_and_the_catalog_follows(side):
     observed["passing in the catalog"] = About(seconds_until(listed), 3)
     observed["an alias follows"] = About(seconds_until(lambda: status(side.clients[0], "service:alias") == "passing"), 3)
     agent.put("/v1/agent/check/pass/service:ttl?note=two")
-    time.sleep(4)
+    let_pass(4, "half of the TTL")
     observed["a new output alone"] = output()
     agent.put("/v1/agent/check/pass/service:ttl?note=three")
     observed["critical in the catalog"] = About(seconds_until(lambda: not listed()), 3)
@@ -210,7 +214,7 @@ def test_maintenance_and_statuses_across_a_reload_and_a_restart(side):
     agent.put("/v1/agent/service/maintenance/paused?enable=true&reason=release")
 
     def state():
-        time.sleep(4)
+        let_pass(4, "each side gets the same time to sync")
         checks = {it["CheckID"]: (it["Status"], it["Notes"]) for it in side.servers[0].get("/v1/health/node/maintenance")}
         return checks, [header(ask(agent, f"{name}.service.consul")) for name in ("kept", "paused")]
 
@@ -244,7 +248,7 @@ def test_the_log_warns_of_checks_that_fail_from_the_start(side):
         add_check(agent, name, Interval="2s", **fields)
     add_check(agent, "ttl-missed", TTL="2s")
     add_check(agent, "http-passing", HTTP=application.url("passing", lambda: 200), Interval="2s")
-    time.sleep(12)
+    let_pass(12, "every check fails several times")
     warnings = [line.lower() for line in agent.log.read_text().splitlines() if re.search(r"\[(WARN|ERROR)\]", line)]
     return {f"{name}: a warning": any(name in line for line in warnings) for name in [*checks, "ttl-missed", "http-passing"]} | {
         f"{name}: the reason": any(name in line and reason.lower() in line for line in warnings) for name, (_, reason) in checks.items()}
@@ -261,13 +265,13 @@ def test_the_agent_repairs_what_others_change_in_the_catalog(side):
         return {name: it["Tags"] for name, it in server.get("/v1/catalog/node/repairing")["Services"].items()}
 
     wait_until("all are in the catalog", lambda: len(catalog()) == 3)
-    time.sleep(5)
+    let_pass(5, "the syncs after the start, which would repair it early")
     server.put("/v1/catalog/deregister", {"Node": "repairing", "ServiceID": "removed"})
     for name in "retagged", "overridden", "foreign":
         service = {"Service": name, "Tags": ["foreign"], "EnableTagOverride": name == "overridden"}
         server.put("/v1/catalog/register", {"Node": "repairing", "Address": agent.ip, "SkipNodeUpdate": True, "Service": service})
     wait_until("a full sync", lambda: "removed" in catalog(), 150)
-    time.sleep(3)
+    let_pass(3, "each side gets the same time to end its sync")
     return {"the catalog": catalog(), "the agent": {name: it["Tags"] for name, it in agent.get("/v1/agent/services").items()}}
 
 
@@ -276,11 +280,11 @@ def test_new_outputs_reach_the_catalog_after_the_update_interval(side):
     agent = side.new_client("outputs", {"check_update_interval": "20s", "enable_script_checks": True})
     agent.put("/v1/agent/service/register", {"Name": "outputs", "Checks": [
         {"CheckID": f"changing-{number}", "Args": ["date", "+%s"], "Interval": "2s"} for number in range(4)]})
-    time.sleep(10)
+    let_pass(10, "the first results, which are synced at once")
     outputs = set()
     for _ in range(90):
         outputs |= {(it["CheckID"], it["Output"]) for it in side.servers[0].get("/v1/health/checks/outputs?stale")}
-        time.sleep(1)
+        pace(1)
     return {"outputs of a check in 90 s": About(len(outputs) / 4, 2)}
 
 
@@ -291,7 +295,7 @@ def test_a_sidecar_follows_its_service(side):
                                              "Check": {"TTL": "1h", "Status": "passing", "DeregisterCriticalServiceAfter": "1m"}})
 
     def alias():
-        time.sleep(3)
+        let_pass(3, "each side gets the same time to update the alias")
         return status(agent, "service:meshed-sidecar-proxy:2")
 
     agent.put("/v1/agent/check/warn/service:meshed")
@@ -302,5 +306,5 @@ def test_a_sidecar_follows_its_service(side):
         agent.put(f"/v1/agent/{step}")
         observed[step] = alias()
     wait_until("the service is deregistered", lambda: "meshed" not in agent.get("/v1/agent/services"), 120)
-    time.sleep(3)
+    let_pass(3, "each side gets the same time to sync")
     return observed | {"what remains": (list(agent.get("/v1/agent/services")), list(agent.get("/v1/catalog/node/sidecars")["Services"]))}

@@ -1,9 +1,8 @@
 """Where traffic goes, over many requests at the pace of a quiet machine."""
 import collections
 import itertools
-import time
 
-from harness import get, program, wait_until
+from harness import get, pace, program, wait_until
 
 from . import About, scenario
 from .names import BIND_PORT, DNSMASQ_PORT, ask, start_bind, start_dnsmasq
@@ -43,7 +42,7 @@ def spread(choose):
     chosen = []
     for _ in range(REQUESTS):
         chosen.append(choose())
-        time.sleep(PAUSE)
+        pace(PAUSE)
     counts = collections.Counter(chosen)
     repeats = sum(one == other for one, other in itertools.pairwise(chosen))
     return {"instances": len(counts), "largest share": About(max(counts.values()) / REQUESTS, 0.12), "repeats": About(repeats / REQUESTS, 0.14)}

@@ -5,6 +5,7 @@ import time
 import dns.edns
 import dns.flags
 import dns.query
+from harness import let_pass
 
 from . import About, Listed, Setting, scenario
 from .names import (
@@ -73,7 +74,7 @@ def test_a_tcp_connection_gets_all_of_its_answers(side):
         framed = b"".join(query("consul.service.consul").to_wire(prepend_length=True) for _ in range(count))
         with socket.create_connection((agent.ip, AGENT_PORT), TIMEOUT) as connection:
             connection.sendall(framed[:5])
-            time.sleep(pause)
+            let_pass(pause, "a slow client")
             connection.sendall(framed[5:])
             if half_close:
                 connection.shutdown(socket.SHUT_WR)

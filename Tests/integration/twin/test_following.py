@@ -2,7 +2,7 @@
 import json
 import time
 
-from harness import wait_until
+from harness import assert_stays, let_pass, wait_until
 
 from . import About, Listed, scenario
 from .names import ask
@@ -34,7 +34,7 @@ def test_the_cache_follows_changes_or_says_how_old_it_is(side):
     began = time.monotonic()
     observed |= side_by_side({f"DNS follows: {kind}": lambda kind=kind: About(seconds_until(lambda: instances(kind) == 2), 3)
                               for kind in ("service", "query")})
-    time.sleep(max(0, began + 20 - time.monotonic()))
+    let_pass(began + 20 - time.monotonic(), "the answers reach the same age on both sides")
     for control in None, "max-age=60", "max-age=1", "must-revalidate", "no-cache":
         observed |= {f"{control}: {path}": read(path, control) for path in paths}
     return observed
@@ -50,7 +50,7 @@ def test_watches_run_their_handlers_once_for_each_change(side):
 
     def seen():
         """The number of entries in each run since the last call."""
-        time.sleep(4)
+        let_pass(4, "each side gets the same time to run its handlers")
         runs = {}
         for file in sorted(agent.folder.glob("*.seen")):
             runs[file.stem] = [len(it) if isinstance(it := json.loads(line), list) else bool(it) for line in file.read_text().splitlines()]
@@ -90,8 +90,7 @@ def test_the_lock_command_hands_over_when_its_holder_ends(side):
         holder = contender("holder")
         wait_until("the first holds the lock", (agent.folder / f"{name}.holder").exists)
         successor = contender("successor")
-        time.sleep(3)
-        assert not (agent.folder / f"{name}.successor").exists()
+        assert_stays("the successor runs", (agent.folder / f"{name}.successor").exists, False, 3)
         end(holder, agent.get(f"/v1/kv/locking/{name}/.lock")[0]["Session"])
         seconds = seconds_until((agent.folder / f"{name}.successor").exists)
         successor.stop()
@@ -118,7 +117,7 @@ def test_a_reload_applies_the_files_and_keeps_the_rest(side):
     agent.put("/v1/agent/service/maintenance/changed?enable=true")
 
     def catalog():
-        time.sleep(5)
+        let_pass(5, "each side gets the same time to sync")
         node = side.servers[0].get("/v1/catalog/node/reloading")
         checks = {it["CheckID"]: it["Status"] for it in side.servers[0].get("/v1/health/node/reloading")}
         return {name: it["Port"] for name, it in node["Services"].items()}, checks, node["Node"]["Meta"].get("rack")
@@ -138,7 +137,7 @@ def test_a_reload_applies_the_files_and_keeps_the_rest(side):
     observed["deregistered"] = catalog()
     agent.kill()
     start(agent)
-    time.sleep(10)
+    let_pass(10, "each side gets the same time to rejoin")
     services, checks, _ = catalog()
     return observed | {"after a crash": services} | {f"after a crash: {name}": status for name, status in checks.items()}
 
@@ -146,5 +145,5 @@ def test_a_reload_applies_the_files_and_keeps_the_rest(side):
 @scenario()
 def test_a_new_agent_gets_a_coordinate(side):
     agent = side.new_client("located")
-    seconds = seconds_until(lambda: time.sleep(1) or agent.ask("/v1/coordinate/node/located"))
+    seconds = seconds_until(lambda: agent.ask("/v1/coordinate/node/located"), pause=1)
     return {"it is in the catalog": About(seconds, 25)}

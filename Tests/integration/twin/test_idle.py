@@ -4,7 +4,7 @@ import contextlib
 import functools
 import time
 
-from harness import wait_until
+from harness import let_pass, pace, wait_until
 
 from . import Setting, scenario
 from .names import ask
@@ -28,7 +28,7 @@ def rewrites(agent, seconds, act):
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         act(agent)
-        time.sleep(1)
+        pace(1)
         after = files()
         counts.update(path.name for path, changed in after.items() if before.get(path) != changed)
         before = after
@@ -64,7 +64,7 @@ def test_full_syncs_are_spread_out_after_an_election(side):
     witness = next(server for server in side.servers if server is not leader)
     leader.kill()
     wait_until("a new leader", lambda: side.cluster.leader() not in (None, leader))
-    time.sleep(20)
+    let_pass(20, "the syncs that the election has caused are over")
     # A full sync shows by removing a service that the agent does not know.
     for agent in side.clients:
         witness.put("/v1/catalog/register", {"Node": agent.name, "Address": agent.ip, "SkipNodeUpdate": True, "Service": {"Service": "foreign"}})

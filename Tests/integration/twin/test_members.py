@@ -1,7 +1,7 @@
 """Agents that fail, leave and return."""
 import time
 
-from harness import wait_until
+from harness import let_pass, wait_until
 
 from . import About, Setting, scenario
 from .names import ask, header
@@ -18,7 +18,7 @@ def with_service(side, name, config=None):
     agent.put("/v1/agent/service/register", {"Name": name})
     wait_until("the service is in the catalog", lambda: agent.get(f"/v1/health/service/{name}?passing"))
     # Consul registers its node again if a first sync falls into its leaving.
-    time.sleep(6)
+    let_pass(6, "the first sync is over")
     assert agent.put(f"/v1/kv/{name}?acquire={agent.put('/v1/session/create')['ID']}")
     return agent
 
@@ -32,7 +32,7 @@ def is_found(side, name):
 
 
 def state(side, name):
-    time.sleep(5)
+    let_pass(5, "each side gets the same time to update its catalog")
     observer = side.clients[0]
     return {
         "member": member(observer, name), "checks": [(it["CheckID"], it["Status"], it["Output"]) for it in observer.get(f"/v1/health/node/{name}")],
@@ -72,7 +72,7 @@ def test_an_agent_that_leaves_and_returns(side):
 def test_an_agent_that_stands_still_or_restarts_quickly(side):
     agent = with_service(side, "pausing", {"leave_on_terminate": False})
     agent.pause()
-    time.sleep(2)
+    let_pass(2, "the short pause")
     agent.resume()
     observed = {"after a short pause": state(side, "pausing")}
     agent.pause()
@@ -92,7 +92,7 @@ def test_servers_that_fail_until_there_is_no_quorum(side):
     side.add_instance("lasting", "lasting", "10.10.0.1")
     session = client.put("/v1/session/create", {"TTL": "15s", "Checks": []})["ID"]
     leader = side.cluster.wait_for_leader()
-    time.sleep(15)
+    let_pass(15, "the session uses up its TTL")
     leader.kill()
     wait_until("a write", lambda: client.request("PUT", "/v1/kv/after", "").status == 200)
     observed = {"the new leader gives a session its whole time": About(seconds_until(lambda: client.ask(f"/v1/session/info/{session}") == []), 6)}
@@ -103,7 +103,7 @@ def test_servers_that_fail_until_there_is_no_quorum(side):
     observed["autopilot"] = health.status, health.json()["Healthy"], health.json()["FailureTolerance"]
     second = side.cluster.wait_for_leader()
     second.kill()
-    time.sleep(25)
+    let_pass(25, "the outage")
 
     def outcome(method, path):
         began = time.monotonic()
@@ -135,8 +135,7 @@ def test_servers_that_join_leave_and_restart(side):
     def joining(name):
         return start(side.new_agent(name, {"bootstrap_expect": 0}, mode="server", join=[server.ip for server in side.servers]))
 
-    # A new leader does not wait for servers to be stable.
-    time.sleep(15)
+    let_pass(15, "only an established leader waits for servers to be stable")
     began = time.monotonic()
     fourth, fifth = joining("fourth"), joining("fifth")
     observed = {"they vote": About(seconds_until(lambda: voters() == 5), 15), "they vote early": time.monotonic() - began < 10}
@@ -147,7 +146,7 @@ def test_servers_that_join_leave_and_restart(side):
     observed["it is removed"] = About(seconds_until(lambda: voters() == 3), 15)
     for server in side.servers:
         server.kill()
-    time.sleep(20)
+    let_pass(20, "the outage")
     for server in side.servers:
         start(server)
     wait_until("a write", lambda: client.request("PUT", "/v1/kv/after", "").status == 200, 120)

@@ -2,6 +2,7 @@
 import math
 import time
 
+from harness import let_pass
 from harness.metrics import PROMETHEUS, growth, scrape
 
 from . import About, Listed, Setting, scenario
@@ -60,15 +61,14 @@ def test_shared_metrics_have_the_same_values_when_idle_and_under_a_known_load(si
     follower = next(server for server in side.servers if server is not leader)
     client, = side.clients
     agents = {"leader": leader, "follower": follower, "client": client}
-    # Until autopilot and gossip have settled.
-    time.sleep(PHASE)
+    let_pass(PHASE, "the work after a start stays out of the measurement")
     seen = {}
     for phase in "idle", "load":
         before = {role: scrape(agent) for role, agent in agents.items()}
         end = time.monotonic() + PHASE
         if phase == "load":
             work(client, follower)
-        time.sleep(max(0, end - time.monotonic()))
+        let_pass(end - time.monotonic(), "the measurement")
         after = {role: scrape(agent) for role, agent in agents.items()}
         grown = {role: growth(before[role], after[role]) for role in agents}
         for role, it in grown.items():

@@ -5,7 +5,7 @@ import socket
 import subprocess
 import time
 
-from harness import NoAnswer, program, wait_until
+from harness import NoAnswer, let_pass, program, wait_until
 from harness.firewall import ForgetfulFirewall
 
 from . import About, Listed, Setting, scenario
@@ -36,7 +36,7 @@ def test_a_firewall_that_forgets_silent_connections_does_no_harm(side):
             return False
 
     def change():
-        time.sleep(MEMORY + 5)
+        let_pass(MEMORY + 5, "the firewall forgets silent connections")
         firewall.enforce()
         side.add_instance("silent", "silent-2", "10.8.0.2")
 
@@ -69,8 +69,9 @@ def test_every_connection_is_probed(side):
         observed = {"dialled: servers": is_probed("dport = 8300"), "dialled: a check": is_probed("dport = 81")}
         for ip, port in ports:
             with socket.create_connection((ip, port)) as connection:
-                time.sleep(0.5)
-                observed[f"accepted: {port}"] = is_probed(f"dport = {connection.getsockname()[1]} and src {ip}:{port}")
+                accepted = f"dport = {connection.getsockname()[1]} and src {ip}:{port}"
+                wait_until(f"a probe on port {port}", lambda accepted=accepted: any("keepalive" in line for line in timers(accepted)))
+                observed[f"accepted: {port}"] = is_probed(accepted)
         assert all(observed.values()), observed
         return observed
 

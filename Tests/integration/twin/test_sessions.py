@@ -1,7 +1,6 @@
 """When sessions end, and when their locks can be taken again."""
-import time
 
-from harness import wait_until
+from harness import let_pass, wait_until
 
 from . import About, scenario
 from .timing import seconds_until, side_by_side
@@ -41,7 +40,7 @@ def test_renewals_keep_a_session_and_only_an_invalidation_delays_its_lock(side):
     def renewed():
         session = holding("renewed", TTL="10s")
         for _ in range(3):
-            time.sleep(14)
+            let_pass(14, "more than the TTL, and less than twice as much")
             agent.put(f"/v1/session/renew/{session}")
         seconds = seconds_until(lambda: not agent.get(f"/v1/session/info/{session}"))
         return About(seconds, 3), agent.request("PUT", f"/v1/session/renew/{session}").status

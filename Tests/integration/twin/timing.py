@@ -4,14 +4,19 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 
-from harness import wait_until
+from harness import let_pass, wait_until
 
 T = TypeVar("T")
 
 
-def seconds_until(condition: Callable[[], object], deadline: float = 120) -> float:
+def seconds_until(condition: Callable[[], object], deadline: float = 120, pause: float = 0) -> float:
+    """`pause` comes before each look, for what takes long."""
+    def look() -> object:
+        let_pass(pause, "the observer asks seldom")
+        return condition()
+
     began = time.monotonic()
-    wait_until("what the scenario times", condition, deadline)
+    wait_until("what the scenario times", look, deadline)
     return time.monotonic() - began
 
 

@@ -22,6 +22,7 @@ http { access_log off; client_body_temp_path body;
 }"""
 
 
+@pytest.mark.extended
 @pytest.mark.duration(55)
 def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, binary):
     config = {"acl": CONFIG["acl"], "ui_config": {"enabled": True}}

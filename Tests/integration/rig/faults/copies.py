@@ -2,11 +2,10 @@
 import itertools
 import json
 import shutil
-import time
 from collections.abc import Iterator
 from random import Random
 
-from harness import DEADLINE, wait_until, wait_until_passes
+from harness import DEADLINE, let_pass, wait_until, wait_until_passes
 
 from ..machines.datacenter import Datacenter
 from ..machines.machine import Machine
@@ -56,8 +55,7 @@ def second_recovery(datacenter: Datacenter, random: Random) -> Iterator[str]:
         datacenter.insist("PUT", "/v1/snapshot", file.read(), at=spare)
     datacenter.insist("PUT", f"/v1/agent/join/{contact.host.cluster_address}", at=spare)
     wait_until("the finding", lambda: "different histories" in json.dumps(contact.agent.ask("/v1/operator/diagnose")))
-    # Long enough for a leader to add it, and for autopilot to give it a vote.
-    time.sleep(3)
+    let_pass(3, "a leader could add it, and autopilot could give it a vote")
     datacenter.leader().agent.request("POST", "/v1/operator/raft/transfer-leader")
     yield f"{spare} through {contact}"
     spare.agent.put("/v1/agent/leave")

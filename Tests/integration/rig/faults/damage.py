@@ -2,12 +2,11 @@
 import collections
 import contextlib
 import itertools
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from random import Random
 
-from harness import DEADLINE, wait_until
+from harness import DEADLINE, let_pass, wait_until
 
 from ..actor import Actor
 from ..machines import raft_files
@@ -192,7 +191,7 @@ def _log_a_moment_ago(server: Machine) -> dict[Path, bytes]:
     server.agent.pause()
     contents = {file: file.read_bytes() for file in [*sorted(server.raft.glob("log/*.log")), *server.raft.glob("commit")]}
     server.agent.resume()
-    time.sleep(0.5)
+    let_pass(0.5, "the load writes, unless another fault stops it")
     return contents
 
 

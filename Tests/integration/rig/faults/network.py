@@ -1,9 +1,9 @@
 """Packets between agents that are lost or slow."""
 import contextlib
-import time
 from collections.abc import Iterator, Sequence
 from random import Random
 
+from harness import let_pass
 from harness.firewall import SHORTEST_MEMORY, ForgetfulFirewall
 
 from ..machines.datacenter import Datacenter
@@ -73,7 +73,7 @@ def forgetful_firewall(datacenter: Datacenter, random: Random) -> Iterator[str]:
     The crash of a server makes the others use connections that were silent. Another fault beside it would last too long.
     """
     firewalls = [ForgetfulFirewall(SHORTEST_MEMORY, "cluster", machine.host.wrapper) for machine in datacenter.machines]
-    time.sleep(SHORTEST_MEMORY)
+    let_pass(SHORTEST_MEMORY, "the firewalls watch")
     for firewall in firewalls:
         firewall.enforce()
     server = one_server(datacenter, random)

@@ -1,9 +1,8 @@
 """What operators do to a running datacenter."""
-import time
 from collections.abc import Iterator
 from random import Random
 
-from harness import NoAnswer, Response, wait_until
+from harness import NoAnswer, Response, let_pass, wait_until
 
 from ..machines.datacenter import Datacenter
 from ..machines.machine import Machine
@@ -26,7 +25,7 @@ def empty_server(datacenter: Datacenter, random: Random) -> Iterator[str]:
     server.wipe()
     server.host.throttle(200)
     server.start()
-    time.sleep(3)
+    let_pass(3, "the link is slow for longer than other faults last")
     yield server.name
     server.host.unthrottle()
 

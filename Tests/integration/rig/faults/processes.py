@@ -1,7 +1,8 @@
 """Processes that end, stand still, or have the wrong time."""
-import time
 from collections.abc import Iterator
 from random import Random
+
+from harness import let_pass, pace
 
 from ..machines.datacenter import Datacenter
 from .fault import fault, names, some_machines
@@ -15,7 +16,7 @@ def kill(datacenter: Datacenter, random: Random) -> Iterator[str]:
     yield names(victims)
     for machine in random.sample(victims, len(victims)):
         machine.start()
-        time.sleep(random.choice([0, 0, 0.4]))
+        pace(random.choice([0, 0, 0.4]))
 
 
 @fault()
@@ -37,5 +38,4 @@ def clock_jump(datacenter: Datacenter, random: Random) -> Iterator[str]:
     yield f"{names(victims)} by {seconds:+d} s"
     for machine in victims:
         machine.clock.set(0)
-    # Until they have noticed.
-    time.sleep(2)
+    let_pass(2, "libfaketime's cache expires")

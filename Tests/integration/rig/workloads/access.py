@@ -1,11 +1,10 @@
 """Tokens that lose their permissions, and are tried on every path before and after."""
 import functools
-import time
 import uuid
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from harness import Response
+from harness import Response, let_pass
 
 from ..actor import Actor
 from ..history import History, any_overlaps
@@ -94,7 +93,7 @@ class Access(Workload):
                    statuses=(200, 403, 404), patience=1.5)
 
     def finish(self, actor: Actor) -> None:
-        time.sleep(REVOCATION_TIME)
+        let_pass(REVOCATION_TIME, "the time within which a revocation has to hold")
         for token in self.tokens[-10:]:
             for use in token.uses:
                 self.try_one(actor, token, *use)

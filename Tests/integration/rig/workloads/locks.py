@@ -1,11 +1,10 @@
 """Sessions that contend for a lock, write behind it, and are destroyed or abandoned."""
 import functools
 import math
-import time
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from harness import Response
+from harness import Response, let_pass, pace
 from harness.linearizability import Step
 
 from ..actor import Actor, entries_of, value_of, verb
@@ -80,12 +79,11 @@ class Contender:
             if self.transact("acquire", [verb("lock", self.lock, self.actor.unique(), Session=session)]):
                 self.write(session)
                 if self.actor.random.random() < 0.1:
-                    # As a program that hangs: it goes on when its session has probably ended.
-                    time.sleep(self.actor.random.uniform(1, 2.5) * TTL)
+                    let_pass(self.actor.random.uniform(1, 2.5) * TTL, "the program hangs until its session has probably ended")
                     self.write(session)
                 self.transact("release", [verb("unlock", self.lock, Session=session)])
             self.read()
-            time.sleep(self.actor.random.uniform(0, 0.4))
+            pace(self.actor.random.uniform(0, 0.4))
         self.counted(destroy_session(self.actor, self.machine, self.arguments))
 
     def write(self, session: str) -> None:

@@ -1,11 +1,10 @@
 """The semaphore of `consul lock -n`: each contender locks a key of its own, and adds itself to a list by check-and-set."""
 import functools
 import json
-import time
 from collections.abc import Iterator
 from typing import Any
 
-from harness import Response
+from harness import Response, let_pass, pace
 
 from ..actor import Actor, entries_of, value_of, verb
 from ..history import History, any_overlaps
@@ -36,7 +35,7 @@ class Semaphores(Workload):
         is_contender = actor.send(machine, "contend", arguments, f"PUT /v1/kv/{own}?acquire={session}", result=is_true).result
         if is_contender and any(self.take_slot(actor, machine, arguments) for _ in range(3)):
             for _ in range(actor.random.randint(1, 4)):
-                time.sleep(0.2)
+                pace(0.2)
                 renew_session(actor, machine, arguments)
                 actor.send(machine, "confirm", arguments, "PUT /v1/txn?consistent", [verb("check-session", own, Session=session)],
                            result=lambda response: response.status == 200, statuses=(200, 409))
@@ -52,7 +51,7 @@ class Semaphores(Workload):
 
         seen = actor.send(machine, "read", arguments, "GET /v1/kv/semaphore/?recurse", result=result, statuses=(200, 404)).result
         if not seen or len(seen["holders"]) >= LIMIT:
-            time.sleep(0.2)
+            let_pass(0.2, "a contender backs off")
             return False
         holders = [*seen["holders"], arguments["session"]]
         return bool(actor.send(machine, "take", arguments, f"PUT /v1/kv/{HOLDERS}?cas={seen['index']}", holders, result=is_true).result)
