@@ -35,8 +35,8 @@ SWIFT_FILES = Sources Tests Benchmarks Package.swift examples/swift/Package.swif
 .PHONY: build dynamic quick run check test test-programs sanitize fuzzer fuzz simulation simulator search integration integration-tests \
   $(SUITES) library library-examples library-tests library-docs example bench fleet docs install dist deb glibc-source dist-programs \
   dist-test test-dist systems systems-tests older-debian-tests package-tests package-programs format kubernetes kubernetes-tests \
-  manifests lint lint-swift lint-python lint-ui sources bundle lint-prose programs python system clean speed speed-tests rig rig-tests \
-  planted former former-tests twin limits federation kubernetes-chart kubernetes-outages function-order
+  manifests lint lint-swift lint-python lint-ui lint-tests sources bundle lint-prose programs python system clean speed speed-tests rig rig-tests \
+  planted former former-tests twin limits federation kubernetes-chart kubernetes-outages function-order lint-imports lint-format
 
 # MARK: Building
 
@@ -332,7 +332,7 @@ format:
 	Sources/WebUI/format
 	.ci/wrap_prose.py
 
-lint: lint-swift lint-python lint-ui lint-prose
+lint: lint-swift lint-python lint-ui lint-tests lint-prose
 
 MANUAL_WORDS_MAX = 120000
 GENERATED_PAGES = commands configuration http-api metrics
@@ -342,9 +342,16 @@ lint-prose: system
 	@words=$$(git ls-files -co --exclude-standard '*.md' $(GENERATED_PAGES:%=':!docs/reference/%.md') | xargs cat | wc -w); \
 	  [ $$words -le $(MANUAL_WORDS_MAX) ] || { echo "The manual has $$words words, and may have $(MANUAL_WORDS_MAX)."; exit 1; }
 
-lint-swift: system
-	swift format lint --strict --parallel --recursive $(SWIFT_FILES)
+# Two targets, so that `make --jobs` runs them side by side.
+lint-swift: lint-imports lint-format
+
+lint-imports: system
 	.ci/check_imports.py
+
+lint-format: system
+	swift format lint --strict --parallel --recursive $(SWIFT_FILES)
+
+lint-tests: system
 	.ci/check_tests.py
 
 lint-python: python

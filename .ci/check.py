@@ -44,6 +44,8 @@ def linters(files: list[str]) -> list[list[str]]:
         commands.append(["make", "--silent", "lint-swift", f"SWIFT_FILES={' '.join(swift)}"])
     if any(file.endswith((".py", "pyproject.toml")) or file.startswith(("packaging/", "Sources/Mesh/EnvoyDescriptors/")) for file in files):
         commands.append(["make", "--silent", "lint-python"])
+    if any(file.startswith("Tests/") for file in files):
+        commands.append(["make", "--silent", "lint-tests"])
     if any(file.startswith("Sources/WebUI/") for file in files):
         commands.append(["make", "--silent", "lint-ui"])
     if any(file.endswith(".md") for file in files):

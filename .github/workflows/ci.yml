@@ -27,7 +27,7 @@ jobs:
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag')
           && '["run", "extended"]' || '["run"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ matrix.script == 'run' && 90 || 240 }}
+    timeout-minutes: ${{ matrix.script == 'run' && 90 || 300 }}
     container:
       image: swift:6.3-bookworm
       # The tests make network namespaces, and run systemd, containers and Kubernetes. Overlay mounts need a real file system.

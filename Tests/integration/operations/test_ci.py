@@ -1,7 +1,9 @@
 """The scripts that decide what is tested, and the workflows for GitHub Actions."""
+import ast
 import importlib
 import json
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -39,6 +41,50 @@ def start(tmp_path):
 @pytest.mark.parametrize(("ending", "status"), [("exit 0", 0), ("exit 2", 1), ("kill -KILL $$", 1), ('rm -r "${TMPDIR:?}"/*; exit 2', 1)])
 def test_a_run_passes_only_if_every_stage_has_passed(start, command, target, ending, status):
     assert start(command, f'[ "$1" = {target} ] || exit 0; {ending}').wait(60) == status
+
+
+@pytest.fixture
+def targets(start, tmp_path):
+    """Runs a script. Returns its status, and the targets that it has made, in their order."""
+    def targets(command, failing="none"):
+        made = tmp_path / "made"
+        made.write_text("")
+        return start(command, f"echo $1 >> '{made}'; [ $1 != {failing} ]").wait(60), made.read_text().split()
+
+    return targets
+
+
+def test_a_failure_of_lint_ends_the_run_before_the_build(targets):
+    assert targets("run", failing="lint") == (1, ["sources", "lint"])
+
+
+def test_a_failure_of_the_unit_tests_ends_the_run_before_any_other_test(targets):
+    status, made = targets("run", failing="test")
+    assert (status, set(made)) == (1, {"sources", "lint", "package-programs", "dynamic", "test-programs", "test"})
+
+
+def test_a_later_failure_holds_up_only_the_stages_that_need_it(targets):
+    _, everything = targets("run")
+    status, made = targets("run", failing="test-dist")
+    assert (status, set(everything) - set(made)) == (1, {"package-tests", "kubernetes-tests"})
+
+
+@pytest.mark.parametrize(("command", "status", "expected"), [
+    ("run lint", 0, ["sources", "lint"]),
+    ("run --here kubernetes rig", 0, ["sources", "package-programs", "dynamic", "test-dist", "rig-tests", "kubernetes-tests"]),
+    ("extended twin", 0, ["twin"]),
+    ("run lint twin", 2, []),
+])
+def test_named_stages_run_once_with_what_they_need(targets, command, status, expected):
+    found, made = targets(command)
+    assert (found, sorted(made)) == (status, sorted(expected))
+
+
+def test_what_one_script_leaves_out_the_other_runs():
+    def stages(script, choice):
+        return sorted(re.findall(rf"^define (?:--\w+ )?(\S+) .*--extended={choice}\b", (PROJECT / ".ci" / script).read_text(), re.MULTILINE))
+
+    assert stages("run", "no") == stages("extended", "only") != []
 
 
 def test_a_run_that_is_told_to_stop_ends_its_stages(start, tmp_path):
@@ -112,6 +158,34 @@ def test_an_edit_selects_the_tests_that_depend_on_it(script, file, expected):
 ])
 def test_the_linter_refuses_tests_without_a_seed_or_a_result(script, text, is_refused):
     assert bool(list(script("check_tests").problems(text))) == is_refused
+
+
+@pytest.mark.parametrize(("text", "is_refused"), [
+    ("try await Task.sleep(for: .seconds(1))", True),
+    ("try await clock.sleep(until: end)", True),
+    ("Thread.sleep(forTimeInterval: 1)", True),
+    ("usleep(1000)", True),
+    ("sleep(1)", True),
+    ('run("sleep 60")', False),
+    ("try await eventually { node.isLeader }", False),
+])
+def test_the_linter_refuses_a_sleep_in_swift(script, text, is_refused):
+    assert bool(list(script("check_tests").swift_sleeps(text))) == is_refused
+
+
+@pytest.mark.parametrize(("text", "is_refused"), [
+    ("time.sleep(1)", True),
+    ("from time import sleep as rest", True),
+    ("pool.submit(time.sleep, 1)", True),
+    ("page.wait_for_timeout(100)", True),
+    ("threading.Event().wait(1)", True),
+    ("write(); pace(1); read()", True),
+    ("while True: write(); pace(1)", False),
+    ("while not done.wait(1): write()", False),
+    ('agent.spawn(["sleep", "600"])', False),
+])
+def test_the_linter_refuses_a_sleep_in_python(script, text, is_refused):
+    assert bool(list(script("check_tests").python_sleeps(ast.parse(text)))) == is_refused
 
 
 LONG = "word " * 23 + "end"
