@@ -105,7 +105,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 def _select_by_extended(config: pytest.Config, items: list[pytest.Item]) -> None:
     """This is no part of `-m`, so that one expression names a stage's tests, and the two scripts of CI divide them without a gap."""
-    if (choice := config.getoption("extended")) == "also":
+    choice: str = config.getoption("extended")
+    if choice == "also":
         return
 
     def is_chosen(item: pytest.Item) -> bool:
