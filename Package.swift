@@ -49,7 +49,7 @@ module("ProconsulCodec", at: "Sources/Support/Codec", ["Basics"], options: [.inl
 module("ProconsulFiles", at: "Sources/Support/Files", ["ProconsulCodec"])
 module(
   "ProconsulDialing", at: "Sources/Support/Dialing",
-  ["ProconsulSystem", .product(name: "NIOPosix", package: "swift-nio")])
+  ["Basics", .product(name: "NIOPosix", package: "swift-nio")])
 module(
   "TransportSecurity", at: "Sources/Support/TransportSecurity",
   [

@@ -46,7 +46,7 @@ ERROR_DECODERS = {
     "FailureKind.swift",  # HTTP
     "Transactions.swift",  # the errors of a transaction's operations
     "OutboundRaftConnection.swift",  # Raft
-    "ConnectAttempt.swift", "Examination+Consensus.swift",  # TLS, whose library has only texts
+    "ConnectAttempt.swift", "Connection+Failure.swift",  # TLS, whose library has only texts
 }
 DEBUG_ASSERTION = re.compile(r"^\s*(?:case .*: |default: )?assert(?:ionFailure)?\(", re.MULTILINE)
 SYSTEM_FOLDER = ROOT / "Sources/System"

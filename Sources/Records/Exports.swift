@@ -5,5 +5,6 @@
 
 // Records consist of addresses, durations, timestamps and the like, so `import Model` brings these types, too.
 @_exported public import struct Basics.CIDR
+@_exported public import struct Basics.ConnectionFailure
 @_exported public import struct Basics.IPAddress
 @_exported public import ProconsulCodec

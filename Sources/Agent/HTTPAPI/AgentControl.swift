@@ -30,8 +30,10 @@ package protocol AgentControl: ACLServers, DatacenterDirectory, RaftDirectory {
   func diagnose(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis>
   /// Whether this is a server whose damaged state cannot tell which tokens are valid.
   var isSetBack: Bool { get }
-  /// Only why there is no leader, which anybody may learn from such a server.
-  func diagnoseLeader(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis>
+  /// Whether this is a client agent that reaches no server, and so cannot look up tokens.
+  var reachesNoServer: Bool { get }
+  /// Only why there is no leader or no connection, which anybody may learn from these two kinds of agent.
+  func diagnoseOutage(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis>
   /// Removes a Raft peer by ID or address.
   func removePeer(_ request: RaftRemovePeerRequest, on loop: any EventLoop) -> EventLoopFuture<Void>
   /// Transfers leadership to a server; "" picks the most up-to-date one.

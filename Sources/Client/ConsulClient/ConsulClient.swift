@@ -75,7 +75,7 @@ public final class ConsulClient: Sendable {
     } catch {
       if Task.isCancelled { throw CancellationError() }
       if let error = error as? ClientError { throw error }
-      throw ClientError.noResponse(method: request.method, url: wire.url, cause: transport.cause(of: error))
+      throw ClientError.noResponse(method: request.method, url: wire.url, cause: ConnectionFailure(ofRequest: error))
     }
   }
 
@@ -98,7 +98,7 @@ public final class ConsulClient: Sendable {
       stream = try await transport.stream(wire)
     } catch {
       if Task.isCancelled { throw CancellationError() }
-      throw ClientError.noResponse(method: request.method, url: wire.url, cause: transport.cause(of: error))
+      throw ClientError.noResponse(method: request.method, url: wire.url, cause: ConnectionFailure(ofRequest: error))
     }
     guard stream.head.status == 200 else {
       var text: [UInt8] = []

@@ -1,6 +1,12 @@
+extension AgentProblem {
+  package func sentence(about agents: String) -> String {
+    "\(cause.summary) \(agents)" + (server.isEmpty ? "" : " at \(server)") + (detail.isEmpty ? "." : " (\(detail)).")
+  }
+}
+
 extension AgentProblem.Cause {
   /// What is wrong with the agents, as the start of a sentence that goes on to name them.
-  package var summary: String {
+  fileprivate var summary: String {
     switch self {
     case .unreachable: "The server port is unreachable for"
     case .authority: "One side does not trust the other's CA, so TLS fails for"

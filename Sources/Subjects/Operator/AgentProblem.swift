@@ -1,21 +1,14 @@
 package import Model
 
-/// A reason why an agent cannot work with the servers.
+/// An agent's answer to a roll call: why it cannot work with the servers. The examining agent words the finding.
 package struct AgentProblem: Record {
   package enum Cause: String, FieldChoice {
     case unreachable, authority, validity, handshake, gossipKey, noServer, otherCluster, token, credentials, noCalls
     case noAnswers
-
-    /// Classifies the description of a failed connection to the server port, from either end.
-    package init(failure text: String) {
-      let phrases: [(String, Cause)] = [
-        ("expired", .validity), ("unknown authority", .authority), ("unknown certificate", .authority),
-        ("bad certificate", .authority), ("tls:", .handshake), ("auto_encrypt", .handshake), ("EOF", .handshake),
-        ("session shutdown", .handshake), (MatchedPhrase.noServers, .noServer),
-      ]
-      self = phrases.first { text.contains($0.0) }?.1 ?? .unreachable
-    }
   }
+
+  /// Three problems with details of this length fit into a response in gossip.
+  private static let detailBytesMax = 200
 
   /// The agent's name, with its partition unless that is the default. An IP address if the name is not known.
   package var agent = ""
@@ -31,7 +24,19 @@ package struct AgentProblem: Record {
     self.cause = cause
     self.agent = agent
     self.server = server
-    self.detail = detail
+    self.detail = detail.shortened(to: Self.detailBytesMax)
+  }
+
+  /// A failed connection to the server port, as either end has seen it.
+  package init(_ failure: ConnectionFailure, agent: String = "", server: String = "") {
+    let cause: Cause =
+      switch failure.kind {
+      case .unreachable, .timedOut, .other: .unreachable
+      case .unknownAuthority, .distrusted: .authority
+      case .validity: .validity
+      case .closed, .plaintext, .certificate, .handshake: .handshake
+      }
+    self.init(cause, agent: agent, server: server, detail: failure.description)
   }
 
   package static let schema = Schema<AgentProblem>("AgentProblem") {

@@ -3,49 +3,17 @@ package import Model
 
 /// What is wrong with a datacenter, and what to do about it.
 package struct Diagnosis: Record {
-  /// From best to worst; the position is the exit code of a health check.
-  package enum Status: String, CaseIterable, Sendable {
-    case passing, warning, critical
-  }
-
-  package struct Finding: Record {
-    /// What was examined: `leader`, `disk`, …
-    package var check = ""
-    package var status = ""
-    package var text = ""
-    package var remedy = ""
-    /// The nodes whose failure explains the whole finding, and whose return would end it.
-    package var downNodes: [String] = []
-
-    package init() {}
-
-    package init(_ check: String, _ status: Status, _ text: String, remedy: String = "", downNodes: [String] = []) {
-      self.check = check
-      self.status = status.rawValue
-      self.text = text
-      self.remedy = remedy
-      self.downNodes = downNodes
-    }
-
-    package static let schema = Schema<Finding>("Finding") {
-      $0.field("Check", \.check)
-      $0.field("Status", \.status)
-      $0.field("Finding", \.text)
-      $0.field("Remedy", \.remedy, .omitEmpty)
-      $0.field("DownNodes", \.downNodes, .omitEmpty)
-    }
-  }
-
-  /// The status of the worst finding.
-  package var status = ""
+  /// The status of the worst finding, as a health check has it: `unknown` counts as a warning.
+  package var status = Finding.Status.unknown
   /// The worst first.
   package var findings: [Finding] = []
 
   package init() {}
 
   package init(_ findings: [Finding]) {
-    self.findings = Status.allCases.reversed().flatMap { status in findings.filter { $0.status == status.rawValue } }
-    status = self.findings.first?.status ?? Status.passing.rawValue
+    self.findings = Finding.Status.allCases.reversed().flatMap { status in findings.filter { $0.status == status } }
+    let worst = self.findings.first?.status ?? .passing
+    status = worst == .unknown ? .warning : worst
   }
 
   package static let schema = Schema<Diagnosis>("Diagnosis") {
@@ -83,12 +51,6 @@ package struct ServerStats: Record {
   package var differingTables: [String] = []
   /// On the leader, the tables in which the servers differ without a majority.
   package var disputedTables: [String] = []
-  /// The service mesh is enabled, but has no root certificate.
-  package var lacksMeshRoot = false
-  /// On the leader, what is wrong with the provider of the mesh's CA; "" if nothing is.
-  package var authorityProblem = ""
-  package var authorityRemedy = ""
-  package var authorityStopsSigning = false
   /// Milliseconds per synced write of the log; 0 without writes.
   package var diskWriteMean = 0.0
   package var diskWriteMax = 0.0
@@ -116,8 +78,8 @@ package struct ServerStats: Record {
   /// The busiest callers of the last ten seconds.
   package var busiest: [BusyCaller] = []
   package var throttles: [Throttle] = []
-  /// What the agent's background work reports about itself, such as a failing backup.
-  package var findings: [Diagnosis.Finding] = []
+  /// What the agent has found itself, such as a failing backup or, on the leader, stale entries of the catalog.
+  package var findings: [Finding] = []
   package var callers = CallerObservations()
   /// The primary datacenter, if this server is in a secondary one; otherwise "".
   package var primaryDatacenter = ""
@@ -143,10 +105,6 @@ package struct ServerStats: Record {
     $0.field("StalledFor", \.stalledFor)
     $0.field("DifferingTables", \.differingTables)
     $0.field("DisputedTables", \.disputedTables)
-    $0.field("LacksMeshRoot", \.lacksMeshRoot)
-    $0.field("AuthorityProblem", \.authorityProblem)
-    $0.field("AuthorityRemedy", \.authorityRemedy)
-    $0.field("AuthorityStopsSigning", \.authorityStopsSigning)
     $0.field("DiskWriteMean", \.diskWriteMean)
     $0.field("DiskWriteMax", \.diskWriteMax)
     $0.field("DiskBytes", \.diskBytes)

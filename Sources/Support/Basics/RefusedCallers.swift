@@ -3,7 +3,7 @@
 package struct RefusedCallers: Sendable {
   package struct Caller: Sendable, Equatable {
     package let address: String
-    package let reason: String
+    package let reason: ConnectionFailure
     /// The time since the last refusal.
     package let silence: Duration
   }
@@ -12,7 +12,7 @@ package struct RefusedCallers: Sendable {
     let first: Duration
     var last: Duration
     var longestPause = Duration.zero
-    var reason = ""
+    var reason: ConnectionFailure
   }
 
   /// Anyone can add addresses, so their number is limited.
@@ -27,14 +27,14 @@ package struct RefusedCallers: Sendable {
 
   package init() {}
 
-  package mutating func add(_ address: String, reason: String, now nanoseconds: UInt64) {
+  package mutating func add(_ address: String, reason: ConnectionFailure, now nanoseconds: UInt64) {
     let now = Duration.nanoseconds(nanoseconds)
     if now - sweptAt > .seconds(1) {
       sweptAt = now
       entries = entries.filter { now - $0.value.last < Self.memory }
     }
     guard entries.count < Self.countMax || entries[address] != nil else { return }
-    var entry = entries[address] ?? Entry(first: now, last: now)
+    var entry = entries[address] ?? Entry(first: now, last: now, reason: reason)
     entry.longestPause = max(entry.longestPause, now - entry.last)
     entry.last = now
     entry.reason = reason

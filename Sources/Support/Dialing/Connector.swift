@@ -5,17 +5,19 @@
 //
 //     host name ─▶ HostResolver ─▶ Connector ─▶ channel ─▶ ClientTLS
 
+import Basics
 package import NIOCore
 import NIOPosix
 import ProconsulSystem
 
-/// Opens one TCP connection, or one connection to a Unix socket.
+/// Opens one TCP connection, or one connection to a Unix socket. Connecting fails with `ConnectionFailure` only.
 package struct Connector {
   package typealias Preparation = @Sendable (any Channel) throws -> Void
 
   private let loop: any EventLoop
   private let timeout: TimeAmount
   private let bootstrap: ClientBootstrap
+  private var source: SocketAddress?
 
   /// - Parameters:
   ///   - timeout: for the lookup and the connection together.
@@ -48,26 +50,35 @@ package struct Connector {
   /// Sets the source address; nil lets the system choose.
   package func from(_ source: SocketAddress?) -> Connector {
     if let source { _ = bootstrap.bind(to: source) }
-    return self
+    var bound = self
+    bound.source = source
+    return bound
   }
 
   package func connect(to address: SocketAddress) -> EventLoopFuture<any Channel> {
-    bootstrap.keepingAlive(if: address.pathname == nil).connect(to: address)
+    bootstrap.keepingAlive(if: address.pathname == nil).connect(to: address).flatMapErrorThrowing { [source] in
+      throw ConnectionFailure(dialing: address.pathname == nil ? "tcp" : "unix", address.place, from: source, $0)
+    }
   }
 
-  package func connect(path: String) -> EventLoopFuture<any Channel> { bootstrap.connect(unixDomainSocketPath: path) }
+  package func connect(path: String) -> EventLoopFuture<any Channel> {
+    bootstrap.connect(unixDomainSocketPath: path)
+      .flatMapErrorThrowing { throw ConnectionFailure(dialing: "unix", path, $0) }
+  }
 
   /// Tries all addresses of a name, as RFC 8305 describes.
   ///
   /// - Parameter host: a name or an IP address.
-  /// - Returns: an active channel. Fails with `LookupFailure` if the name has no address, or the time ends during the lookup.
   package func connect(host: String, port: Int) -> EventLoopFuture<any Channel> {
     if UInt16(exactly: port) != nil, let address = try? SocketAddress(ipAddress: host, port: port) {
-      return bootstrap.keepingAlive().connect(to: address)
+      return connect(to: address)
     }
     let found = HostResolver.addresses(of: host, port: port, within: timeout, on: loop)
     return bootstrap.keepingAlive().resolver(FoundAddresses(found: found)).connect(host: host, port: port)
       .flatMapError { error in found.flatMapThrowing { _ in throw error } }
+      .flatMapErrorThrowing { [source] in
+        throw ConnectionFailure(dialing: "tcp", HostAndPort.join(host, port), from: source, $0)
+      }
   }
 
   /// Makes a channel of a TCP socket that is connected already, and takes ownership of it.

@@ -1,3 +1,4 @@
+package import Basics
 package import NIOCore
 package import NIOHPACK
 
@@ -49,6 +50,8 @@ package struct GRPCStatus: Error, Sendable, Equatable, CustomStringConvertible {
   package var wasSent = true
   /// For callers: the server's `grpc-status-details-bin`, in base 64.
   package var details: String?
+  /// For callers: how the connection has failed, if that is known.
+  package var failureKind = ConnectionFailure.Kind.other
 
   package static func == (a: GRPCStatus, b: GRPCStatus) -> Bool { a.code == b.code && a.message == b.message }
 
@@ -56,6 +59,13 @@ package struct GRPCStatus: Error, Sendable, Equatable, CustomStringConvertible {
     self.code = code
     self.message = message
   }
+
+  package init(_ failure: ConnectionFailure) {
+    self.init(.unavailable, failure.description)
+    failureKind = failure.kind
+  }
+
+  package var failure: ConnectionFailure { ConnectionFailure(failureKind, message) }
 
   package static let ok = GRPCStatus(.ok)
   /// The server closed the connection without sending data, as servers without gRPC support do.

@@ -464,6 +464,7 @@ export interface Finding {
   Finding: string;
   Remedy?: string;
   DownNodes?: string[];
+  Items?: string[];
 }
 
 export interface HTTPHeaderModifiers {
@@ -828,6 +829,7 @@ export interface PeeringStreamStatus {
   LastReceive: string | null;
   LastSend: string | null;
   Problem?: string;
+  NeedsNewToken?: boolean;
 }
 
 export interface PermissionMatch {

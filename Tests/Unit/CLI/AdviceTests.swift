@@ -34,16 +34,20 @@ struct AdviceTests {
     #expect(advice(after: CommandFailure("Error! No key exists at: \(key)")) == nil)
     #expect(advice(after: ClientError.invalidKey(key)) == nil)
     #expect(advice(after: ClientError.unexpectedStatus(code: 500, body: "invalid session \(key.goQuoted)")) == nil)
-    #expect(advice(after: ClientError.noResponse(method: "GET", url: "http://a/v1/kv/\(key)", cause: "EOF")) == nil)
+    #expect(advice(after: ClientError.noResponse(method: "GET", url: "http://a/v1/kv/\(key)", cause: .closed)) == nil)
   }
 
   @Test(arguments: [
-    ("dial tcp 127.0.0.1:1: connect: connection refused", "No agent answers"),
-    ("http: server gave HTTP response to HTTPS client", "has no TLS"),
-    ("tls: failed to verify certificate: x509: certificate signed by unknown authority", "-ca-file"),
+    (ConnectionFailure.Kind.unreachable, "No agent answers"), (.plaintext, "has no TLS"),
+    (.unknownAuthority, "-ca-file"),
+    (.certificate, ""), (.closed, ""),
   ])
-  func `Only the command's own connection gets advice on connecting`(cause: String, expected: String) {
-    #expect(advice(after: ClientError.noResponse(method: "GET", url: "", cause: cause))?.contains(expected) == true)
-    #expect(advice(after: ClientError.unexpectedStatus(code: 500, body: cause)) == nil)
+  func `The kind of a failed connection selects the advice, whatever its text quotes`(
+    kind: ConnectionFailure.Kind, expected: String
+  ) {
+    let text = "dial tcp: server gave HTTP response to HTTPS client: certificate signed by unknown authority"
+    let given = advice(after: ClientError.noResponse(method: "GET", url: "", cause: ConnectionFailure(kind, text)))
+    #expect(expected.isEmpty ? given == nil : given?.contains(expected) == true)
+    #expect(advice(after: ClientError.unexpectedStatus(code: 500, body: text)) == nil)
   }
 }

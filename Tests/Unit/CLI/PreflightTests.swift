@@ -16,7 +16,7 @@ import Testing
       (200, "[]", .value([], isFiltered: false)), (200, "<html>", .failed("the response is not JSON")),
       (404, "", .absent),
       (500, "rpc error: invalid config entry kind: mesh", .absent), (401, "ACL support disabled", .disabled),
-      (403, "Permission denied", .denied), (429, "slow down", .failed("status 429 slow down")),
+      (403, "Permission denied", .denied), (429, "slow down", .failed("status 429", quote: " slow down")),
     ] as [(Int, String, PacedReader.Outcome)])
   func responsesAreToldApart(status: Int, body: String, outcome: PacedReader.Outcome) async throws {
     var reader = reader { _ in APIResponse(status: status, body: Array(body.utf8)) }
@@ -60,10 +60,10 @@ import Testing
     report.add((1...12).flatMap { CatalogRules.findings(key: "a/../\($0)") })
     #expect(report.findings.map(\.items.count) == [12])
     #expect(report.text.contains("and 2 more") && report.verdict.exitCode == 0)
-    report.add([PreflightFinding(.unchecked, .acl, "hidden", remedy: "ask")])
+    report.add([Finding(.unknown, .acl, "hidden", remedy: "ask")])
     #expect(report.verdict.exitCode == 3)
     report.add(MemberRules.findings([], raftPeers: 2))
-    #expect(report.findings.map(\.severity) == [.blocker, .unchecked, .warning])
+    #expect(report.findings.map(\.status) == [.critical, .unknown, .warning])
     #expect(report.verdict.exitCode == 2)
   }
 
@@ -72,7 +72,7 @@ import Testing
     #"{"Kind": "service-defaults", "Name": "a", "Namespace": "billing"}"#,
   ])
   func entriesThatWouldNotWorkBlock(json: String) throws {
-    #expect(MeshRules.findings(entry: try Dynamic(json: Array(json.utf8))).map(\.severity) == [.blocker])
+    #expect(MeshRules.findings(entry: try Dynamic(json: Array(json.utf8))).map(\.status) == [.critical])
   }
 
   @Test func recordsThatOnlyConsulAcceptsBlock() {
@@ -81,6 +81,6 @@ import Testing
       ACLRules.findings(token: ["Legacy": true]) + ACLRules.findings(policy: ["Rules": "key “a” {"])
       + MeshRules.findings(root: ["Active": true, "RootCert": "pem"])
       + CatalogRules.findings(query: ["Template": template, "Service": ["Service": "a"]])
-    #expect(findings.map(\.severity) == [.blocker, .blocker, .blocker, .blocker])
+    #expect(findings.map(\.status) == [.critical, .critical, .critical, .critical])
   }
 }

@@ -76,7 +76,7 @@ import Testing
     var tally = RehearsalTally()
     tally.add(.init(equal: equal, changed: changed), of: .get(.kv, "/v1/kv/:key"))
     tally.add(.init(equal: 1000), of: .get(.services, "/v1/catalog/nodes"))
-    #expect(tally.findings.map(\.severity) == (isReady ? [] : [.unchecked]))
+    #expect(tally.findings.map(\.status) == (isReady ? [] : [.unknown]))
   }
 
   @Test(arguments: [(0, false), (2, true), (3, false)])

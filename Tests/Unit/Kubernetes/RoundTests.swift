@@ -6,7 +6,8 @@ import Testing
 @testable import ProconsulKubernetes
 
 @Suite(.exclusive) struct RoundTests {
-  private static let outage = ClientError.noResponse(method: "PUT", url: "", cause: "connection refused")
+  private static let outage = ClientError.noResponse(
+    method: "PUT", url: "", cause: .init(.unreachable, "connection refused"))
   private static let refusal = StepFailure(.refused, "no")
 
   private let start = ContinuousClock.now

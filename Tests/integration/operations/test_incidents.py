@@ -1,6 +1,8 @@
 """Things go wrong, and the commands for that name the cause."""
 import contextlib
 import http.client
+import json
+import re
 
 import pytest
 from harness import (
@@ -12,6 +14,7 @@ from harness import (
     wait_until,
     wait_until_passes,
 )
+from harness.secured import secured_cluster
 
 from .tools import ACL, QUICK_GOSSIP, ROOT, command, finds
 
@@ -55,6 +58,8 @@ def test_catalog_doctor_finds_leftovers_and_removes_only_dead_clients(start_data
         agent.put("/v1/agent/service/register", {"Name": name, "ID": "web-1", "Address": "192.0.2.2", "Port": 80})
     for text in "web-1 at 192.0.2.2:80 is registered on several nodes", "Services differ only in case: Web, web":
         finds(leader, text, 1, "catalog doctor")
+    advice = json.loads(command(leader, "catalog doctor -format=json")[1])["Findings"]
+    assert [it for it in client.get("/v1/operator/diagnose")["Findings"] if it["Check"] in ("duplicate id", "name clash")] == advice
     for agent in client, third:
         agent.kill()
     for agent in client, third:
@@ -69,6 +74,24 @@ def test_catalog_doctor_finds_leftovers_and_removes_only_dead_clients(start_data
     assert_stays("the nodes", remaining, {"external", third.name}, 2)
     client.start()
     wait_until("the instance is back", lambda: len(leader.ask("/v1/catalog/service/web")) == 2)
+
+
+def test_diagnose_examines_every_partition_and_namespace_that_the_token_may_read(binary, tmp_path):
+    with secured_cluster(binary, tmp_path, "127.120", {"tenancy": {"enabled": True}}, servers=1) as cluster:
+        [server], [client] = cluster.servers, cluster.clients
+        finds(client, "No entry is stale", 0)
+        server.put("/v1/partition", {"Name": "east"})
+        server.put("/v1/namespace?partition=east", {"Name": "shop"})
+        server.put("/v1/catalog/register?partition=east", {"Node": "external", "Address": "192.0.2.1"})
+        for name in "web", "WEB":
+            server.put("/v1/catalog/register?partition=east&ns=shop", {
+                "Node": "external", "SkipNodeUpdate": True, "Service": {"ID": name.encode().hex(), "Service": name}})
+        finds(client, "In partition east: Services differ only in case: shop/WEB, shop/web", 1)
+
+        server.put("/v1/acl/policy", {"Name": "operator", "Rules": 'operator = "read"'})
+        token = server.put("/v1/acl/token", {"Policies": [{"Name": "operator"}]})["SecretID"]
+        done = client.cli("operator", "diagnose", token=token, check=False)
+        assert done.returncode == 1 and re.search(r"unknown +catalog", done.stdout) and "shop" not in done.stdout, done.stdout
 
 
 def test_a_held_write_counts_as_slow_and_a_blocking_query_does_not(start_datacenter):

@@ -24,7 +24,7 @@ struct UDPProbe: Probe {
         }
       }.connect(to: address)
     }.flatMapErrorThrowing { error in
-      throw NetworkFailure.dialing("udp", address, error)
+      throw error is NetworkFailure ? error : ConnectionFailure(dialing: "udp", address, error)
     }.flatMap { channel in
       let outcome = channel.outcome(of: AnswerReader.self)
       channel.writeAndFlush(ByteBuffer(), promise: nil)

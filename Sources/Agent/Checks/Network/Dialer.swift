@@ -38,9 +38,11 @@ struct Dialer: Sendable {
       }
       let (server, fallback) = Self.names(of: endpoint.host, check: tls.serverName, agent: contexts.serverName)
       return secure(server).flatMapError { error in
-        guard let fallback, error is TLSFailure else { return loop.makeFailedFuture(error) }
+        guard let fallback, error is ConnectionFailure else { return loop.makeFailedFuture(error) }
         return secure(fallback).flatMapErrorThrowing { _ in throw error }
-      }.flatMapErrorThrowing { error in throw error is TLSFailure ? NetworkFailure("\(error)", .handshake) : error }
+      }.flatMapErrorThrowing { error in
+        throw error is ConnectionFailure ? NetworkFailure("\(error)", .handshake) : error
+      }
     }
   }
 
@@ -61,14 +63,12 @@ struct Dialer: Sendable {
     handlers: @escaping @Sendable (any Channel) throws -> Void
   ) -> EventLoopFuture<any Channel> {
     let connector = Connector(on: loop, timeout: timeout, prepare: handlers)
-    switch endpoint {
-    case .unix(let path):
-      return connector.connect(path: path).flatMapErrorThrowing { throw NetworkFailure.dialing("unix", path, $0) }
-    case .tcp(let hostPort):
-      let connected =
-        hostPort.numeric.map(connector.connect) ?? connector.connect(host: hostPort.host, port: hostPort.port)
-      return connected.flatMapErrorThrowing { throw NetworkFailure.dialing("tcp", hostPort.description, $0) }
-    }
+    let connected =
+      switch endpoint {
+      case .unix(let path): connector.connect(path: path)
+      case .tcp(let it): it.numeric.map(connector.connect) ?? connector.connect(host: it.host, port: it.port)
+      }
+    return connected.flatMapErrorThrowing { throw NetworkFailure("\($0)") }
   }
 }
 

@@ -10,7 +10,7 @@ import ProconsulRoutes
 /// `/v1/operator/`: inspecting and managing the servers.
 extension Endpoints {
   private static let read = Route.Authorization.requires { _, _ in .operatorRead }
-  private static let diagnosis = Route.Authorization.requires { api, _ in api.control.isSetBack ? nil : .operatorRead }
+  private static let diagnosis = Route.Authorization.requires { api, _ in api.resolvesNoToken ? nil : .operatorRead }
   private static let serversRead = Route.Authorization.servers { _, _ in .operatorRead }
   private static let serversWrite = Route.Authorization.servers { _, _ in .operatorWrite }
   private static let keyringRead = Route.Authorization.requires { _, _ in .keyringRead }
@@ -87,7 +87,7 @@ extension Endpoints {
       Route(
         .get, diagnosis, in: .datacenter, Operations.diagnose,
         doc: .init(
-          "Checks this agent and its datacenter's servers for problems.", needs: "operator:read", isAddition: true))),
+          "Checks this agent, the servers and the catalog for problems.", needs: "operator:read", isAddition: true))),
     Endpoint(
       "/v1/operator/downgrade/check", .essentialReads,
       Route(
@@ -103,6 +103,10 @@ extension Endpoints {
           "Counts nodes, services and instances; with `global`, in every datacenter.", needs: "operator:read",
           parameters: ["global"]))),
   ]
+}
+
+extension API {
+  var resolvesNoToken: Bool { control.isSetBack || control.reachesNoServer }
 }
 
 enum Operations {
@@ -129,10 +133,10 @@ enum Operations {
     guard ["", api.backend.datacenter].contains(request.datacenter) else {
       throw .badRequest("Only an agent of datacenter \(request.datacenter.goQuoted) can diagnose it")
     }
-    let isSetBack = api.control.isSetBack
-    // The server may have caught up since the gate let this request through.
-    if !isSetBack, let refusal = exchange.permissions.refusal(of: .operatorRead) { return exchange.failRead(refusal) }
-    let examine = isSetBack ? api.control.diagnoseLeader : api.control.diagnose
+    let refusal = exchange.permissions.refusal(of: .operatorRead)
+    // The agent may have recovered since the gate let this request through.
+    if let refusal, !api.resolvesNoToken { return exchange.failRead(refusal) }
+    let examine = refusal != nil || api.control.isSetBack ? api.control.diagnoseOutage : api.control.diagnose
     exchange.respond(examine(exchange.token, exchange.loop)) { diagnosis in
       exchange.json { diagnosis.encodeJSON(&$0) }
     }

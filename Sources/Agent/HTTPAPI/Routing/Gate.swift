@@ -237,8 +237,8 @@ final class Gate: Sendable {
       do {
         permissions = try resolved.permissions()
       } catch {
-        // A damaged server resolves no token, and still says why there is no leader.
-        guard router.endpoints[admitted.endpoint].path == "/v1/operator/diagnose", api.control.isSetBack else {
+        // An agent that resolves no token still says why.
+        guard router.endpoints[admitted.endpoint].path == "/v1/operator/diagnose", api.resolvesNoToken else {
           throw error
         }
         resolvedToken = nil

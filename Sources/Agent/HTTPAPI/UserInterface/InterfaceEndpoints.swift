@@ -74,15 +74,14 @@ private enum InterfaceViews {
     let options = request.readOptions(exchange)
     exchange.read(NodeDetailsList(), options) { answer in
       InternalUI.summarize(answer.value.reduce(0) { $0 + 1 + $1.services.count }, on: exchange.loop) {
-        let nodes = answer.value.filter(\.node.value.peerName.isEmpty).map { CatalogCheckup.Entry($0) }
         // The token may read a member if it may read the node of that name.
-        let readable = Set(nodes.map(\.name.folded))
-        let members = (api.control.members(wan: false, in: exchange.scope.defaultNamespace) ?? []).filter {
-          readable.contains($0.name.folded)
-        }.map {
-          CatalogCheckup.Member(name: $0.name, status: $0.status, id: $0.tags["id"], role: $0.tags["role"])
-        }
-        return Diagnosis(CatalogCheckup(nodes: nodes, members: members).findings)
+        let readable = Set(answer.value.filter(\.node.value.peerName.isEmpty).map(\.name.folded))
+        let members: [CatalogCheckup.Member] =
+          (api.control.members(wan: false, in: exchange.scope.defaultNamespace) ?? [])
+          .filter { readable.contains($0.name.folded) }.map {
+            ($0.name, $0.status == 1, $0.tags["id"], $0.tags["role"])
+          }
+        return Diagnosis(CatalogCheckup(answer.value, members: members).findings)
       } then: { diagnosis in
         exchange.json(exchange.head(answer, options)) { diagnosis.encodeJSON(&$0) }
       }

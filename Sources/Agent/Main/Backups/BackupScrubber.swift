@@ -1,6 +1,6 @@
 import Logging
+import Model
 import NIOPosix
-import ProconsulOperator
 import ProconsulSnapshotArchive
 import ProconsulSystem
 import ProconsulTelemetry
@@ -99,7 +99,7 @@ final class BackupScrubber: Sendable {
     pending.withLock { pending in
       change(&pending)
       let damage = pending.sorted().map {
-        Diagnosis.Finding(
+        Finding(
           "backups", .warning, "The snapshot \(folder.place(of: $0)) of \(serverName) is damaged.",
           remedy: "The server replaces it as soon as it is up to date with a leader and can save. Check its disk.")
       }

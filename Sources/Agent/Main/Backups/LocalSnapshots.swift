@@ -5,7 +5,6 @@ import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
 import ProconsulKernel
-import ProconsulOperator
 import ProconsulRaft
 import ProconsulServer
 import ProconsulSnapshotArchive
@@ -127,12 +126,12 @@ final class LocalSnapshots: Sendable {
   private func reportSuccess(_ id: ArchiveID) {
     logger.debug("the newest local snapshot", metadata: ["file": "\(folder.place(of: id))"])
     let text = "\(server.settings.member.name) saved its last snapshot at \(Timestamp(seconds: id.time.seconds))."
-    findings.set([Diagnosis.Finding("backups", .passing, text)], for: "backups")
+    findings.set([Finding("backups", .passing, text)], for: "backups")
   }
 
   private func reportFailure(_ error: any Error) {
     logger.error("cannot save a local snapshot, will retry", metadata: ["error": "\(error)"])
-    let finding = Diagnosis.Finding(
+    let finding = Finding(
       "backups", .warning, "\(server.settings.member.name) cannot save its snapshots: \(error).",
       remedy: """
         Check that \(folder.folder) exists on that server, that the agent is allowed to write to it, and that the \

@@ -2,7 +2,6 @@ import Basics
 import Logging
 import Model
 import ProconsulKernel
-import ProconsulOperator
 import ProconsulRaft
 import ProconsulServer
 import Synchronization
@@ -20,9 +19,9 @@ extension Agent {
       members.setOwnCluster(claim, nodeID: nodeID)
       pools.announceCluster()
     }
-    let reported = Mutex<Diagnosis.Finding?>(nil)
+    let reported = Mutex<Finding?>(nil)
     members.observeServers { [unowned members, findings, logger] in
-      let finding = Diagnosis.Finding(ours: members.servers, others: members.otherServers)
+      let finding = Finding(ours: members.servers, others: members.otherServers)
       guard reported.withLock({ exchange(&$0, with: finding) }) != finding else { return }
       findings.set(finding.map { [$0] } ?? [], for: "clusters")
       if let finding { logger.error("\(finding.text) \(finding.remedy)") }
@@ -38,7 +37,7 @@ extension Agent {
   }
 }
 
-extension Diagnosis.Finding {
+extension Finding {
   /// Nil unless another cluster has a live server. The text is the same on all agents that see the same servers.
   init?(ours: [ServerMember], others: [ServerMember]) {
     let rivals = others.filter { $0.status == .alive && !$0.clusterID.isEmpty && $0.cluster?.isPending == false }

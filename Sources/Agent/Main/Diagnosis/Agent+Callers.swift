@@ -22,8 +22,8 @@ extension Agent {
       otherKeys.removeAll { $0.silence > .seconds(5) && joined.contains($0.address) }
     }
     let handshakes = cluster.listener?.refusedCallers ?? []
-    return handshakes.map { AgentProblem(.init(failure: $0.reason), agent: $0.address, detail: $0.reason) }
-      + otherKeys.map { AgentProblem(.gossipKey, agent: $0.address, detail: $0.reason) }
+    return handshakes.map { AgentProblem($0.reason, agent: $0.address) }
+      + otherKeys.map { AgentProblem(.gossipKey, agent: $0.address, detail: $0.reason.description) }
   }
 
   private var liveMembers: [ClusterMember] {

@@ -69,15 +69,23 @@ extension Agent {
 
   package var isSetBack: Bool { server?.isSetBack ?? false }
 
-  package func diagnoseLeader(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
-    loop.makeFutureWithTask { [self] in
+  package var reachesNoServer: Bool { cutOffProblem != nil }
+
+  package func diagnoseOutage(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
+    guard isServer else {
+      let problem = cutOffProblem ?? AgentProblem(.unreachable)
+      let text = "\(problem.sentence(about: "this agent")) It cannot check your token, so nothing else was examined."
+      let remedy = problem.cause.remedy(isEnrolled: enrollment.current?.grant != nil)
+      return loop.makeSucceededFuture(Diagnosis([Finding("agents", .critical, text, remedy: remedy)]))
+    }
+    return loop.makeFutureWithTask { [self] in
       let own = Examination.ServerReport(
         name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "",
         vitals: server.map { ServerStats(raftOf: $0) })
       let reports = await examineOtherServers(token: token, on: loop) + [own]
       let examination = Examination(
         reports: reports.sorted { $0.name < $1.name }, members: members.members(), now: WallClock.now())
-      let limit = Diagnosis.Finding(
+      let limit = Finding(
         "servers", .warning, "\(nodeName) has damaged files, and resolves no token until it has a leader.",
         remedy: "Its log says more. For all other findings, run this command on another agent.")
       return Diagnosis([examination.leadership, limit])
@@ -97,20 +105,9 @@ extension Agent {
     }
   }
 
-  /// Without a leader the query would be held, and the other findings matter more.
   private func peerings(in scope: Scope, token: String, on loop: any EventLoop) async -> [Peering] {
-    var options = QueryOptions(in: scope)
-    options.token = token
-    let answer = loop.makePromise(of: [Peering].self)
-    let pending = cluster.backend.query(PeeringList(), options, on: loop) { result in
-      answer.succeed((try? result.get())?.value.peerings ?? [])
-    }
-    let deadline = loop.scheduleTask(in: .seconds(1)) {
-      pending?.cancel()
-      answer.succeed([])
-    }
-    defer { deadline.cancel() }
-    return (try? await answer.futureResult.get()) ?? []
+    let reader = ReplicaReader(backend: cluster.backend, token: token, loop: loop, scope: scope, timeout: .seconds(1))
+    return (try? await reader.query(PeeringList(), in: "").get())?.value.peerings ?? []
   }
 
   private func examine(_ server: ServerMember, token: String, on loop: any EventLoop) async -> Examination.ServerReport
@@ -122,10 +119,8 @@ extension Agent {
       // A correct clock shows a time between the request and the response.
       agent.clockOffset = vitals.time.since(min(max(vitals.time, asked), WallClock.now())).inSeconds
       agent.vitals = vitals
-    } catch RPCError.connecting(let reason) {
-      agent.error = reason
     } catch {
-      agent.error = "\(error)"
+      agent.failure = (error as? RPCError)?.reason ?? ConnectionFailure(error)
     }
     return agent
   }
@@ -146,16 +141,10 @@ extension ServerStats {
     }
     differingTables = server?.comparedState.differingTables ?? []
     disputedTables = server?.comparer.disputedTables ?? []
-    lacksMeshRoot = server.map { $0.settings.authority != nil && $0.authorityExpiry == nil } ?? false
     if let (root, signing) = server?.authorityExpiry {
       rootExpiry = Timestamp(unixSeconds: root)
       // An intermediate may be short-lived by design.
       if server?.isIntermediateOverdue == true { signingExpiry = Timestamp(unixSeconds: signing) }
-    }
-    if let problem = server?.examineAuthority() {
-      authorityProblem = problem.error.cause
-      authorityRemedy = problem.error.remedy
-      authorityStopsSigning = problem.stopsSigning
     }
     if let expiry = security.fileCertificateExpiry { certificateExpiry = Timestamp(unixSeconds: Int64(expiry)) }
     if let expiry = security.authorityExpiry { agentAuthorityExpiry = Timestamp(unixSeconds: Int64(expiry)) }
@@ -190,21 +179,17 @@ extension ServerStats {
         .map { members.server(id: $0.id)?.rpcAddress ?? $0.address }
       let keys = server.store.current.kvEntries(prefix: KubernetesControllers.folder).value
       findings += KubernetesControllers.findings(keys.map(\.value))
-      findings += FailingTraffic(server.writeContext(token: token, in: .default)).findings
+      let lacksRoot = server.settings.authority != nil && server.authorityExpiry == nil
+      let authority = Finding(
+        authority: server.examineAuthority(), lacksRoot: lacksRoot, leader: server.settings.member.name)
+      findings += [authority].compactMap(\.self)
+      let context = server.writeContext(token: token, in: .default)
+      findings += FailingTraffic(context).findings
+      findings += CatalogCheckup.findings(in: context) { partition in
+        (partition.isDefault ? members.members() : members.members(ofPartition: partition))
+          .map { ($0.name, $0.status == .alive, $0.tags["id"], $0.tags["role"]) }
+      }
     }
     time = WallClock.now()
-  }
-}
-
-extension FailingTraffic {
-  fileprivate var findings: [Diagnosis.Finding] {
-    let remedy = "Start healthy instances there, or change the service's router, splitter or resolver."
-    let problems = failures.map {
-      Diagnosis.Finding("traffic", .warning, $0.text, remedy: remedy, downNodes: $0.downNodes)
-    }
-    guard problems.isEmpty, routedCount > 0 else { return problems }
-    let text =
-      "No route leads to a target without healthy instances (\(examinedCount) of \(routedCount) routed services examined)."
-    return [Diagnosis.Finding("traffic", .passing, text)]
   }
 }

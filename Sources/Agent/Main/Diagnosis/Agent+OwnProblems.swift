@@ -17,8 +17,6 @@ import Synchronization
 extension Agent {
   /// An agent that has just started may still be waiting for its certificate or its first connection.
   private static let startingTime = Duration.seconds(3)
-  /// Three problems with texts of this length fit into a response in gossip.
-  private static let textBytesMax = 200
 
   /// Runs until the task is cancelled.
   func answerRollCalls() async {
@@ -44,26 +42,26 @@ extension Agent {
     let trials = triesConnecting ? await cluster.backend.tryConnecting(to: Array(servers.keys), on: group.next()) : nil
     let routine = cluster.backend.probeFailures
     let failures = (trials ?? routine).sorted { $0.key < $1.key }.compactMap { address, reason in
-      servers[address].map {
-        AgentProblem(
-          .init(failure: reason), server: AgentProblem.name(ofServer: $0),
-          detail: reason.shortened(to: Self.textBytesMax))
-      }
+      servers[address].map { AgentProblem(reason, server: AgentProblem.name(ofServer: $0)) }
     }
     let hasNoConnection = !routine.isEmpty || cluster.backend.servers.addresses.isEmpty
-    if !isServer, hasNoConnection, failures.count == servers.count,
-      // A server that rejects the agent says more than one that is down.
-      let failure = failures.first(where: { $0.cause != .unreachable }) ?? failures.first
-    {
+    if !isServer, hasNoConnection, failures.count == servers.count, let failure = failures.mostTelling {
       return [AgentProblem(failure.cause, detail: failure.detail)]
     }
     var problems = trials == nil ? [] : failures
     if let failure = findings.credentialsFailure.withLock({ $0 }) {
-      problems.insert(AgentProblem(.credentials, detail: failure.shortened(to: Self.textBytesMax)), at: 0)
+      problems.insert(AgentProblem(.credentials, detail: failure), at: 0)
     }
     if await lacksToken { problems.insert(AgentProblem(.token), at: 0) }
     if lastGood?.status?.isReplaced == true { problems.insert(AgentProblem(.otherCluster), at: 0) }
     return problems
+  }
+
+  /// On a client agent, why it reaches none of its servers, according to the routine probes.
+  var cutOffProblem: AgentProblem? {
+    let (addresses, failures) = (cluster.backend.servers.addresses, cluster.backend.probeFailures)
+    guard !isServer, addresses.allSatisfy(failures.keys.contains) else { return nil }
+    return addresses.compactMap { failures[$0] }.map { AgentProblem($0) }.mostTelling ?? AgentProblem(.noServer)
   }
 
   /// The names of the other live servers, by address. A client agent that has none tries those that it has known.
@@ -97,4 +95,9 @@ extension Agent {
       return error == .notFound
     }
   }
+}
+
+extension [AgentProblem] {
+  /// A server that rejects the agent says more than one that is down.
+  fileprivate var mostTelling: AgentProblem? { first { $0.cause != .unreachable } ?? first }
 }

@@ -1,3 +1,4 @@
+import Model
 import ProconsulOperator
 import ProconsulServer
 
@@ -23,13 +24,9 @@ extension Examination {
     guard let first = problems.min(by: { $0.agent < $1.agent }) else { return nil }
     // What a server observes is not verified, so only an agent's own word is critical.
     let isOutage = first.server.isEmpty && ![.token, .credentials, .gossipKey, .noAnswers].contains(first.cause)
-    let status: Diagnosis.Status = isOutage && problems.contains { cutOff.contains($0.agent) } ? .critical : .warning
+    let status: Finding.Status = isOutage && problems.contains { cutOff.contains($0.agent) } ? .critical : .warning
     let names = list(Array(Set(problems.map(\.agent))))
-    let place = first.server.isEmpty ? "" : " at \(first.server)"
-    let detail = first.detail.isEmpty ? "" : " (\(first.detail))"
-    return Finding(
-      "agents", status, "\(first.cause.summary) \(names)\(place)\(detail).",
-      remedy: first.cause.remedy(isEnrolled: isEnrolled))
+    return Finding("agents", status, first.sentence(about: names), remedy: first.cause.remedy(isEnrolled: isEnrolled))
   }
 
   /// Names a caller if exactly one member has its address, and leaves it out if that member has spoken for itself.

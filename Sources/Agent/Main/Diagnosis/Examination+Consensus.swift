@@ -226,7 +226,7 @@ extension Examination {
   private var silentServers: [Finding] {
     servers.filter { $0.vitals == nil }.map { server in
       Finding(
-        "servers", .warning, "\(server.name) does not answer at \(server.address): \(server.error).",
+        "servers", .warning, "\(server.name) does not answer at \(server.address): \(server.failure).",
         remedy: remedy(forSilent: server), downNodes: server.isUntrusted ? [] : ifAllFailed([server.name]))
     }
   }
@@ -255,5 +255,5 @@ extension Examination {
 
 extension Examination.ServerReport {
   /// It runs, but with a certificate of a CA that the examining agent does not know.
-  fileprivate var isUntrusted: Bool { error.contains("unknown authority") }
+  fileprivate var isUntrusted: Bool { failure.kind == .unknownAuthority }
 }

@@ -1,4 +1,4 @@
-import ProconsulOperator
+import Model
 
 extension Examination {
   /// Whether the queries of the examining agent find servers; no finding if it has none.

@@ -1,6 +1,5 @@
 import Model
 import ProconsulFederation
-import ProconsulOperator
 import ProconsulServer
 
 // Other datacenters, as the examining server sees them.

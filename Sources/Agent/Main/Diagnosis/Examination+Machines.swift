@@ -10,7 +10,7 @@ extension Examination {
     reports.compactMap { agent in agent.vitals.flatMap { $0.time.isUnset ? nil : (agent, $0) } }
   }
 
-  private func grade(_ value: Double, warning: Double, critical: Double) -> Diagnosis.Status? {
+  private func grade(_ value: Double, warning: Double, critical: Double) -> Finding.Status? {
     value >= critical ? .critical : value >= warning ? .warning : nil
   }
 
@@ -83,7 +83,6 @@ extension Examination {
           "The signing certificate of the mesh", mesh?.signingExpiry == mesh?.rootExpiry ? nil : mesh?.signingExpiry,
           "Its renewal is overdue: the leader's log says why. In a secondary datacenter, check the WAN and "
             + "acl.tokens.replication."),
-        authorityProblem ?? missingMeshRoot,
       ]
     let authorities = Dictionary(grouping: measured, by: \.vitals.agentAuthorityExpiry).sorted { $0.key < $1.key }.map {
       expiring(
@@ -99,19 +98,9 @@ extension Examination {
       )
     }
     return report(
-      "certificates", (problems + authorities).compactMap(\.self) + refused,
+      "certificates",
+      (problems + authorities).compactMap(\.self) + refused + reportedFindings.filter { $0.check == "certificates" },
       otherwise: "No certificate expires within 30 days.")
-  }
-
-  /// Without a leader the root may not exist yet, which another finding explains.
-  private var missingMeshRoot: Finding? {
-    guard let leader = measured.first(where: { !$0.address.isEmpty && $1.leader == $0.address }),
-      leader.vitals.lacksMeshRoot
-    else { return nil }
-    return Finding(
-      "certificates", .critical, "The service mesh has no root certificate, so no proxy gets a certificate.",
-      remedy: "The log of \(leader.agent.name) says why. Check connect.ca_provider and connect.ca_config, and in a "
-        + "secondary datacenter the WAN and acl.tokens.replication.")
   }
 
   var descriptors: [Finding] {

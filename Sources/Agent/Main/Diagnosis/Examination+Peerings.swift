@@ -1,5 +1,4 @@
 import Model
-import ProconsulOperator
 import ProconsulPeering
 
 // Cluster peerings, as the leader sees them.
@@ -46,11 +45,9 @@ extension Examination {
           cluster's servers.
           """)
     case .failing:
-      let isRefused = ["secret", "unknown PeerID", "marked as deleted"].contains { reason.contains($0) }
-      let isUntrusted = reason.contains("certificate")
       return Finding(
         "peerings", .critical, "The stream to \(name) is down: \(reason). \(stale)",
-        remedy: isRefused || isUntrusted
+        remedy: peering.streamStatus?.needsNewToken == true
           ? "The clusters no longer recognize each other. \(renew)"
           : "Check that its servers run and have a leader, and that these servers reach their gRPC TLS port.")
     default:

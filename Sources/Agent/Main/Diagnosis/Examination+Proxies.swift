@@ -1,5 +1,4 @@
 import Model
-import ProconsulOperator
 import ProconsulProxySpec
 
 extension Examination {

@@ -7,8 +7,6 @@ import ProconsulServer
 
 /// What one agent could learn about its datacenter. A pure core that turns it into findings.
 struct Examination {
-  typealias Finding = Diagnosis.Finding
-
   /// The report of a server, or of the examining agent.
   struct ServerReport: Sendable {
     var name: String
@@ -16,7 +14,8 @@ struct Examination {
     var address: String
     /// Nil if it did not respond.
     var vitals: ServerStats?
-    var error = ""
+    /// Why it did not respond.
+    var failure = ConnectionFailure.closed
     /// A lower bound, in seconds, on how far its clock is ahead of the examining agent's; negative if behind.
     var clockOffset = 0.0
   }
@@ -55,7 +54,8 @@ struct Examination {
     let groups = [
       clusters, clusters.isEmpty ? consensus : consensus.map(deferringToClusters), agentFindings, lastGoodFindings,
       discovery, deadMembers,
-      tenancyFindings, versions, disks, clocks, certificates, reported.filter { $0.check != "clusters" }, tokens,
+      tenancyFindings, versions, disks, clocks, certificates,
+      reported.filter { !["clusters", "certificates"].contains($0.check) }, unexaminedCatalog, tokens,
       descriptors, load, callers, throttles, proxyFindings, peeringFindings, federationFindings, replicationFindings,
     ]
     return Diagnosis(groups.flatMap(\.self))
@@ -69,14 +69,21 @@ struct Examination {
     return changed
   }
 
+  private var unexaminedCatalog: [Finding] {
+    if measured.flatMap(\.vitals.findings).contains(where: { CatalogCheckup.checks.contains($0.check) }) { return [] }
+    return [
+      Finding(
+        "catalog", .unknown, "The catalog was not examined, because no leader has reported on it.",
+        remedy: "If there is a leader, run `consul catalog doctor`.")
+    ]
+  }
+
   /// `problems`, or one passing finding if there are none.
   func report(_ check: String, _ problems: [Finding], otherwise text: String) -> [Finding] {
     problems.isEmpty ? [Finding(check, .passing, text)] : problems
   }
 
-  func list(_ names: [String]) -> String {
-    names.sorted().prefix(10).joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
-  }
+  func list(_ names: [String]) -> String { Finding.list(names.sorted()) }
 
   /// The commands that remove a failed member for good.
   func removal(flags: String = "") -> String {

@@ -31,11 +31,11 @@ struct ReplicaReader: Sendable {
     }
   }
 
-  private static let timeout = TimeAmount.seconds(3)
-
   let backend: ClusterBackend
   let token: String
   let loop: any EventLoop
+  var scope = Scope.default
+  var timeout = TimeAmount.seconds(3)
 
   /// - Parameter servers: the reports of this datacenter's servers.
   func replicas(of datacenter: String, _ servers: [ServerStats]) async -> [Examination.Replica] {
@@ -124,7 +124,7 @@ struct ReplicaReader: Sendable {
     return reading
   }
 
-  private func query<Query: ReadQuery>(
+  func query<Query: ReadQuery>(
     _ query: Query, in datacenter: String
   ) async -> Result<Answer<Query.Reply>, ServerError> {
     await ask(datacenter) { options, completion in backend.query(query, options, on: loop, completion) }
@@ -134,7 +134,7 @@ struct ReplicaReader: Sendable {
   private func ask<Value: Sendable>(
     _ datacenter: String, _ start: (QueryOptions, @escaping CancellableCall<Value>.Completion) -> (any PendingQuery)?
   ) async -> Result<Value, ServerError> {
-    var options = QueryOptions(in: .default)
+    var options = QueryOptions(in: scope)
     options.token = token
     options.datacenter = datacenter
     var deadline: Scheduled<Void>?
@@ -142,7 +142,7 @@ struct ReplicaReader: Sendable {
     do throws(ServerError) {
       return .success(
         try await CancellableCall<Value>().result { completion in
-          deadline = loop.scheduleTask(in: Self.timeout) {
+          deadline = loop.scheduleTask(in: timeout) {
             completion(.failure(.rejected("\(datacenter) did not answer in time")))
           }
           return start(options, completion)

@@ -3,7 +3,6 @@ import Model
 import ProconsulCA
 import ProconsulCertificates
 import ProconsulEnrollment
-import ProconsulOperator
 import ProconsulServer
 import ProconsulTelemetry
 import Synchronization
@@ -11,23 +10,19 @@ import Synchronization
 // What `diagnose` and the metrics say about this machine's credentials.
 
 extension EnrollmentKeeper {
-  private var outdatedSettings: Diagnosis.Finding? {
+  private var outdatedSettings: Finding? {
     guard let initial = initialSettings, let present = credentials?.grant?.settings,
       initial.acl?.enabled != present.acl?.enabled || initial.acl?.defaultPolicy != present.acl?.defaultPolicy
         || initial.hasTenancy != present.hasTenancy
     else { return nil }
-    return Diagnosis.Finding(
+    return Finding(
       "enrollment", .warning,
       "The servers have changed their ACL or tenancy settings since \(agent.nodeName) started.",
       remedy: "Restart all client agents. Until then, they protect their own endpoints with the previous settings.")
   }
 
   /// The problem, unless it only lists the servers that have not responded. That passes soon after they return.
-  private var lastingProblem: String? {
-    guard let problem, problem != GrantRequest.Unanswered().description else { return nil }
-    let servers = agent.members.servers.map(\.rpcAddress) + (credentials?.grant?.servers.map(\.rpc) ?? [])
-    return servers.contains { problem.contains("\($0): ") } ? nil : problem
-  }
+  private var lastingProblem: String? { problem.flatMap { $0 is GrantRequest.Unanswered ? nil : "\($0)" } }
 
   func report() {
     // A server's findings reach `diagnose` anyway.
@@ -41,7 +36,7 @@ extension EnrollmentKeeper {
     if let problem {
       let expiry = Timestamp(unixSeconds: certificate.notAfter)
       findings.append(
-        Diagnosis.Finding(
+        Finding(
           "enrollment", used > 0.9 ? .critical : .warning,
           "\(agent.nodeName) cannot update its credentials: \(problem). Its certificate \(used < 1 ? "expires" : "expired") at \(expiry).",
           remedy:
@@ -51,7 +46,7 @@ extension EnrollmentKeeper {
             enrollment.json in its data directory, and start it with a new join token.
             """))
     }
-    if findings.isEmpty { findings = [Diagnosis.Finding("enrollment", .passing, "Certificates renew themselves.")] }
+    if findings.isEmpty { findings = [Finding("enrollment", .passing, "Certificates renew themselves.")] }
     agent.findings.set(findings, for: "enrollment")
   }
 }

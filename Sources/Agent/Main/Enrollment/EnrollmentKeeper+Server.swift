@@ -2,7 +2,6 @@ import Logging
 import Model
 import ProconsulEnrollment
 import ProconsulKernel
-import ProconsulOperator
 import ProconsulRPC
 import ProconsulRaft
 import ProconsulServer
@@ -86,11 +85,11 @@ extension EnrollmentKeeper {
   }
 
   /// The finding for a stalled rotation. Only the leader knows which agents a rotation is waiting for.
-  var stalledChange: Diagnosis.Finding? {
+  var stalledChange: Finding? {
     guard ContinuousClock.now > ownState.revisionSince + Self.stepTimeMax,
       let waitingFor = agent.server?.enrollmentLeader?.waitingFor, !waitingFor.isEmpty
     else { return nil }
-    return Diagnosis.Finding(
+    return Finding(
       "enrollment", .warning,
       "A change of keys has waited for more than a minute for \(AgentReleases.abridged(waitingFor).joined(separator: ", ")).",
       remedy:

@@ -33,7 +33,7 @@ actor EnrollmentKeeper {
   /// The earliest time at which a request may be sent, for any reason.
   private var earliestRefresh = ContinuousClock.now
   private var failures = 0
-  private(set) var problem: String?
+  private(set) var problem: (any Error)?
   /// False while the latest credentials could not be applied, for example because a configured TLS file has
   /// disappeared.
   private var usesLatestCredentials = true
@@ -94,7 +94,7 @@ actor EnrollmentKeeper {
       await acknowledge()
       if agent.server?.raft.leader != nil { note(nil) }
     } catch {
-      if !Task.isCancelled { note("\(error)") }
+      if !Task.isCancelled { note(error) }
     }
     report()
     reportShortcomings()
@@ -190,7 +190,7 @@ actor EnrollmentKeeper {
       if Task.isCancelled || isForgotten { return }
       failures += 1
       nextRefresh = .now
-      note("\(error)")
+      note(error)
     }
     earliestRefresh = .now + (failures == 0 && !needsRefresh ? .zero : pauseAfterFailure)
     joinServers()
@@ -299,8 +299,9 @@ actor EnrollmentKeeper {
 
   // MARK: Reporting
 
-  private func note(_ new: String?) {
-    guard exchange(&problem, with: new) != new, let new else { return }
+  private func note(_ new: (any Error)?) {
+    let former = exchange(&problem, with: new).map { "\($0)" }
+    guard let new, former != "\(new)" else { return }
     logger.warning("cannot update the credentials of this machine, will retry", metadata: ["error": "\(new)"])
   }
 }

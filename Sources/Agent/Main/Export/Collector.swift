@@ -1,4 +1,5 @@
 import Basics
+import ConsulClient
 import Model
 import NIOCore
 import NIOHPACK
@@ -87,7 +88,7 @@ final class Collector: Sendable {
       case .grpc(let method): return try await call(method, message)
       }
     } catch {
-      return .retryable(reason: ProviderFailure(address.host, address.port).describe(error))
+      return .retryable(reason: plainReason(of: error))
     }
   }
 

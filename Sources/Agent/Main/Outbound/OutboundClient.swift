@@ -85,11 +85,8 @@ package final class OutboundClient: ProviderTransport {
       return .success(response)
     } catch {
       pools.failed(key)
-      guard let proxy = key.proxy else {
-        return .failure(OutboundFailure(ProviderFailure(address.host, address.port).describe(error)))
-      }
-      let reason = ProviderFailure(proxy.host, proxy.port).describe(error)
-      return .failure(OutboundFailure("through the proxy \(HostAndPort.join(proxy.host, proxy.port)): \(reason)"))
+      let route = key.proxy.map { "through the proxy \(HostAndPort.join($0.host, $0.port)): " } ?? ""
+      return .failure(OutboundFailure(route + plainReason(of: error)))
     }
   }
 

@@ -1,9 +1,7 @@
 import ConsulClient
 import Model
-
+import ProconsulBaseSubjects
 import ProconsulOperator
-import struct ProconsulOperator.CatalogCheckup
-import struct ProconsulOperator.Diagnosis
 
 /// `consul catalog doctor`
 enum DoctorCommand {
@@ -60,15 +58,13 @@ enum DoctorCommand {
 
   private static func read(_ client: ConsulClient, _ console: Console) async throws -> CatalogCheckup {
     let response = try await client.perform(APIRequest("GET", "/v1/internal/ui/nodes"))
-    let nodes = try [CatalogCheckup.Entry](from: response.json(), DecodingContext(.api)).filter(\.peerName.isEmpty)
+    let nodes = try [NodeDumpEntry](from: response.json(), DecodingContext(.api)).map(\.details)
     // Requests without a token are not told that results were filtered, but every catalog has a server.
     guard !nodes.isEmpty else { throw CommandFailure("The token is not allowed to read any node.") }
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {
       console.err("[WARN] The token may not read all nodes and services, so only those that it can read are examined.")
     }
-    let members = try await client.agent.members().map {
-      CatalogCheckup.Member(name: $0.name, status: $0.status, id: $0.tags["id"], role: $0.tags["role"])
-    }
-    return CatalogCheckup(nodes: nodes, members: members)
+    let members = try await client.agent.members()
+    return CatalogCheckup(nodes, members: members.map { ($0.name, $0.status == 1, $0.tags["id"], $0.tags["role"]) })
   }
 }

@@ -2,7 +2,6 @@ import ConsulClient
 import Model
 
 import ProconsulOperator
-import struct ProconsulOperator.Diagnosis
 import struct ProconsulKernel.RequestReport
 
 /// `consul operator diagnose` and `consul operator requests`: the first two commands of an incident.
@@ -13,15 +12,15 @@ enum DiagnosisCommands {
       about: """
         Checks the agent and the servers of its datacenter for problems, and suggests a remedy for each. The checks
         cover the leader and quorum, agents that have failed or are cut off, releases, disks, clocks, certificates, file
-        descriptors and load. The command also works without a leader.
+        descriptors, load, and all that "consul catalog doctor" finds. The command also works without a leader.
 
-        The exit code is 0 if there are no problems, and 2 if a finding is critical. It is 1 if there are warnings, or
-        if the agent does not respond.
+        The exit code is 0 if there are no problems, and 2 if a finding is critical. It is 1 if there are warnings, if
+        the catalog could not be examined, or if the agent does not respond.
         """,
       clientFlags: ClientFlags.connection, flags: [ReportFormat.flag.any]
     ) { invocation in
-      let diagnosis = try await show("/v1/operator/diagnose", invocation, text(of:), ifDenied: diagnosisWithoutToken)
-      return Int32(Diagnosis.Status.allCases.firstIndex { $0.rawValue == diagnosis.status } ?? 1)
+      let diagnosis: Diagnosis = try await show("/v1/operator/diagnose", invocation, text(of:))
+      return [.passing: 0, .critical: 2][diagnosis.status] ?? 1
     }
   }
 
@@ -40,36 +39,14 @@ enum DiagnosisCommands {
     }
   }
 
-  /// An agent that is cut off cannot look up tokens, and denies them. The error of a request that needs no token still
-  /// tells why.
-  private static func diagnosisWithoutToken(_ client: ConsulClient) async -> Diagnosis? {
-    do {
-      _ = try await client.perform(APIRequest("GET", "/v1/status/leader"))
-    } catch ClientError.unexpectedStatus(500, let body) {
-      let cause = AgentProblem.Cause(failure: body)
-      let (enrolled, other) = (cause.remedy(isEnrolled: true), cause.remedy(isEnrolled: false))
-      let text = "\(cause.summary) this agent (\(body)). It cannot check your token, so nothing else was examined."
-      let remedy = enrolled == other ? other : "With enrollment: \(enrolled) Without enrollment: \(other)"
-      return Diagnosis([Diagnosis.Finding("agents", .critical, text, remedy: remedy)])
-    } catch {}
-    return nil
-  }
-
-  /// - Parameter ifDenied: returns a substitute for a report that the token is not allowed to read.
   @discardableResult
   private static func show<Report: Record>(
-    _ path: String, _ invocation: Invocation, _ text: (Report) -> String,
-    ifDenied: (ConsulClient) async -> Report? = { _ in nil }
+    _ path: String, _ invocation: Invocation, _ text: (Report) -> String
   ) async throws -> Report {
     try invocation.requireArguments(atMost: 0)
     let isJSON = try ReportFormat.isJSON(invocation)
     let json = try await invocation.withClient("Error querying the agent") { client in
-      do {
-        return try await client.perform(APIRequest("GET", path)).json()
-      } catch ClientError.unexpectedStatus(403, let body) {
-        guard let report = await ifDenied(client) else { throw ClientError.unexpectedStatus(code: 403, body: body) }
-        return try Dynamic(json: Array(report.json.utf8))
-      }
+      try await client.perform(APIRequest("GET", path)).json()
     }
     let report = try Report(from: json, DecodingContext(.api))
     invocation.console.out(isJSON ? json.prettyText : text(report))
@@ -77,11 +54,7 @@ enum DiagnosisCommands {
   }
 
   static func text(of diagnosis: Diagnosis) -> String {
-    Columns.render(
-      diagnosis.findings.flatMap { finding in
-        [[finding.status, finding.check, finding.text]]
-          + (finding.remedy.isEmpty ? [] : [["", "", "-> " + finding.remedy]])
-      })
+    Columns.render(diagnosis.findings.flatMap { $0.rows(as: $0.status.rawValue) })
   }
 
   static func text(of report: RequestReport) -> String {
@@ -101,5 +74,13 @@ enum DiagnosisCommands {
     return Columns.render([["Requests", "Slow", "Refused", "Client", "Accessor", "Route"]] + clients) + "\n\n"
       + (slow.isEmpty
         ? "No slow requests." : Columns.render([["Ended", "Took", "Client", "Accessor", "Request"]] + slow))
+  }
+}
+
+extension Finding {
+  /// Its lines in a table of status, check and text.
+  func rows(as status: String) -> [[String]] {
+    [[status, check, text]] + (items.isEmpty ? [] : [["", "", "Affects " + Self.list(items)]])
+      + (remedy.isEmpty ? [] : [["", "", "-> " + remedy]])
   }
 }

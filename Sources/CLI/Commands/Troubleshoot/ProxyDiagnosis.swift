@@ -15,23 +15,13 @@ struct ProxyDiagnosis {
     }
   }
 
-  enum Finding: Equatable {
-    case good(String)
-    /// A problem, with advice on what to check next.
-    case problem(String, advice: [String])
-    /// What could not be examined, and how it can be.
-    case unknown(String, advice: [String])
-  }
-
   var findings: [Finding]
 
   init(of target: Target, in proxy: some ProxyFacts, at time: Timestamp) {
     findings = Self.state(of: proxy, at: time) + Self.path(to: target, in: proxy)
   }
 
-  var hasProblem: Bool {
-    findings.contains { if case .problem = $0 { true } else { false } }
-  }
+  var hasProblem: Bool { findings.contains { $0.status == .critical } }
 
   /// The findings that affect all upstreams.
   private static func state(of proxy: some ProxyFacts, at time: Timestamp) -> [Finding] {
@@ -52,7 +42,7 @@ struct ProxyDiagnosis {
         ? .good("\(name) has 0 rejected configurations")
         : .problem(
           "\(name) has \(refused) rejected configurations",
-          advice: proxy.refusals + ["Run \"consul connect proxies\" to see whether the proxy is still behind"]),
+          advice: ["Run \"consul connect proxies\" to see whether the proxy is still behind"], items: proxy.refusals),
       failed == 0
         ? .good("\(name) has detected 0 connection failure(s)")
         : .problem(
@@ -118,11 +108,17 @@ struct ProxyDiagnosis {
   /// One line for each finding and each piece of advice.
   var lines: [String] {
     findings.flatMap { finding in
-      switch finding {
-      case .good(let text): [" ✓ " + text]
-      case .problem(let text, let advice): [" ! " + text] + advice.map { "   -> " + $0 }
-      case .unknown(let text, let advice): [" ? " + text] + advice.map { "   -> " + $0 }
-      }
+      let mark = [.passing: "✓", .unknown: "?"][finding.status] ?? "!"
+      let advice = finding.items + finding.remedy.split(separator: "\n").map(String.init)
+      return [" \(mark) \(finding.text)"] + advice.map { "   -> " + $0 }
     }
+  }
+}
+
+extension Finding {
+  static func good(_ text: String) -> Finding { Finding("proxy", .passing, text) }
+
+  static func problem(_ text: String, advice: [String], items: [String] = []) -> Finding {
+    Finding("proxy", .critical, text, remedy: advice.joined(separator: "\n"), items: items)
   }
 }

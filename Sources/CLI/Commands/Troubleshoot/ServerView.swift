@@ -52,29 +52,28 @@ struct ServerView {
 
   /// What intentions say about each service behind these upstreams. The proxy at the other end enforces them, so this one
   /// cannot tell.
-  func verdicts(for upstreams: [EnvoyReport.Upstream], of source: String?) async throws -> [ProxyDiagnosis.Finding] {
+  func verdicts(for upstreams: [EnvoyReport.Upstream], of source: String?) async throws -> [Finding] {
     let targets = Self.targets(of: upstreams)
     guard let source, !targets.isEmpty else {
       let advice = "Run \"consul intention check\" in the cluster of the upstream"
-      return upstreams.isEmpty ? [] : [.unknown("Intentions were not checked for this upstream", advice: [advice])]
+      return upstreams.isEmpty
+        ? [] : [Finding("proxy", .unknown, "Intentions were not checked for this upstream", remedy: advice)]
     }
-    var findings: [ProxyDiagnosis.Finding] = []
+    var findings: [Finding] = []
     for target in targets {
       do {
         findings.append(try await verdict(from: source, to: target))
       } catch let error as ClientError {
+        let advice =
+          "Pass an agent as -http-addr, and set -token to a token that has service:read for \(target.service)"
         findings.append(
-          .unknown(
-            "Intentions for \(target.service) were not checked: \(error)",
-            advice: [
-              "Pass an agent as -http-addr, and set -token to a token that has service:read for \(target.service)"
-            ]))
+          Finding("proxy", .unknown, "Intentions for \(target.service) were not checked: \(error)", remedy: advice))
       }
     }
     return findings
   }
 
-  private func verdict(from source: String, to target: Target) async throws -> ProxyDiagnosis.Finding {
+  private func verdict(from source: String, to target: Target) async throws -> Finding {
     let options = options(for: target)
     let call = "\(source) to call \(target.service)"
     let (caller, callee) = (spelledOut(source), spelledOut(target.service))
@@ -87,7 +86,7 @@ struct ServerView {
     }
     let deciding = IntentionDecision(source: ServiceName(label: source), among: all, allowsByDefault: false).intention
     if deciding?.permissions.isEmpty == false {
-      return .unknown("Intentions allow \(call) with some requests only", advice: [inspect])
+      return Finding("proxy", .unknown, "Intentions allow \(call) with some requests only", remedy: inspect)
     }
     let cause = deciding.map { "the intention \($0.shownEnds.source) => \($0.shownEnds.destination) denies it" }
     return .problem(

@@ -82,7 +82,6 @@ struct LoginTransport: Transport {
   }
 
   func shutdown() async { await inner.shutdown() }
-  func cause(of error: any Error) -> String { inner.cause(of: error) }
 
   private func attempt(_ request: WireRequest) async throws -> (response: APIResponse, isTokenUnknown: Bool) {
     let token = try await session.token()

@@ -1,3 +1,5 @@
+import Basics
+
 /// Sends requests to one of several servers, chosen at random, and moves to another when that one fails.
 actor ServerPool: Transport {
   private struct Server {
@@ -43,7 +45,7 @@ actor ServerPool: Transport {
         if attemptsLeft > 0 { continue }
         let path = request.path.prefix { $0 != "?" }
         throw ClientError.noResponse(
-          method: request.method, url: server.address.origin + path, cause: server.transport.cause(of: error))
+          method: request.method, url: server.address.origin + path, cause: ConnectionFailure(ofRequest: error))
       }
     }
   }
@@ -56,17 +58,18 @@ actor ServerPool: Transport {
 
   private func server(for request: WireRequest) async throws -> Server {
     if let current { return current }
+    let unsent = { ClientError.noResponse(method: request.method, url: request.origin, cause: $0) }
     do {
       try await lookUp()
     } catch {
       // The servers of the last lookup may still be there while DNS is not.
-      if known.isEmpty { throw ClientError.noResponse(method: request.method, url: request.origin, cause: "\(error)") }
+      if known.isEmpty { throw unsent(ConnectionFailure(error)) }
     }
     // Another request may have chosen one meanwhile.
     if let current { return current }
     if known.allSatisfy({ failed.contains($0.address) }) { failed = [] }
     guard let chosen = known.filter({ !failed.contains($0.address) }).randomElement() else {
-      throw ClientError.noResponse(method: request.method, url: request.origin, cause: "no server was found")
+      throw unsent(ConnectionFailure(.other, "no server was found"))
     }
     let server = Server(address: chosen.address, transport: try connect(chosen))
     current = server

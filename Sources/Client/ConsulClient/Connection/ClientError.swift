@@ -1,11 +1,13 @@
+public import Basics
+
 /// Why a call to an agent failed.
 public enum ClientError: Error, Equatable, CustomStringConvertible {
   /// Invalid configuration; nothing was sent.
   case configuration(String)
   /// An invalid key; nothing was sent.
   case invalidKey(String)
-  /// No response: connection refused or closed, untrusted certificate, or timeout. `cause` is the reason in one line.
-  case noResponse(method: String, url: String, cause: String)
+  /// No response: connection refused or closed, untrusted certificate, or timeout.
+  case noResponse(method: String, url: String, cause: ConnectionFailure)
   /// A response with an unexpected status; `body` is the agent's message, trimmed.
   case unexpectedStatus(code: Int, body: String)
   /// A response that cannot be decoded.

@@ -1,6 +1,7 @@
 import NIOCore
 
 #if TLS
+  import Basics
   import NIOSSL
   import TransportSecurity
 
@@ -34,9 +35,7 @@ import NIOCore
 
     /// Nil for errors that are not about TLS.
     static func cause(of error: any Error) -> String? {
-      guard HandshakeFailure.explains(error) else { return nil }
-      let reason = HandshakeFailure(expected: "", now: 0).describe(error, certificate: nil)
-      return reason == HandshakeFailure.plaintext ? "http: server gave HTTP response to HTTPS client" : reason
+      HandshakeFailure.explains(error) ? "\(HandshakeFailure.describe(error))" : nil
     }
   }
 

@@ -23,8 +23,8 @@ package enum FailureKind: Sendable, Equatable {
       self.init(body: String(body.drop { $0 != ":" }.dropFirst(2)))
     case .unexpectedStatus(_, let body): self.init(body: body)
     case .noResponse(_, _, let cause):
-      guard let match = Self.onConnecting.first(where: { cause.contains($0.phrase) }) else { return nil }
-      self = match.kind
+      guard let kind = Self.onConnecting[cause.kind] else { return nil }
+      self = kind
     default: return nil
     }
   }
@@ -48,8 +48,7 @@ package enum FailureKind: Sendable, Equatable {
     ("time: invalid duration", .malformedDuration), ("time: missing unit", .malformedDuration),
   ]
 
-  private static let onConnecting: [(phrase: String, kind: FailureKind)] = [
-    ("dial tcp", .noAgent), ("server gave HTTP response to HTTPS client", .plaintextPort),
-    ("certificate signed by unknown authority", .unknownAuthority),
+  private static let onConnecting: [ConnectionFailure.Kind: FailureKind] = [
+    .unreachable: .noAgent, .plaintext: .plaintextPort, .unknownAuthority: .unknownAuthority,
   ]
 }

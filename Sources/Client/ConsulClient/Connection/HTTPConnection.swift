@@ -1,12 +1,11 @@
+package import Basics
 package import NIOCore
 package import NIOHTTP1
 
-/// Connection failures that have no system error.
-package enum ConnectionFailure: String, Error {
-  case closed = "EOF"
-  case timedOut = "request timed out"
-  case tooLarge = "the response is too large"
-  case shutDown = "the client is shut down"
+extension ConnectionFailure {
+  package static let timedOut = ConnectionFailure(.timedOut, "request timed out")
+  package static let tooLarge = ConnectionFailure(.other, "the response is too large")
+  package static let shutDown = ConnectionFailure(.other, "the client is shut down")
 }
 
 /// One HTTP/1.1 connection, which carries one request at a time.

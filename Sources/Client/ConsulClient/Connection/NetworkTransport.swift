@@ -2,9 +2,7 @@ import Basics
 import Model
 import NIOCore
 import NIOHTTP1
-import NIOPosix
 import ProconsulDialing
-import ProconsulSystem
 
 /// HTTP/1.1 over TCP, TLS or a Unix domain socket.
 struct NetworkTransport: Transport {
@@ -62,23 +60,4 @@ struct NetworkTransport: Transport {
   }
 
   func shutdown() async { pool.shutDown() }
-
-  // MARK: - Error messages
-
-  func cause(of error: any Error) -> String {
-    switch error {
-    case let error as ConnectionFailure: return error.rawValue
-    case let error as IOError: return dial + "connect: " + errnoText(error.errnoCode)
-    case let error as NIOConnectionError:
-      return error.connectionErrors.first.map { cause(of: $0.error) } ?? dial + "connect: unreachable"
-    case let error as LookupFailure: return "dial tcp: \(error)"
-    case ChannelError.connectTimeout: return dial + "i/o timeout"
-    default: return plainReason(of: error)
-    }
-  }
-
-  private var dial: String {
-    if case .unixSocket(let path) = configuration.address.endpoint { return "dial unix \(path): " }
-    return "dial tcp \(configuration.address.authority): "
-  }
 }

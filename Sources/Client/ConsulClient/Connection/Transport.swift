@@ -20,8 +20,6 @@ protocol Transport: Sendable {
   /// Returns the response head and streams the body.
   func stream(_ request: WireRequest) async throws -> (head: APIResponse, body: BodyStream)
   func shutdown() async
-  /// Why `send` or `stream` failed, in one line.
-  func cause(of error: any Error) -> String
 }
 
 extension Transport {
@@ -37,8 +35,6 @@ extension Transport {
   }
 
   func shutdown() async {}
-
-  func cause(of error: any Error) -> String { "\(error)" }
 }
 
 /// The chunks of a body, in order.

@@ -21,6 +21,6 @@ extension GossipReactor {
     ]
     let isMismatch = [.notEncrypted, .noKeys].contains(error) && openings.contains { bytes.starts(with: $0) }
     guard error == .noKeyFits || isMismatch, let address = NodeAddress(peer)?.ip else { return }
-    (host ?? self).otherKeys.add(address.description, reason: error.description, now: MonotonicClock.now())
+    (host ?? self).otherKeys.add(address.description, reason: ConnectionFailure(error), now: MonotonicClock.now())
   }
 }

@@ -44,9 +44,7 @@ extension GossipReactor {
     guard let remote = recipient.address.socketAddress() else {
       return loop.makeFailedFuture(GossipError.invalidAddress)
     }
-    return Connector(on: loop, timeout: timeout).connect(to: remote).flatMapErrorThrowing {
-      throw GossipError.connection("dial tcp \(recipient.address): \(Self.text($0))")
-    }
+    return Connector(on: loop, timeout: timeout).connect(to: remote)
   }
 
   private func count(_ message: StreamMessage, size: Int, sentOn channel: any Channel) {
@@ -55,14 +53,6 @@ extension GossipReactor {
     guard case .pushPull = message else { return }
     channel.closeFuture.whenComplete { [sample = metrics.pushPull, start = MetricClock.now] _ in
       sample.record(since: start)
-    }
-  }
-
-  private static func text(_ error: any Error) -> String {
-    switch error {
-    case let error as IOError: "connect: \(errnoText(error.errnoCode))"
-    case ChannelError.connectTimeout: "i/o timeout"
-    default: "\(error)"
     }
   }
 

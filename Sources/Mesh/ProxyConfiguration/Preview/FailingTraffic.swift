@@ -1,5 +1,5 @@
 package import ProconsulKernel
-import Model
+package import Model
 import ProconsulAuthorization
 import ProconsulBaseSubjects
 import ProconsulMeshRules
@@ -11,19 +11,20 @@ import ProconsulStore
 /// Entries are often written before their service is deployed, so a service without instances, registered callers and working
 /// routes is left out.
 package struct FailingTraffic {
-  package struct Failure {
-    package let text: String
-    /// The nodes of the target's instances, if all of these nodes are down.
-    package let downNodes: [String]
-  }
-
-  package private(set) var failures: [Failure] = []
+  private var failures: [Finding] = []
   /// The services that have such entries, and that the token may read.
-  package private(set) var routedCount = 0
-  package private(set) var examinedCount = 0
+  private var routedCount = 0
+  private var examinedCount = 0
 
   /// A diagnosis waits three seconds for all that a server reports.
   private static let timeLimit = Duration.seconds(1)
+  private static let remedy = "Start healthy instances there, or change the service's router, splitter or resolver."
+
+  package var findings: [Finding] {
+    guard failures.isEmpty, routedCount > 0 else { return failures }
+    let extent = "\(examinedCount) of \(routedCount) routed services examined"
+    return [Finding("traffic", .passing, "No route leads to a target without healthy instances (\(extent)).")]
+  }
 
   package init(_ context: WriteContext) {
     let reader: Reader?
@@ -53,7 +54,8 @@ package struct FailingTraffic {
           let text =
             "\(share.label) of the traffic to \(service.label)\(route.qualifier) fails: "
             + "\(share.target.label) has no healthy instance."
-          failures.append(Failure(text: text, downNodes: mesh.downNodes(behind: share.target, in: snapshot)))
+          let down = mesh.downNodes(behind: share.target, in: snapshot)
+          failures.append(Finding("traffic", .warning, text, remedy: Self.remedy, downNodes: down))
         }
       }
     }
@@ -75,6 +77,7 @@ package struct FailingTraffic {
 }
 
 extension MeshVersion {
+  /// The nodes of the target's instances, if all of these nodes are down.
   fileprivate func downNodes(behind target: Destination, in snapshot: ProxySnapshot) -> [String] {
     var inputs = self
     guard let source = snapshot.clusters.first(where: { destination(of: $0, in: snapshot) == target })?.source,

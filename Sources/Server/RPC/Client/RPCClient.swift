@@ -108,7 +108,7 @@ package final class RPCClient: Sendable {
       return nil
     }
     if let reason = settings.refusal() {
-      completion(.failure(.connecting(reason)))
+      completion(.failure(.connecting(ConnectionFailure(.handshake, reason))))
       return nil
     }
     // The server would close the stream without a reason.

@@ -1,12 +1,9 @@
-import ProconsulDialing
 import Basics
 import Model
 import NIOCore
-import NIOPosix
 import ProconsulRPCFraming
 import ProconsulTelemetry
 import Synchronization
-import SystemPackage
 
 /// The connection to one server and the calls on it. Runs entirely on its event loop.
 ///
@@ -32,6 +29,8 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   private static let surplusTime = TimeAmount.seconds(1)
   /// The least time between two searches for calls that have timed out.
   private static let timeoutPrecision = TimeAmount.milliseconds(10)
+  private static let closed = ConnectionFailure(.other, "connection is closed")
+  private static let sessionEnd = ConnectionFailure(.closed, "session shutdown")
 
   let address: String
   private let client: RPCClient
@@ -44,7 +43,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   /// Calls that wait for the connection or a stream.
   private var waiting: [RPCCall] = []
   /// Kept for the calls that were on their way to this loop when connecting failed.
-  private var dialFailure: String?
+  private var dialFailure: ConnectionFailure?
   private var sequence: UInt64 = 0
   private var lastUse = NIODeadline.now()
   private var idleCheck: Scheduled<Void>?
@@ -75,7 +74,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   private func begin(_ call: RPCCall) {
     if call.isOver { return }
-    if isOver { return call.finish(.failure(.connecting(dialFailure ?? "connection is closed"))) }
+    if isOver { return call.finish(.failure(.connecting(dialFailure ?? Self.closed))) }
     checkTimeouts(at: call.deadline)
     if case .connected(let handler, _) = state {
       send(call, handler)
@@ -153,10 +152,8 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
         switch result {
         case .success(let channel): self.connected(channel)
         case .failure(let error):
-          let path = (self.client.settings.localAddress.map { "\($0):0->" } ?? "") + self.address
-          let reason = Self.failure(error, dialling: path)
-          self.dialFailure = reason
-          self.end(.connecting(reason))
+          self.dialFailure = ConnectionFailure(error)
+          self.end(.connecting(ConnectionFailure(error)))
         }
       }
   }
@@ -168,7 +165,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
       try channel.pipeline.syncOperations.addHandler(handler)
     } catch {
       channel.close(promise: nil)
-      return end(.connecting("\(error)"))
+      return end(.connecting(ConnectionFailure(error)))
     }
     state = .connected(handler, channel)
     sendWaiting()
@@ -184,7 +181,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     let isUsed = streams.values.contains { $0.call != nil } || !waiting.isEmpty
     if isUsed { lastUse = .now() }
     if lastUse + client.settings.idleTimeout <= .now() {
-      end(.connecting("connection is closed"))
+      end(.connecting(Self.closed))
     } else {
       checkUseLater()
     }
@@ -193,7 +190,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
   /// - Parameters:
   ///   - error: the error for calls that were not sent.
   ///   - breakage: the reason for calls that were sent.
-  private func end(_ error: RPCError, breakage: String = "EOF") {
+  private func end(_ error: RPCError, breakage: ConnectionFailure = .closed) {
     let before = state
     if case .over = before { return }
     state = .over
@@ -207,33 +204,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
     waiting = []
     streams = [:]
     idle = []
-    if case .connected(let handler, _) = before { handler.disconnect(error.description) }
+    if case .connected(let handler, _) = before { handler.disconnect() }
     for call in unsent { call.finish(.failure(error)) }
     for call in sent { call.finish(.failure(error == .shutDown ? .shutDown : .broken(breakage))) }
-  }
-
-  static func split(_ address: String) -> (host: String, port: Int)? {
-    guard let (host, port) = HostAndPort.split(address), !host.isEmpty else { return nil }
-    return (host, Int(port))
-  }
-
-  /// Describes why connecting to an address failed.
-  static func failure(_ error: any Error, dialling address: String) -> String {
-    if let error = error as? DialFailure { return error.description }
-    if error is LookupFailure { return "dial tcp: \(error)" }
-    return "dial tcp \(address): \(reason(error))"
-  }
-
-  static func reason(_ error: any Error) -> String {
-    switch error {
-    case let error as NIOConnectionError:
-      return error.connectionErrors.first.map { reason($0.error) } ?? "no address"
-    case let error as IOError where error.errnoCode == Errno.connectionRefused.rawValue:
-      return "connect: connection refused"
-    case let error as IOError: return "connect: \(error.description)"
-    case ChannelError.connectTimeout: return "i/o timeout"
-    default: return "\(error)"
-    }
   }
 
   // MARK: Responses
@@ -249,7 +222,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
       let call = stream?.call
       if stream != nil, call == nil { idle.removeAll { $0 == id } }
       handler.close(id)
-      call?.finish(.failure(.broken("EOF")))
+      call?.finish(.failure(.broken(.closed)))
       sendWaiting()
       endIfDone()
     case .goneAway:
@@ -258,7 +231,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
       client.forget(self)
       let unsent = waiting
       waiting = []
-      for call in unsent { call.finish(.failure(.connecting("session shutdown"))) }
+      for call in unsent { call.finish(.failure(.connecting(Self.sessionEnd))) }
       for id in idle { close(id) }
       idle = []
       endIfDone()
@@ -268,9 +241,9 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   func yamuxReadComplete(_ handler: YamuxHandler) { sendWaiting() }
 
-  func yamuxClosed(_ handler: YamuxHandler, _ reason: String) {
+  func yamuxClosed(_ handler: YamuxHandler, _ failure: ConnectionFailure) {
     // With TLS 1.3, a server rejects this agent's certificate only after the handshake has completed here.
-    end(.connecting("session shutdown"), breakage: reason.hasPrefix("remote error: tls: ") ? reason : "EOF")
+    end(.connecting(Self.sessionEnd), breakage: failure)
   }
 
   private func receive(_ bytes: ByteBuffer, on id: UInt32) {
@@ -294,7 +267,7 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
       let error = RemoteError(text, coded: try? CodedError(decoding: message.body))
       call.finish(.failure(.remote(error)))
       endIfDone()
-      if error.isLostConnection { end(.connecting("session shutdown")) }
+      if error.isLostConnection { end(.connecting(Self.sessionEnd)) }
       return
     }
     if isOver { close(id) } else { keep(id) }
@@ -315,6 +288,6 @@ final class RPCConnection: YamuxDelegate, @unchecked Sendable {
 
   /// Closes a connection that accepts no more calls after its last response.
   private func endIfDone() {
-    if isOver, streams.isEmpty { end(.connecting("session shutdown")) }
+    if isOver, streams.isEmpty { end(.connecting(Self.sessionEnd)) }
   }
 }

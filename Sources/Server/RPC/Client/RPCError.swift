@@ -1,12 +1,13 @@
+package import Basics
 import Model
 import ProconsulKernel
 
 /// Why an RPC failed.
 package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
   /// Connecting failed; the request was never sent.
-  case connecting(String)
+  case connecting(ConnectionFailure)
   /// The connection broke during the call: the request may or may not have been executed.
-  case broken(String)
+  case broken(ConnectionFailure)
   /// No response in time. The request may or may not have been executed.
   case timeout
   /// The error returned by the other server.
@@ -23,7 +24,8 @@ package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
   package var description: String {
     switch self {
     case .connecting(let reason): "rpc error getting client: failed to get conn: \(reason)"
-    case .broken(let reason), .malformed(let reason): RemoteError.hopPrefix + reason
+    case .broken(let reason): "\(RemoteError.hopPrefix)\(reason)"
+    case .malformed(let reason): RemoteError.hopPrefix + reason
     case .remote(let error): RemoteError.hopPrefix + error.text
     case .timeout: RemoteError.hopPrefix + "i/o deadline reached"
     case .rateLimited: MatchedPhrase.agentRateLimit

@@ -134,7 +134,8 @@ extension ServerError {
 
   private static let outages = [
     MatchedPhrase.notLeader, RaftError.leadershipLost.description, RPCError.uncertainWrite,
-    RPCError.connecting("").description, RPCError.timeout.description, RPCError.broken("EOF").description,
+    RPCError.connecting(.init(.other, "")).description, RPCError.timeout.description,
+    RPCError.broken(.closed).description,
   ]
 
   /// The case of `kinds` whose phrase begins a text. The refusal of a namespace loses its wrappers.

@@ -16,12 +16,8 @@ struct SingleCall: Sendable {
   ) async throws -> ByteBuffer {
     let dialer = ServerDialer(
       timeout: min(.nanoseconds(timeout.nanoseconds / 3), .seconds(10)), localAddress: localAddress)
-    let channel: any Channel
-    do {
-      channel = try await dialer.connect(to: address, on: group.next()).get()
-    } catch {
-      throw RPCError.connecting(RPCConnection.failure(error, dialling: address))
-    }
+    let channel = try await dialer.connect(to: address, on: group.next())
+      .flatMapErrorThrowing { throw RPCError.connecting(ConnectionFailure($0)) }.get()
     let deadline = channel.eventLoop.scheduleTask(in: timeout) { channel.close(promise: nil) }
     defer {
       deadline.cancel()
@@ -31,7 +27,7 @@ struct SingleCall: Sendable {
       try await channel.writeAndFlush(ByteBuffer(bytes: [opening.rawValue]))
       try await channel.eventLoop.flatSubmit { secure(channel) }.get()
     } catch {
-      throw RPCError.connecting(RPCConnection.failure(error, dialling: address))
+      throw RPCError.connecting(ConnectionFailure(error))
     }
     return try await channel.eventLoop.flatSubmit {
       let promise = channel.eventLoop.makePromise(of: ByteBuffer.self)
@@ -73,14 +69,14 @@ private final class SingleAnswerHandler: ChannelInboundHandler {
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    finish(.failure(.broken("EOF")))
+    finish(.failure(.broken(.closed)))
     context.fireChannelInactive()
   }
 
-  func handlerRemoved(context: ChannelHandlerContext) { finish(.failure(.broken("EOF"))) }
+  func handlerRemoved(context: ChannelHandlerContext) { finish(.failure(.broken(.closed))) }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    finish(.failure(.broken("\(error)")))
+    finish(.failure(.broken(ConnectionFailure(error))))
     context.close(promise: nil)
   }
 

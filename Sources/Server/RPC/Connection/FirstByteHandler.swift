@@ -69,15 +69,20 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     context.close(promise: nil)
   }
 
+  private func reject(_ context: ChannelHandlerContext, _ reason: String, as kind: ConnectionFailure.Kind = .other) {
+    reject(context, ConnectionFailure(kind, reason))
+  }
+
   /// Only the first reason is logged.
-  private func reject(_ context: ChannelHandlerContext, _ reason: String) {
+  private func reject(_ context: ChannelHandlerContext, _ failure: ConnectionFailure) {
     if case .over = state { return }
     // A scanner does not announce its handshake as agents do, or fails before any certificate is examined.
-    if state != .native, tls != nil, reason.contains("certificate"), let address = context.remoteAddress?.ipAddress {
-      rejections.agents.withLock { $0.add(address, reason: reason.shortened(to: 200), now: MonotonicClock.now()) }
+    if state != .native, tls != nil, failure.kind.concernsCertificate, let address = context.remoteAddress?.ipAddress {
+      let reason = ConnectionFailure(failure.kind, failure.description.shortened(to: 200))
+      rejections.agents.withLock { $0.add(address, reason: reason, now: MonotonicClock.now()) }
     }
     state = .over
-    rejections.log(reason, from: context.remoteAddress)
+    rejections.log(failure.description, from: context.remoteAddress)
     context.close(promise: nil)
   }
 
@@ -175,10 +180,10 @@ final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
 
   private func begin(_ named: ServerProtocol, _ context: ChannelHandlerContext, _ rest: ByteBuffer) throws {
     if settings.security?.isRevoked(tls) == true {
-      return reject(context, "tls: the certificate of an expelled machine")
+      return reject(context, "tls: the certificate of an expelled machine", as: .certificate)
     }
     if let security = settings.security, !security.allows(named, tls) {
-      return reject(context, "tls: not a server certificate")
+      return reject(context, "tls: not a server certificate", as: .certificate)
     }
     guard let handlers = try protocols.handlers(of: named, context.channel) else {
       return reject(context, "protocol \(named.rawValue) is not supported")

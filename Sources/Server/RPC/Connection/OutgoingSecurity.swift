@@ -37,24 +37,24 @@ package struct OutgoingSecurity: Sendable {
   func secure(_ channel: any Channel, to address: String) -> EventLoopFuture<Void> {
     let datacenter = members.server(at: address)?.datacenter ?? members.datacenter
     guard let context = security.diallingContext else {
-      return channel.eventLoop.makeFailedFuture(DialFailure(description: "tls: no CA is configured"))
+      return channel.eventLoop.makeFailedFuture(ConnectionFailure(.handshake, "tls: no CA is configured"))
     }
     let server = security.serverName(datacenter: datacenter)
     return Self.handshake(on: channel, context, server, timeout: timeout).flatMapThrowing { [security] in
       guard security.isRevoked(try channel.pipeline.syncOperations.nioSSL_peerCertificate()) else { return }
       channel.close(promise: nil)
-      throw DialFailure(description: "tls: this server was expelled")
+      throw ConnectionFailure(.certificate, "tls: this server was expelled")
     }
   }
 
-  /// Adds TLS in front of all handlers, on the channel's loop. Fails with `DialFailure`.
+  /// Adds TLS in front of all handlers, on the channel's loop. Fails with `ConnectionFailure`.
   static func handshake(
     on channel: any Channel, _ context: TLSContext, _ server: ServerName, timeout: TimeAmount
   ) -> EventLoopFuture<Void> {
     ClientTLS.secure(channel, context, server, timeout: timeout).flatMapErrorThrowing { error in
       // Without an expected name only the chain is verified, and the text says so.
       let prefix = server == .any ? "tls: failed to verify certificate: " : ""
-      throw DialFailure(description: String("\(error)".trimmingPrefix(prefix)))
+      throw ConnectionFailure(ConnectionFailure(error).kind, String("\(error)".trimmingPrefix(prefix)))
     }
   }
 }

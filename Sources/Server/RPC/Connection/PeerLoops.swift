@@ -35,6 +35,6 @@ extension MemberTable {
   /// Whether a server of this datacenter has this IP address.
   func hasServer(at host: String) -> Bool {
     guard let host = IPAddress(host) else { return false }
-    return servers.contains { RPCConnection.split($0.rpcAddress).flatMap { IPAddress($0.host) } == host }
+    return servers.contains { HostAndPort.split($0.rpcAddress).flatMap { IPAddress($0.host) } == host }
   }
 }

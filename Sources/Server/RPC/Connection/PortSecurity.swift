@@ -40,7 +40,7 @@ package struct PortSecurity: Sendable {
   }
 
   /// Describes a failed handshake.
-  func describe(_ error: any Error, _ tls: NIOSSLServerHandler?) -> String {
+  func describe(_ error: any Error, _ tls: NIOSSLServerHandler?) -> ConnectionFailure {
     HandshakeFailure(expected: "", now: Int(clamping: WallClock.now().unixSeconds))
       .describe(error, certificate: tls?.peerCertificate)
   }

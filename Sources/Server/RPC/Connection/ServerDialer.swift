@@ -19,7 +19,7 @@ struct ServerDialer: Sendable {
   /// A gRPC server starts sending at once, so such a channel reads nothing until the receiver sets `autoRead`.
   ///
   /// - Parameter address: the `rpcAddress` of a server.
-  /// - Returns: a channel on `loop`. `RPCConnection.failure` describes an error.
+  /// - Returns: a channel on `loop`.
   func open(_ named: ServerProtocol, to address: String, on loop: any EventLoop) -> EventLoopFuture<any Channel> {
     let opened: EventLoopFuture<any Channel>
     var first = ByteBuffer()
@@ -44,17 +44,12 @@ struct ServerDialer: Sendable {
 
   /// A plain TCP connection to `host:port`.
   func connect(to address: String, on loop: any EventLoop) -> EventLoopFuture<any Channel> {
-    guard let (host, port) = RPCConnection.split(address) else {
-      return loop.makeFailedFuture(DialFailure(description: "address \(address): missing port in address"))
+    guard let (host, port) = HostAndPort.split(address), !host.isEmpty else {
+      return loop.makeFailedFuture(ConnectionFailure(.unreachable, "address \(address): missing port in address"))
     }
     let source = localAddress.flatMap { try? SocketAddress(ipAddress: $0, port: 0) }
-    return Connector(on: loop, timeout: timeout).from(source).connect(host: host, port: port)
+    return Connector(on: loop, timeout: timeout).from(source).connect(host: host, port: Int(port))
   }
-}
-
-/// Why no connection was opened, described for users.
-struct DialFailure: Error, CustomStringConvertible {
-  var description: String
 }
 
 extension RPCClient.Settings {

@@ -7,8 +7,8 @@ import TransportSecurity
 /// Receives the events of a multiplexed connection, all on its event loop.
 protocol YamuxDelegate: AnyObject {
   func yamux(_ handler: YamuxHandler, _ event: YamuxSession.Event)
-  /// The connection is closed; no further call follows.
-  func yamuxClosed(_ handler: YamuxHandler, _ reason: String)
+  /// The connection is closed; no further call follows. The failure is `closed` unless TLS has a reason.
+  func yamuxClosed(_ handler: YamuxHandler, _ failure: ConnectionFailure)
   /// Input was processed. The peer may have accepted streams, which is no event but makes room to open others.
   func yamuxReadComplete(_ handler: YamuxHandler)
   /// This side is about to stop. Returns the number of streams that still have work to finish.
@@ -94,10 +94,10 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
   }
 
   /// Closes the connection and tells the delegate.
-  func disconnect(_ reason: String) {
+  func disconnect() {
     guard let context else { return }
     session.goAway(.normal)
-    end(context, reason)
+    end(context)
   }
 
   // MARK: Channel
@@ -107,16 +107,15 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
     armTimer(context)
   }
 
-  func handlerRemoved(context: ChannelHandlerContext) { finish("the connection is closed") }
+  func handlerRemoved(context: ChannelHandlerContext) { finish(.closed) }
 
   func channelInactive(context: ChannelHandlerContext) {
-    finish("EOF")
+    finish(.closed)
     context.fireChannelInactive()
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    guard HandshakeFailure.explains(error) else { return end(context, "\(error)") }
-    end(context, HandshakeFailure(expected: "", now: Int(WallClock.seconds)).describe(error, certificate: nil))
+    end(context, HandshakeFailure.explains(error) ? HandshakeFailure.describe(error) : .closed)
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -128,7 +127,7 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
       }
     } catch {
       context.fireUserInboundEventTriggered(ProtocolViolation(reason: "yamux: \(error)"))
-      end(context, error.description)
+      end(context)
     }
   }
 
@@ -159,7 +158,7 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
     writeDeadline = context.eventLoop.assumeIsolated().scheduleTask(in: Self.writeTimeout) { [self] in
       guard let context = self.context else { return }
       let now = sentBytes(context)
-      if now != sent { expectProgress(context, sent: now) } else { end(context, "connection write timeout") }
+      if now != sent { expectProgress(context, sent: now) } else { end(context) }
     }
   }
 
@@ -207,20 +206,20 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
       flush()
       armTimer(context)
     } catch {
-      end(context, error.description)
+      end(context)
     }
   }
 
   // MARK: End
 
-  private func end(_ context: ChannelHandlerContext, _ reason: String) {
+  private func end(_ context: ChannelHandlerContext, _ failure: ConnectionFailure = .closed) {
     for buffer in session.takeOutput() { context.write(wrapOutboundOut(buffer), promise: nil) }
     context.flush()
-    finish(reason)
+    finish(failure)
     context.close(promise: nil)
   }
 
-  private func finish(_ reason: String) {
+  private func finish(_ failure: ConnectionFailure) {
     timer?.task.cancel()
     timer = nil
     writeDeadline?.cancel()
@@ -228,6 +227,6 @@ final class YamuxHandler: ChannelInboundHandler, RemovableChannelHandler {
     context = nil
     let delegate = delegate
     self.delegate = nil
-    delegate?.yamuxClosed(self, reason)
+    delegate?.yamuxClosed(self, failure)
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 package import NIOCore
 import NIOSSL
 import ProconsulFederation
@@ -50,7 +51,7 @@ package final class GatewayDialer: Sendable {
   /// - Returns: a channel on `loop` whose handshake is done. A failure is described for users.
   package func open(_ protocolName: String, to node: String, on loop: any EventLoop) -> EventLoopFuture<any Channel> {
     guard let server = WANName(node), let context = security.gatewayContext(for: protocolName) else {
-      return loop.makeFailedFuture(DialFailure(description: "\(node) cannot be reached through mesh gateways"))
+      return loop.makeFailedFuture(ConnectionFailure(.unreachable, "\(node) cannot be reached through mesh gateways"))
     }
     let anyServer = security.serverHostname(datacenter: server.datacenter)
     let name = server.node == "*" ? anyServer : "\(server.node).\(anyServer)"
@@ -73,7 +74,7 @@ package final class GatewayDialer: Sendable {
     guard let gateway = gateways.dropFirst(failures.count).first else {
       let reasons = failures.map { "through the mesh gateway \($0.gateway): \($0.reason)" }.joined(separator: "; ")
       let missing = "no mesh gateway is known that exposes the servers"
-      return loop.makeFailedFuture(DialFailure(description: "\(name): \(failures.isEmpty ? missing : reasons)"))
+      return loop.makeFailedFuture(ConnectionFailure(.unreachable, "\(name): \(failures.isEmpty ? missing : reasons)"))
     }
     return dialer.connect(to: gateway, on: loop).flatMap { Self.secure($0, context, name) }
       .map { [self] channel in
@@ -81,9 +82,8 @@ package final class GatewayDialer: Sendable {
         return channel
       }
       .flatMapError { [self] error in
-        let reason = RPCConnection.reason(error)
-        let told =
-          reason == "EOF" ? "it closed the connection, so it does not know this server or cannot reach it" : reason
+        let closed = "it closed the connection, so it does not know this server or cannot reach it"
+        let told = ConnectionFailure(error).kind == .closed ? closed : "\(error)"
         return attempt(gateways, context, name, failures: failures + [(gateway, told)], on: loop)
       }
   }
@@ -106,9 +106,9 @@ package final class GatewayDialer: Sendable {
         let names = try channel.pipeline.syncOperations.nioSSL_peerCertificate().map { CertificateNames($0) }
         if let names, names.cover(name), !names.hasWorkloadIdentity { return channel }
         channel.close(promise: nil)
-        throw DialFailure(
-          description:
-            "the server's certificate is not valid for this name (`consul tls cert create -server -node NAME`)"
+        throw ConnectionFailure(
+          .certificate,
+          "the server's certificate is not valid for this name (`consul tls cert create -server -node NAME`)"
         )
       }
   }

@@ -67,10 +67,7 @@ package struct PeerDialer: PeerTransport {
         }
       }
       .flatMap { $0 }
-      .whenComplete { result in
-        completion(
-          result.mapError { GRPCStatus(.unavailable, ($0 as? DialFailure)?.description ?? RPCConnection.reason($0)) })
-      }
+      .whenComplete { result in completion(result.mapError { GRPCStatus(ConnectionFailure($0)) }) }
   }
 
   /// Consul's servers select no application protocol, so none is insisted on.

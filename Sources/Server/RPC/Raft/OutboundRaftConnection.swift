@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import ProconsulRPCFraming
 import ProconsulRaft
@@ -49,7 +50,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
   /// Closes the connection; pending requests fail.
   func close() {
     loop.execute {
-      self.fail("the transport is stopped")
+      self.fail(ConnectionFailure(.other, "the transport is stopped"))
       self.confined.state = .closed
     }
   }
@@ -72,7 +73,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
       .whenComplete { result in
         switch result {
         case .success(let channel): self.connected(channel)
-        case .failure(let error): self.fail(RPCConnection.failure(error, dialling: self.address))
+        case .failure(let error): self.fail(ConnectionFailure(error))
         }
       }
   }
@@ -83,7 +84,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
       try channel.pipeline.syncOperations.addHandler(self)
     } catch {
       channel.close(promise: nil)
-      return fail("\(error)")
+      return fail(ConnectionFailure(error))
     }
     confined.state = .connected(channel)
     let requests = confined.waiting
@@ -117,7 +118,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
   private func timerFired() {
     confined.timer = nil
     guard let deadline = confined.sent.first?.deadline else { return }
-    if deadline <= .now() { fail("i/o timeout") } else { armTimer() }
+    if deadline <= .now() { fail(ConnectionFailure(.timedOut, "i/o timeout")) } else { armTimer() }
   }
 
   // MARK: Responses
@@ -134,12 +135,14 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
         try answered(text, value)
       }
     } catch {
-      fail("malformed response: \(error)")
+      fail(ConnectionFailure(.other, "malformed response: \(error)"))
     }
   }
 
   private func answered(_ error: String, _ body: ByteBuffer) throws {
-    guard let (outgoing, _) = confined.sent.popFirst() else { return fail("response without a request") }
+    guard let (outgoing, _) = confined.sent.popFirst() else {
+      return fail(ConnectionFailure(.other, "response without a request"))
+    }
     confined.hasAnswered = true
     confined.timer?.cancel()
     confined.timer = nil
@@ -152,17 +155,17 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
     }
   }
 
-  func channelInactive(context: ChannelHandlerContext) { fail("EOF") }
+  func channelInactive(context: ChannelHandlerContext) { fail(.closed) }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { fail("\(error)") }
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(ConnectionFailure(error)) }
 
   /// Closes the connection; the next request opens another.
-  private func fail(_ reason: String) {
+  private func fail(_ failure: ConnectionFailure) {
     if case .closed = confined.state { return }
     if case .connected(let channel) = confined.state { channel.close(promise: nil) }
     let failed = confined.sent.map(\.outgoing) + confined.waiting
     let isUnknownType =
-      reason == "EOF" && !confined.hasAnswered && confined.sent.count == 1
+      failure.kind == .closed && !confined.hasAnswered && confined.sent.count == 1
       && confined.sent.first?.outgoing.request.type.isOptional == true
     confined.state = .idle
     confined.hasAnswered = false
@@ -173,7 +176,7 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
     confined.timer?.cancel()
     confined.timer = nil
     for outgoing in failed {
-      outgoing.completion(.failure(isUnknownType ? .unsupported : .unreachable(reason)))
+      outgoing.completion(.failure(isUnknownType ? .unsupported : .unreachable(failure.description)))
     }
   }
 }

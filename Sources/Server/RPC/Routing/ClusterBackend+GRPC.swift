@@ -94,7 +94,7 @@ extension ClusterBackend {
     case .failure(let status):
       return .failure(
         status.code == .deadlineExceeded
-          ? .timeout : status.wasSent ? .broken(status.message) : .connecting(status.message))
+          ? .timeout : status.wasSent ? .broken(status.failure) : .connecting(status.failure))
     }
   }
 }

@@ -1,3 +1,4 @@
+package import Basics
 import Model
 package import NIOCore
 import ProconsulKernel
@@ -9,12 +10,12 @@ extension ClusterBackend {
   package static let trialTimeout = Duration.seconds(2)
 
   /// On a client agent, why the routine probes of each server have failed since one last succeeded, by address.
-  package var probeFailures: [String: String] { monitor.failures.mapValues(\.reason) }
+  package var probeFailures: [String: ConnectionFailure] { monitor.failures.mapValues(\.reason) }
 
   /// Opens a new connection to each server, because established ones outlive firewall rules and certificates.
   ///
   /// - Returns: the reason for each address that did not respond.
-  package func tryConnecting(to addresses: [String], on loop: any EventLoop) async -> [String: String] {
+  package func tryConnecting(to addresses: [String], on loop: any EventLoop) async -> [String: ConnectionFailure] {
     let trial = RPCClient(group: client.group, settings: client.settings, logger: client.logger)
     defer { trial.shutdown() }
     let calls = addresses.map { address in
@@ -25,7 +26,7 @@ extension ClusterBackend {
       ) { failure.succeed($0.connectionFailure) }
       return (address, failure.futureResult)
     }
-    var reasons: [String: String] = [:]
+    var reasons: [String: ConnectionFailure] = [:]
     for (address, failure) in calls { reasons[address] = (try? await failure.get())?.reason }
     return reasons
   }
@@ -51,12 +52,12 @@ extension Result where Failure == RPCError {
 }
 
 extension RPCError {
-  /// The description without the prefixes that say where an error occurred.
-  fileprivate var reason: String {
+  /// The failure without the prefixes that say where an error occurred.
+  package var reason: ConnectionFailure {
     switch self {
     case .connecting(let reason), .broken(let reason): reason
-    case .timeout: "i/o timeout"
-    default: description
+    case .timeout: ConnectionFailure(.timedOut, "i/o timeout")
+    default: ConnectionFailure(self)
     }
   }
 }

@@ -68,7 +68,7 @@ package struct OperatorService: Sendable {
   ) {
     connections.connection(to: address) { result in
       switch result {
-      case .failure(let status): done(.failure(.connecting(status.message)))
+      case .failure(let status): done(.failure(.connecting(status.failure)))
       case .success(let connection):
         var metadata = HPACKHeaders()
         if !token.isEmpty { metadata.add(name: Self.tokenHeader, value: token) }

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import ProconsulRPCFraming
 
@@ -91,7 +92,7 @@ final class RPCStreams: YamuxDelegate {
 
   func yamuxDrain() -> Int { Array(sessions.values).count { $0.drain() } }
 
-  func yamuxClosed(_ handler: YamuxHandler, _ reason: String) {
+  func yamuxClosed(_ handler: YamuxHandler, _ failure: ConnectionFailure) {
     let ended = sessions.values
     sessions = [:]
     for session in ended { session.cancel() }

@@ -51,7 +51,7 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
       .whenComplete { result in
         switch result {
         case .failure(let error):
-          call.complete(.failure(.connecting(RPCConnection.failure(error, dialling: address))))
+          call.complete(.failure(.connecting(ConnectionFailure(error))))
         case .success(let channel): call.send(argument, archive, on: channel)
         }
       }
@@ -67,7 +67,7 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
       sendNext(of: archive, on: channel)
     } catch {
       channel.close(promise: nil)
-      complete(.failure(.connecting("\(error)")))
+      complete(.failure(.connecting(ConnectionFailure(error))))
     }
   }
 
@@ -76,7 +76,9 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
     ArchiveWork.run { [self] in
       var piece = [UInt8](repeating: 0, count: Self.queuedBytesMax)
       let count = try? piece.withUnsafeMutableBytes { try archive.read(into: $0) }
-      guard let count else { return loop.execute { self.complete(.failure(.broken("the archive cannot be read"))) } }
+      guard let count else {
+        return loop.execute { self.complete(.failure(.broken(.init(.other, "the archive cannot be read")))) }
+      }
       let bytes = ByteBuffer(bytes: piece[..<count])
       loop.execute {
         guard count > 0 else { return channel.close(mode: .output, promise: nil) }
@@ -127,7 +129,7 @@ final class SnapshotCall: ChannelInboundHandler, SnapshotArchiveStream, Sendable
 
   private func ended() {
     confined.isEnded = true
-    if confined.completion != nil { complete(.failure(.broken("EOF"))) }
+    if confined.completion != nil { complete(.failure(.broken(.closed))) }
     confined.channel?.close(promise: nil)
     deliver()
   }

@@ -1,3 +1,4 @@
+import Basics
 package import NIOCore
 package import ProconsulGRPC
 import ProconsulRPCFraming
@@ -95,7 +96,7 @@ package final class StreamConnections: Sendable {
     if case ChannelError.ioOnClosedChannel = error, ServerMember.name(inGatewayAddress: address) != nil {
       return .notSpoken
     }
-    return GRPCStatus(.unavailable, RPCConnection.failure(error, dialling: address))
+    return GRPCStatus(ConnectionFailure(error))
   }
 
   private func dialled(_ address: String, _ result: Result<GRPCConnection, GRPCStatus>) {

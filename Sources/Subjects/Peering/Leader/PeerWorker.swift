@@ -132,7 +132,11 @@ final class PeerWorker {
     }
     let reason = (address.isEmpty ? "" : "\(address): ") + status.message.excerpt
     PeeringMetrics.failed.increment()
-    context.reports.update(id) { $0.failure = reason }
+    // These are the codes with which an acceptor turns away an unknown peering or a wrong secret.
+    let isRefused =
+      status.isFromServer && [.permissionDenied, .invalidArgument, .aborted, .internal].contains(status.code)
+    let needsNewToken = !wasOpen && (isRefused || status.failureKind.concernsCertificate)
+    context.reports.update(id) { $0.failure = (reason, needsNewToken) }
     guard throttle.admit(now: context.now()) != nil else { return }
     logger.warning(wasOpen ? "the peering stream has ended" : "cannot reach the peer", metadata: ["error": "\(reason)"])
   }

@@ -114,6 +114,8 @@ package struct PeeringStreamStatus: Record, ProtobufMessage {
   package var lastSend: Timestamp?
   /// Why the stream is down, or which resource either side refuses. Consul has no such field.
   package var problem = ""
+  /// The stream is down because the clusters no longer recognize each other. Consul has no such field.
+  package var needsNewToken = false
 
   package init() {}
 
@@ -124,6 +126,7 @@ package struct PeeringStreamStatus: Record, ProtobufMessage {
     $0.field("LastReceive", \.lastReceive, number: 4)
     $0.field("LastSend", \.lastSend, number: 5)
     $0.field("Problem", \.problem, .omitEmpty, number: 1000)
+    $0.field("NeedsNewToken", \.needsNewToken, .omitEmpty, number: 1001)
   }
   package static let layout = schema.message
 }

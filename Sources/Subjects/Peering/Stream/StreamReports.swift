@@ -7,7 +7,7 @@ struct StreamReport: Sendable {
   var status = PeeringStreamStatus()
   var isConnected = false
   /// Why the last stream ended, or the last attempt to open one failed.
-  var failure: String?
+  var failure: (reason: String, needsNewToken: Bool)?
   /// In nanoseconds of the leader's clock; nil if there has been no stream.
   var disconnectedAt: UInt64?
   /// One of the resources that either side refuses at present, with the reason.
@@ -37,10 +37,11 @@ final class StreamReports: Sendable {
     let report = reports.withLock { $0[stored.id] } ?? StreamReport()
     peering.streamStatus = report.status
     if stored.hasEnded { return peering }
-    peering.streamStatus?.problem = (report.isConnected ? report.refusal : report.failure) ?? ""
+    peering.streamStatus?.problem = (report.isConnected ? report.refusal : report.failure?.reason) ?? ""
     if report.isConnected {
       peering.state = .active
-    } else if report.failure != nil {
+    } else if let failure = report.failure {
+      peering.streamStatus?.needsNewToken = failure.needsNewToken
       peering.state = .failing
     }
     return peering

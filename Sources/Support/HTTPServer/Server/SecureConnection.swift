@@ -83,8 +83,8 @@ package final class HandshakeReporter: ChannelInboundHandler, RemovableChannelHa
 
   package func errorCaught(context: ChannelHandlerContext, error: any Error) {
     if case NIOSSLError.handshakeFailed = error {
-      let reason = HandshakeFailure(expected: "", now: Int(WallClock.seconds)).describe(error, certificate: nil)
-      if reason != "EOF" { report(.failed(reason: reason), context.remoteAddress) }
+      let failure = HandshakeFailure.describe(error)
+      if failure.kind != .closed { report(.failed(reason: failure.description), context.remoteAddress) }
     }
     context.fireErrorCaught(error)
   }

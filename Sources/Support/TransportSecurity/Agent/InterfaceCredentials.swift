@@ -1,3 +1,4 @@
+import Basics
 import NIOSSL
 
 /// The certificates and contexts of one interface, from its files or issued by the servers.

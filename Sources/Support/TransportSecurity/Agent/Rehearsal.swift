@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import NIOEmbedded
 import NIOSSL
@@ -11,7 +12,7 @@ extension TransportSecurity {
     guard let accepting = acceptingContext(.announced), let dialling = peer.diallingContext else { return nil }
     let server = peer.serverName(datacenter: datacenter)
     let failure = HandshakeFailure(server, trust: dialling.options.trust, now: now)
-    if server != .any, let reason = failure.refusal(rpcCertificate) { return reason }
+    if server != .any, let reason = failure.refusal(rpcCertificate) { return reason.description }
     if accepting.options.trust != nil, peer.rpcCertificate?.fields?.allows(.client) == false {
       return "its extended key usage lacks clientAuth, which a server needs for its connections to other servers"
     }
@@ -21,7 +22,7 @@ extension TransportSecurity {
       try Self.shakeHands(dialling.clientHandlerWithoutNameCheck(server), accepting.serverHandler())
       return nil
     } catch {
-      return failure.describe(error, certificate: rpcCertificate)
+      return failure.describe(error, certificate: rpcCertificate).description
     }
   }
 

@@ -1,3 +1,4 @@
+import Basics
 import SwiftASN1
 import X509
 
@@ -12,10 +13,10 @@ struct ChainVerifier: Sendable {
 
   /// - Parameter chain: in DER, the leaf first.
   /// - Throws: unless the leaf is valid now and comes from one of the authorities.
-  func verify(_ chain: [[UInt8]], as role: TLSRole) async throws(TLSFailure) {
+  func verify(_ chain: [[UInt8]], as role: TLSRole) async throws(ConnectionFailure) {
     guard chain.count <= Self.chainMax, let certificates = try? chain.map({ try Certificate(derEncoded: $0) }),
       let leaf = certificates.first
-    else { throw TLSFailure("the peer's certificates cannot be read") }
+    else { throw ConnectionFailure(.certificate, "the peer's certificates cannot be read") }
     var verifier = Verifier(rootCertificates: authorities) {
       RFC5280Policy()
       PurposePolicy(purpose: .init(oid: role.purpose))
@@ -27,7 +28,7 @@ struct ChainVerifier: Sendable {
     let result = await verifier.validate(leaf: leaf, intermediates: CertificateStore(intermediates.map(\.1)))
     guard case .couldNotValidate(let failures) = result else { return }
     let reason = failures.first.map { "\($0.policyFailureReason)" } ?? "it is from an unknown authority"
-    throw TLSFailure("the peer's certificate is not valid: \(reason)")
+    throw ConnectionFailure(.certificate, "the peer's certificate is not valid: \(reason)")
   }
 }
 

@@ -1,3 +1,4 @@
+package import Basics
 import SwiftASN1
 import X509
 
@@ -15,11 +16,11 @@ package struct MeshTrust: Sendable {
   /// The SPIFFE ID of a certificate that is valid now and comes from one of the roots.
   ///
   /// - Parameter chain: in DER, the leaf first.
-  package func identity(of chain: [[UInt8]], as role: TLSRole) async throws(TLSFailure) -> String {
+  package func identity(of chain: [[UInt8]], as role: TLSRole) async throws(ConnectionFailure) -> String {
     try await verifier.verify(chain, as: role)
     let uris = CertificateNames(der: chain[0]).uris
     guard uris.count == 1, uris[0].lowercased().hasPrefix("spiffe://\(trustDomain.lowercased())/") else {
-      throw TLSFailure("the peer has no identity in this mesh")
+      throw ConnectionFailure(.certificate, "the peer has no identity in this mesh")
     }
     return uris[0]
   }

@@ -5,7 +5,7 @@ import NIOTLS
 
 /// TLS for one outgoing connection. No byte passes in either direction until the server's chain and name are verified.
 ///
-/// A failed handshake closes the channel, and later handlers get a `TLSFailure`.
+/// A failed handshake closes the channel, and later handlers get a `ConnectionFailure`.
 package enum ClientTLS {
   /// Puts TLS in front of all handlers of a channel, which need not be connected yet. Call it on the channel's loop.
   ///
@@ -14,7 +14,7 @@ package enum ClientTLS {
     throws
   {
     guard let tls = try? context.clientHandlerWithoutNameCheck(server) else {
-      throw TLSFailure("tls: \"\(server.indication ?? "")\" is not a server name")
+      throw ConnectionFailure(.handshake, "tls: \"\(server.indication ?? "")\" is not a server name")
     }
     let gate = HandshakeGate(tls, server, trust: context.options.trust, timeout: timeout)
     // The gate comes first, because the TLS handler of a connected channel starts at once.
@@ -22,13 +22,13 @@ package enum ClientTLS {
     try channel.pipeline.syncOperations.addHandler(tls, position: .first)
   }
 
-  /// Completes when the server is verified, or fails with `TLSFailure`. Call it on the channel's loop, after `add`.
+  /// Completes when the server is verified, or fails with `ConnectionFailure`. Call it on the channel's loop, after `add`.
   package static func handshake(of channel: any Channel) -> EventLoopFuture<Void> {
     let pipeline = channel.pipeline.syncOperations
     if let gate = try? pipeline.handler(type: HandshakeGate.self) { return gate.outcome(on: channel.eventLoop) }
     // The gate leaves an open channel only after a success.
     let isVerified = channel.isActive && (try? pipeline.handler(type: NIOSSLClientHandler.self)) != nil
-    return channel.eventLoop.makeCompletedFuture(isVerified ? .success(()) : .failure(TLSFailure("EOF")))
+    return channel.eventLoop.makeCompletedFuture(isVerified ? .success(()) : .failure(ConnectionFailure.closed))
   }
 
   /// Both steps, for a channel that is connected.
@@ -58,7 +58,7 @@ private final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler
   private let trust: TrustStore?
   private let timeout: TimeAmount?
   private var deadline: Scheduled<Void>?
-  private var result: Result<Void, TLSFailure>?
+  private var result: Result<Void, ConnectionFailure>?
   private var waiters: [EventLoopPromise<Void>] = []
   private var writes: [(data: NIOAny, promise: EventLoopPromise<Void>?)] = []
 
@@ -84,7 +84,9 @@ private final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler
 
   func handlerAdded(context: ChannelHandlerContext) {
     deadline = timeout.map {
-      context.eventLoop.assumeIsolated().scheduleTask(in: $0) { self.refuse("tls: handshake timed out", context) }
+      context.eventLoop.assumeIsolated().scheduleTask(in: $0) {
+        self.refuse(.init(.handshake, "tls: handshake timed out"), context)
+      }
     }
   }
 
@@ -94,7 +96,9 @@ private final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler
     }
     guard result == nil else { return }
     if trust != nil, !server.accepted.isEmpty {
-      guard let certificate = tls.peerCertificate else { return refuse("tls: the server has no certificate", context) }
+      guard let certificate = tls.peerCertificate else {
+        return refuse(.init(.certificate, "tls: the server has no certificate"), context)
+      }
       if let reason = failure.refusal(certificate) { return refuse(reason, context) }
     }
     result = .success(())
@@ -120,24 +124,24 @@ private final class HandshakeGate: ChannelDuplexHandler, RemovableChannelHandler
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     guard isVerified else { return refuse(failure.describe(error, certificate: tls.peerCertificate), context) }
-    context.fireErrorCaught(error is BoringSSLError ? TLSFailure(failure.describe(error, certificate: nil)) : error)
+    context.fireErrorCaught(error is BoringSSLError ? HandshakeFailure.describe(error) : error)
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    refuse("EOF", context)
+    refuse(.closed, context)
     context.fireChannelInactive()
   }
 
   func handlerRemoved(context: ChannelHandlerContext) {
-    if result == nil { result = .failure(TLSFailure("EOF")) }
+    if result == nil { result = .failure(.closed) }
     report()
   }
 
-  private func refuse(_ reason: String, _ context: ChannelHandlerContext) {
+  private func refuse(_ reason: ConnectionFailure, _ context: ChannelHandlerContext) {
     guard result == nil else { return }
-    result = .failure(TLSFailure(reason))
+    result = .failure(reason)
     report()
-    context.fireErrorCaught(TLSFailure(reason))
+    context.fireErrorCaught(reason)
     context.close(promise: nil)
   }
 

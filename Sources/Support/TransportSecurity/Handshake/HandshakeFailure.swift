@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import NIOCore
 public import NIOSSL
 import ProconsulCodec
@@ -7,9 +7,6 @@ import ProconsulSystem
 /// Explains why a TLS handshake failed. The library reports that a certificate was rejected, but not why; that is derived from
 /// the certificate, in the order of verification: time, names, CA.
 public struct HandshakeFailure: Sendable {
-  /// The description for a peer that does not speak TLS.
-  package static let plaintext = "tls: first record does not look like a TLS handshake"
-
   /// The name the certificate must contain: a DNS name or an IP address; "" for any.
   public var expected: String { server.accepted.first ?? "" }
   /// Seconds since 1970.
@@ -29,41 +26,48 @@ public struct HandshakeFailure: Sendable {
 
   /// Whether an error comes from TLS, so that `describe` should explain it.
   package static func explains(_ error: any Error) -> Bool {
-    error is TLSFailure || error is NIOSSLError || error is NIOSSLExtraError || error is BoringSSLError
+    error is ConnectionFailure || error is NIOSSLError || error is NIOSSLExtraError || error is BoringSSLError
+  }
+
+  /// Explains an error for which no certificate is at hand.
+  package static func describe(_ error: any Error) -> ConnectionFailure {
+    HandshakeFailure(expected: "", now: 0).describe(error, certificate: nil)
   }
 
   /// - Parameter certificate: what the peer presented, if the handshake got that far.
-  /// - Returns: `tls: …`, or `EOF` if the peer disconnected.
-  public func describe(_ error: any Error, certificate: NIOSSLCertificate?) -> String {
+  public func describe(_ error: any Error, certificate: NIOSSLCertificate?) -> ConnectionFailure {
     switch error {
-    case let error as TLSFailure: return error.description
-    case let error as IOError: return "tls: read: \(errnoText(error.errnoCode))"
-    case NIOSSLError.uncleanShutdown, is ChannelError: return "EOF"
+    case let failure as ConnectionFailure: failure
+    case let error as IOError: ConnectionFailure(.handshake, "tls: read: \(errnoText(error.errnoCode))")
+    case NIOSSLError.uncleanShutdown, is ChannelError: .closed
     case let error as NIOSSLExtraError where error == .failedToValidateHostname:
-      return refused(certificate, fallback: "names do not match")
-    case NIOSSLError.handshakeFailed(let error): return describe(error, certificate: certificate)
+      refusal(certificate) ?? Self.refused(.certificate, "names do not match")
+    case NIOSSLError.handshakeFailed(let error): describe(error, certificate: certificate)
     case BoringSSLError.sslError(let stack), BoringSSLError.unknownError(let stack):
-      return describe(stack, certificate: certificate)
-    default: return "tls: \(error)"
+      describe(stack, certificate: certificate)
+    default: ConnectionFailure(.handshake, "tls: \(error)")
     }
   }
 
-  private func describe(_ stack: NIOBoringSSLErrorStack, certificate: NIOSSLCertificate?) -> String {
+  /// The library has only texts for its errors. They consist of its own constants, and quote nothing from the peer.
+  private func describe(_ stack: NIOBoringSSLErrorStack, certificate: NIOSSLCertificate?) -> ConnectionFailure {
     let text = stack.map(\.description).joined(separator: "; ")
-    if stack.contains(.eofDuringHandshake) { return "EOF" }
+    if stack.contains(.eofDuringHandshake) { return .closed }
     if text.contains("CERTIFICATE_VERIFY_FAILED") {
-      return refused(
-        certificate, fallback: certificate.flatMap(chainProblem) ?? "certificate signed by unknown authority")
+      return refusal(certificate) ?? certificate.flatMap(chainProblem)
+        ?? Self.refused(.unknownAuthority, "certificate signed by unknown authority")
     }
     if ["WRONG_VERSION_NUMBER", "HTTP_REQUEST", "UNEXPECTED_RECORD"].contains(where: text.contains) {
-      return Self.plaintext
+      return ConnectionFailure(.plaintext, "tls: first record does not look like a TLS handshake")
     }
-    guard let reason = Self.reason(in: text) else { return "tls: \(text)" }
+    guard let reason = Self.reason(in: text) else { return ConnectionFailure(.handshake, "tls: \(text)") }
+    let kind: ConnectionFailure.Kind = reason.contains("certificate") ? .certificate : .handshake
     for prefix in ["tlsv1 alert ", "sslv3 alert "] where reason.hasPrefix(prefix) {
-      let alert = String(reason.dropFirst(prefix.count))
-      return "remote error: tls: \(Self.alerts[alert] ?? alert)"
+      let name = String(reason.dropFirst(prefix.count))
+      let alert = Self.alerts[name] ?? (kind, name)
+      return ConnectionFailure(alert.kind, "remote error: tls: \(alert.text)")
     }
-    return "tls: \(reason)"
+    return ConnectionFailure(kind, "tls: \(reason)")
   }
 
   /// `Error: 268436502 error:…:SSL routines:OPENSSL_internal:SSLV3_ALERT_HANDSHAKE_FAILURE at file:line`, in words.
@@ -72,20 +76,23 @@ public struct HandshakeFailure: Sendable {
     return part?.split(separator: " ").first.map { $0.lowercased().split(separator: "_").joined(separator: " ") }
   }
 
-  /// TLS alerts (RFC 8446, section 6.2) that Consul words differently.
-  private static let alerts = [
-    "protocol version": "protocol version not supported", "unknown ca": "unknown certificate authority",
-    "certificate expired": "expired certificate", "certificate revoked": "revoked certificate",
-    "certificate unknown": "unknown certificate",
+  /// TLS alerts (RFC 8446, section 6.2), in Consul's words.
+  private static let alerts: [String: (kind: ConnectionFailure.Kind, text: String)] = [
+    "protocol version": (.handshake, "protocol version not supported"),
+    "unknown ca": (.distrusted, "unknown certificate authority"), "bad certificate": (.distrusted, "bad certificate"),
+    "certificate unknown": (.distrusted, "unknown certificate"),
+    "certificate expired": (.validity, "expired certificate"),
+    "certificate revoked": (.certificate, "revoked certificate"),
   ]
 
-  private func refused(_ certificate: NIOSSLCertificate?, fallback: String) -> String {
-    refusal(certificate) ?? "tls: failed to verify certificate: x509: \(fallback)"
+  private static func refused(_ kind: ConnectionFailure.Kind, _ reason: String) -> ConnectionFailure {
+    ConnectionFailure(kind, "tls: failed to verify certificate: x509: \(reason)")
   }
 
   /// Why a certificate is not valid for the expected peer now, regardless of its issuer; nil if it is.
-  public func refusal(_ certificate: NIOSSLCertificate?) -> String? {
-    certificate.flatMap(problem).map { "tls: failed to verify certificate: x509: \($0)" }
+  public func refusal(_ certificate: NIOSSLCertificate?) -> ConnectionFailure? {
+    guard let certificate, let reason = problem(certificate) else { return nil }
+    return Self.refused(timeProblem(certificate) == nil ? .certificate : .validity, reason)
   }
 
   /// What is wrong with a certificate's validity period or names; nil if both are fine.
@@ -115,20 +122,23 @@ public struct HandshakeFailure: Sendable {
   }
 
   /// Why a server's certificate was refused although its issuer is known. The rest of the chain is not available.
-  private func chainProblem(_ certificate: NIOSSLCertificate) -> String? {
+  private func chainProblem(_ certificate: NIOSSLCertificate) -> ConnectionFailure? {
     guard let trust else { return nil }
     let wrongUsage = "certificate specifies an incompatible key usage"
-    if certificate.fields?.allows(.server) == false { return wrongUsage }
-    let problems = trust.issuers(of: certificate).map { issuer -> String? in
+    if certificate.fields?.allows(.server) == false { return Self.refused(.certificate, wrongUsage) }
+    let problems = trust.issuers(of: certificate).map { issuer -> ConnectionFailure? in
       if issuer.fields?.isAuthority == false {
-        return "certificate signed by unknown authority: its issuer is not a CA"
+        return Self.refused(.unknownAuthority, "certificate signed by unknown authority: its issuer is not a CA")
       }
-      let problem = timeProblem(issuer) ?? (issuer.fields?.allows(.server) == false ? wrongUsage : nil)
-      return problem.map { "\($0) (in the certificate of its CA)" }
+      let place = "(in the certificate of its CA)"
+      if let problem = timeProblem(issuer) { return Self.refused(.validity, "\(problem) \(place)") }
+      return issuer.fields?.allows(.server) == false ? Self.refused(.certificate, "\(wrongUsage) \(place)") : nil
     }
     guard problems.contains(nil) else { return problems.first ?? nil }
     guard trust.issuers(of: certificate).contains(where: certificate.isSigned) else { return nil }
-    return "certificate breaks a constraint of its CA, or has a key usage or a critical extension that is not supported"
+    return Self.refused(
+      .certificate,
+      "certificate breaks a constraint of its CA, or has a key usage or a critical extension that is not supported")
   }
 
   private func moment(_ seconds: Int) -> Timestamp { Timestamp(unixSeconds: Int64(seconds)) }

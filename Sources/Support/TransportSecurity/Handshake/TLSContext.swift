@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 import NIOCore
 package import NIOSSL
 import Synchronization
@@ -29,7 +29,7 @@ package final class TLSContext: Sendable {
   /// - Parameter now: the wall clock, in seconds since 1970.
   package init(
     _ role: TLSRole, _ options: Options, now: @escaping @Sendable () -> Int = { Int(WallClock.seconds) }
-  ) throws(TLSFailure) {
+  ) throws(ConnectionFailure) {
     self.role = role
     self.options = options
     self.now = now
@@ -39,7 +39,7 @@ package final class TLSContext: Sendable {
       // The key was parsed before, so what fails is matching it to the certificate.
       throw .keyMismatch
     } catch {
-      throw TLSFailure(HandshakeFailure(expected: "", now: 0).describe(error, certificate: nil))
+      throw HandshakeFailure.describe(error)
     }
   }
 
@@ -105,11 +105,6 @@ package final class TLSContext: Sendable {
   }
 }
 
-/// Why there is no TLS connection, described for users.
-package struct TLSFailure: Error, Equatable, CustomStringConvertible {
-  static let keyMismatch = TLSFailure(TLSError.Problem.keyMismatch.description)
-
-  package let description: String
-
-  init(_ description: String) { self.description = description }
+extension ConnectionFailure {
+  static let keyMismatch = ConnectionFailure(.certificate, TLSError.Problem.keyMismatch.description)
 }

@@ -16,12 +16,13 @@ export interface Examination {
 
 export const healthOf = ({ Status }: Finding): Health => (Status === "warning" ? "warning" : "critical");
 
-/** What `consul operator diagnose` and `consul catalog doctor` find. */
+/** What `consul operator diagnose` finds. A token that may not run it still gets the findings of `consul catalog doctor`. */
 export function useExamination(): Examination {
   const isOwn = isOwnDatacenter();
   const servers = useLive<Diagnosis>(isOwn ? "/v1/operator/diagnose" : undefined, "seldom");
+  const isDenied = servers.failure?.status === 403;
   const catalog = useLive<Diagnosis>(
-    isOwn ? `/v1/internal/ui/catalog-doctor?stale${hasNamespaces ? "&ns=*" : ""}` : undefined,
+    isDenied ? `/v1/internal/ui/catalog-doctor?stale${hasNamespaces ? "&ns=*" : ""}` : undefined,
     "rarely",
   );
   if (!isOwn)
@@ -32,13 +33,16 @@ export function useExamination(): Examination {
       return `${subject} not examined: ${failure.status === 403 && subject.includes("servers") ? "that needs operator:read." : failure.message}`;
     },
   );
-  const all = [servers, catalog]
-    .flatMap(({ value }) => value?.Findings ?? [])
-    .filter(({ Status }) => Status !== "passing");
+  const source = isDenied ? catalog : servers;
+  const all = source.value?.Findings ?? [];
+  const unknown = all.filter(({ Status }) => Status === "unknown");
   return {
-    findings: worstFirst(all, healthOf),
-    gaps,
-    isKnown: [servers, catalog].every(({ value, failure }) => value || failure),
+    findings: worstFirst(
+      all.filter(({ Status }) => Status === "warning" || Status === "critical"),
+      healthOf,
+    ),
+    gaps: [...gaps, ...unknown.map(({ Finding: text }) => text)],
+    isKnown: !!(source.value || source.failure),
   };
 }
 

@@ -1,3 +1,5 @@
+import NIOCore
+import ProconsulDialing
 import ProconsulKernel
 import Model
 import ProconsulProxySpec
@@ -5,8 +7,10 @@ import ProconsulServer
 import Testing
 
 @testable import ProconsulAgent
+@testable import ProconsulCA
 @testable import ProconsulFederation
 @testable import ProconsulOperator
+@testable import ProconsulPeering
 
 struct ExaminationTests {
   private static let day: Int64 = 86_400
@@ -19,6 +23,7 @@ struct ExaminationTests {
       (vitals.time, vitals.leader, vitals.voters) = (it.now, "10.0.0.1:8300", (1...3).map { "10.0.0.\($0):8300" })
       (vitals.lastIndex, vitals.descriptors, vitals.descriptorLimit) = (50_000, 10, 100)
       (vitals.diskBytes, vitals.diskBytesFree) = (1 << 40, 1 << 39)
+      if number == 1 { vitals.findings = [Finding("catalog", .passing, "Tidy.")] }
       it.reports.append(.init(name: "s\(number)", address: "10.0.0.\(number):8300", vitals: vitals))
       let tags = ["role": "consul", "port": "8300", "vsn": "2", "build": Release.build, "expect": "3"]
       it.members.append(ClusterMember(name: "s\(number)", address: "10.0.0.\(number)", port: 8301, tags: tags))
@@ -59,14 +64,14 @@ struct ExaminationTests {
     },
     "critical disk The disk of s2 hangs": { $0.reports[1].vitals?.stalledWork = "disk" },
     "critical servers The Raft thread of s2 has been stalled": { $0.reports[1].vitals?.stalledWork = "consensus" },
-    "critical certificates The service mesh has no root": { $0.reports[0].vitals?.lacksMeshRoot = true },
-    "warning certificates The CA of the mesh still signs, but s1 reports: the token ends": {
-      $0.reports[0].vitals?.authorityProblem = "the token ends"
+    "critical certificates The service mesh has no root": { $0.examineAuthority(stopsSigning: nil, lacksRoot: true) },
+    "warning certificates The CA of the mesh still signs, but s1 reports: Vault is sealed": {
+      $0.examineAuthority(stopsSigning: false)
     },
     "critical certificates The CA of the mesh cannot sign. s1 reports: Vault is sealed": {
-      $0.reports[0].vitals?.authorityProblem = "Vault is sealed"
-      $0.reports[0].vitals?.authorityStopsSigning = true
+      $0.examineAuthority(stopsSigning: true)
     },
+    "warning catalog The catalog was not examined": { $0.reports[0].vitals?.findings = [] },
     "critical leader No leader: the Raft log of s1 is incomplete": {
       $0.reports.removeLast(2)
       $0.reports[0].vitals = ServerStats()
@@ -157,23 +162,50 @@ struct ExaminationTests {
     Self.troubles[expected]?(&examination)
     let first = try #require(examination.diagnosis.findings.first)
     #expect("\(examination.diagnosis.status) \(first.check) \(first.text)".hasPrefix(expected))
-    #expect(first.remedy.isEmpty == (first.status == "passing"))
+    #expect(first.remedy.isEmpty == (first.status == .passing))
   }
 
   @Test(arguments: [
-    (true, true, "connection refused", "check firewalls"),
-    (true, true, "tls: certificate signed by unknown authority", "-init -restore"),
-    (false, true, "connection refused", "Start it again."),
-    (false, false, "connection refused", "keep it stopped and run `consul force-leave s3`"),
+    (true, true, ConnectionFailure.Kind.unreachable, "check firewalls"),
+    (true, true, .unknownAuthority, "-init -restore"),
+    (false, true, .unreachable, "Start it again."),
+    (false, false, .unreachable, "keep it stopped and run `consul force-leave s3`"),
   ])
-  func theRemedyForASilentServerDependsOnTheCause(isAlive: Bool, isVoter: Bool, error: String, advice: String) throws {
+  func theRemedyForASilentServerDependsOnTheCause(
+    isAlive: Bool, isVoter: Bool, kind: ConnectionFailure.Kind, advice: String
+  ) throws {
     var examination = Self.healthy
     examination.reports[2].vitals = nil
-    examination.reports[2].error = error
+    examination.reports[2].failure = ConnectionFailure(kind, "dial tcp: lookup unknown authority: no such host")
     if !isAlive { examination.members[2].status = .failed }
     if !isVoter { examination.reports[0].vitals?.voters.removeLast() }
     let finding = try #require(examination.consensus.first { $0.text.hasPrefix("s3 does not answer") })
     #expect(finding.remedy.contains(advice))
+  }
+
+  @Test(arguments: [
+    "expired", "unknown authority", "unknown certificate", "bad certificate", "tls:", "auto_encrypt", "EOF",
+    "session shutdown", MatchedPhrase.noServers,
+  ])
+  func `A host name does not change the advice`(phrase: String) throws {
+    let failure = ConnectionFailure(dialing: "tcp", "\(phrase):8300", LookupFailure(host: phrase))
+    var examination = Self.healthy
+    examination.agentProblems = [AgentProblem(failure, agent: "c1")]
+    let finding = try #require(examination.diagnosis.findings.first)
+    #expect(finding.text.contains(phrase) && finding.remedy.contains("open ports.server"))
+  }
+
+  @Test(arguments: [true, false]) func `Only the leader's verdict asks for a new peering token`(needsNewToken: Bool)
+    throws
+  {
+    var peering = Peering()
+    (peering.name, peering.state, peering.peerServerAddresses) = ("east", .failing, ["secret-certificate.test:8503"])
+    peering.streamStatus = PeeringStreamStatus()
+    peering.streamStatus?.problem = "secret-certificate.test:8503: i/o timeout"
+    peering.streamStatus?.needsNewToken = needsNewToken
+    var examination = Self.healthy
+    examination.peerings = [peering]
+    #expect(try #require(examination.peeringFindings.first).remedy.contains("Generate a token") == needsNewToken)
   }
 
   @Test(arguments: [true, false]) func aVoterThatDoesNotKeepUpIsNoReserve(isToldByLeader: Bool) {
@@ -208,5 +240,14 @@ struct ExaminationTests {
       examination.callers.map(\.text) == [
         "Most requests come from token a (600/s, mostly KVS.Get), token b (400/s, mostly KVS.Get)."
       ])
+  }
+}
+
+extension Examination {
+  /// - Parameter stopsSigning: nil if the provider has no problem.
+  fileprivate mutating func examineAuthority(stopsSigning: Bool?, lacksRoot: Bool = false) {
+    let error = CAProviderError(.unavailable, "Vault is sealed", remedy: "unseal it")
+    let problem = stopsSigning.map { CAProblem(error, stopsSigning: $0) }
+    reports[0].vitals?.findings += [Finding(authority: problem, lacksRoot: lacksRoot, leader: "s1")].compactMap(\.self)
   }
 }

@@ -1,11 +1,10 @@
 import Model
-import ProconsulOperator
 import Testing
 
 @testable import ProconsulAgent
 
 struct KubernetesControllersTests {
-  private func findings(_ sessions: [String: String]) -> [Diagnosis.Finding] {
+  private func findings(_ sessions: [String: String]) -> [Finding] {
     KubernetesControllers.findings(
       sessions.map { key, session in
         var entry = KVEntry()
@@ -20,9 +19,9 @@ struct KubernetesControllersTests {
   }
 
   @Test func onlyAnUnlockedKeyIsAWarning() {
-    #expect(findings(["west/controller": "session"]).map(\.status) == ["passing"])
+    #expect(findings(["west/controller": "session"]).map(\.status) == [.passing])
     let mixed = findings(["west/controller": "session", "east/controller": ""])
-    #expect(mixed.map(\.status) == ["warning"])
+    #expect(mixed.map(\.status) == [.warning])
     #expect(mixed.first?.text.contains("\"east\"") == true)
   }
 }

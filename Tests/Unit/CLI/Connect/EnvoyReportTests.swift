@@ -66,9 +66,7 @@ struct EnvoyReportTests {
   private static func problems(
     _ target: ProxyDiagnosis.Target, at time: Timestamp = now, _ change: (inout [String: String]) -> Void = { _ in }
   ) throws -> [String] {
-    ProxyDiagnosis(of: target, in: try report(change), at: time).findings.compactMap {
-      if case .problem(let text, _) = $0 { text } else { nil }
-    }
+    ProxyDiagnosis(of: target, in: try report(change), at: time).findings.filter { $0.status == .critical }.map(\.text)
   }
 
   @Test("What is missing on the way is named")

@@ -161,7 +161,7 @@ struct RequestTests {
 
   @Test("A failed request is reported with its cause")
   func noResponse() {
-    let error = ClientError.noResponse(method: "PUT", url: "http://h:1/v1/x", cause: "EOF")
+    let error = ClientError.noResponse(method: "PUT", url: "http://h:1/v1/x", cause: .closed)
     #expect(error.description == #"Put "http://h:1/v1/x": EOF"#)
   }
 

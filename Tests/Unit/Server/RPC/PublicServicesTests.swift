@@ -25,7 +25,8 @@ import Testing
   }
 
   @Test(arguments: [
-    RPCError.connecting("refused"), .broken("EOF"), .broken("\(RPCError.uncertainWrite): it is stuck"), .timeout,
+    RPCError.connecting(.closed), .broken(.closed),
+    .broken(.init(.timedOut, "\(RPCError.uncertainWrite): it is stuck")), .timeout,
     .shutDown,
   ])
   func aLostServerIsNotBlamedOnTheCredentials(error: RPCError) {

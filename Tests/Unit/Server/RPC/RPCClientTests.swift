@@ -193,8 +193,9 @@ import Testing
     let read = RouteRequirements("KVS.Get", QueryOptions(in: .default))
     let write = RouteRequirements(write: "KVS.Apply", datacenter: "")
     let cases: [(RouteError, read: Bool, write: Bool)] = [
-      (.local(.noLeader), true, true), (.local(.rejected("x")), false, false), (.remote(.connecting("x")), true, true),
-      (.remote(.broken("EOF")), true, false), (.remote(.timeout), false, false),
+      (.local(.noLeader), true, true), (.local(.rejected("x")), false, false),
+      (.remote(.connecting(.closed)), true, true),
+      (.remote(.broken(.closed)), true, false), (.remote(.timeout), false, false),
       (.remote(.remote(RemoteError("No cluster leader"))), true, true),
       (.remote(.remote(RemoteError("Must provide key"))), false, false),
       (.remote(.remote(RemoteError("leadership lost while committing log"))), false, false),

@@ -30,7 +30,10 @@ struct RemoteErrorTests {
       (StateError.invalidSession(id: name).serverError, "rejected", 500),
       (StateError.incompleteNode.serverError, "rejected", 500),
       (ServerError(RaftError.leadershipLost), "rejected", 500), (ServerError(RPCError.timeout), "rejected", 500),
-      (ServerError(RPCError.connecting("dial tcp 192.0.2.1:8300: connection refused")), "rejected", 500),
+      (
+        ServerError(RPCError.connecting(.init(.unreachable, "dial tcp 192.0.2.1:8300: connection refused"))),
+        "rejected", 500
+      ),
       (.unknownMethod(RPCFailure.unknownMethod(name).text), "rejected", 500),
       (.unknownField(name: "SyncEpoch", "unknown field \"SyncEpoch\" in \(quoted)"), "rejected", 500),
       (.unknownEntryKind("\(MatchedPhrase.unknownEntryKind): \(name)"), "invalid", 500),
@@ -104,7 +107,10 @@ struct RemoteErrorTests {
     }
   }
 
-  @Test(arguments: [RPCError.broken("connection reset by peer"), .broken("EOF"), .timeout, .connecting("refused")])
+  @Test(arguments: [
+    RPCError.broken(.init(.other, "connection reset by peer")), .broken(.closed), .timeout,
+    .connecting(.init(.unreachable, "refused")),
+  ])
   func `A call that a follower lost is interrupted for its client, too`(error: RPCError) throws {
     let failure = RPCFailure(forwarded: error)
     #expect(try received(failure).meaning == .interrupted("rpc error making call: \(failure.text)"))

@@ -14,17 +14,17 @@ struct RefusedCallersTests {
     refusals: [UInt64], now: UInt64, isReported: Bool
   ) {
     var callers = RefusedCallers()
-    for time in refusals { callers.add("10.0.0.1", reason: "no", now: time * Self.second) }
+    for time in refusals { callers.add("10.0.0.1", reason: .closed, now: time * Self.second) }
     #expect(callers.persistent(now: now * Self.second).map(\.address) == (isReported ? ["10.0.0.1"] : []))
   }
 
   @Test func `Strangers cannot grow the table, and their entries expire`() {
     var callers = RefusedCallers()
     for time in [10 * Self.second, 15 * Self.second] {
-      for number in 0..<1000 { callers.add("\(number)", reason: "no", now: time) }
+      for number in 0..<1000 { callers.add("\(number)", reason: .closed, now: time) }
     }
     #expect(callers.persistent(now: 15 * Self.second).count == RefusedCallers.countMax)
-    for time in [200 * Self.second, 205 * Self.second] { callers.add("late", reason: "no", now: time) }
+    for time in [200 * Self.second, 205 * Self.second] { callers.add("late", reason: .closed, now: time) }
     #expect(callers.persistent(now: 205 * Self.second).map(\.address) == ["late"])
   }
 }

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import NIOPosix
 import ProconsulSystem
@@ -32,8 +33,8 @@ import Testing
   ])
   func aConnectionToNonsenseFailsInTheLookup(host: String, port: Int, text: String) async {
     let connecting = Connector(on: loop, timeout: .seconds(30)).connect(host: host, port: port)
-    let failure = await #expect(throws: LookupFailure.self) { try await connecting.get() }
-    #expect(failure?.description == text)
+    let failure = await #expect(throws: ConnectionFailure.self) { try await connecting.get() }
+    #expect(failure == ConnectionFailure(.unreachable, "dial tcp: \(text)"))
   }
 
   @Test func aNameLeadsToTheAddressThatListens() async throws {

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import NIOEmbedded
 import NIOSSL
@@ -67,7 +68,7 @@ struct HandshakeTests {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
       if case NIOSSLError.uncleanShutdown = error { return }
-      outcome = .refused(failure.describe(error, certificate: tls?.peerCertificate))
+      outcome = .refused(failure.describe(error, certificate: tls?.peerCertificate).description)
     }
   }
 

@@ -40,7 +40,7 @@ struct MeshTrustTests {
   }
 
   private func expectRefusal(of chain: [[UInt8]], as role: TLSRole = .client) async {
-    await #expect(throws: TLSFailure.self) { try await trust.identity(of: chain, as: role) }
+    await #expect(throws: ConnectionFailure.self) { try await trust.identity(of: chain, as: role) }
   }
 
   @Test(arguments: [TLSRole.client, .server])

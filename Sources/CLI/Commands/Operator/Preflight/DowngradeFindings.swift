@@ -29,12 +29,12 @@ extension PreflightReport {
     add(
       downgrade.inState.map { feature in
         guard feature == LogFeature.enrollment.name else {
-          return PreflightFinding(
-            .blocker, .state, "Stored records use features that \(older) does not support.",
+          return Finding(
+            .critical, .state, "Stored records use features that \(older) does not support.",
             remedy: "Delete those records, or remove the feature from them, and check again.", item: feature)
         }
-        return PreflightFinding(
-          .blocker, .state, "The datacenter uses enrollment (-init and join tokens), which \(older) does not support.",
+        return Finding(
+          .critical, .state, "The datacenter uses enrollment (-init and join tokens), which \(older) does not support.",
           remedy: """
             Enrollment cannot be turned off, so these servers cannot go back. See "Leaving enrollment" on the Upgrading \
             page of the manual.
@@ -42,11 +42,11 @@ extension PreflightReport {
       })
     add(
       downgrade.inLog.map {
-        PreflightFinding(
-          .blocker, .log, "The Raft log has entries that \(older) cannot apply.", remedy: Self.restoreRemedy, item: $0)
+        Finding(
+          .critical, .log, "The Raft log has entries that \(older) cannot apply.", remedy: Self.restoreRemedy, item: $0)
       })
     guard !downgrade.isLogComplete else { return }
     let text = "The leader has compacted its log, so older entries on other servers could not be checked."
-    add([PreflightFinding(.unchecked, .log, text, remedy: Self.restoreRemedy)])
+    add([Finding(.unknown, .log, text, remedy: Self.restoreRemedy)])
   }
 }

@@ -29,7 +29,7 @@ struct FederationSurvey {
   private var datacenters: [String: Datacenter] = [:]
   /// Those in which a list could not be read in full.
   private var unread: Set<String> = []
-  private var findings: [PreflightFinding] = []
+  private var findings: [Finding] = []
 
   /// - Parameter primary: `primary_datacenter` of the agent that is asked.
   init(_ reader: PacedReader, _ names: [String], primary: String) {
@@ -45,7 +45,7 @@ struct FederationSurvey {
     datacenters[one]?.primary ?? one == datacenters[other]?.primary ?? other
   }
 
-  mutating func run() async throws -> [PreflightFinding] {
+  mutating func run() async throws -> [Finding] {
     for name in names { try await describe(name) }
     // Without ACLs, the only sign of a secondary is the state that it has published in its primary.
     if isReachable(configuredPrimary) {
@@ -62,7 +62,7 @@ struct FederationSurvey {
       if let primary = datacenters[name]?.primary, isReachable(primary) { try await compare(name, with: primary) }
     }
     add(
-      .unchecked, "Some replicated objects could not be read, and so were not compared.",
+      .unknown, "Some replicated objects could not be read, and so were not compared.",
       remedy: "Run it again with a global token that has only the policy global-management.", unread.sorted())
     return findings
   }
@@ -71,10 +71,10 @@ struct FederationSurvey {
     // A copy, so that unreachable datacenters do not count as failures of the agent.
     var probe = reader
     let servers = try await probe.read(APIRequest(get: "/v1/catalog/service/consul", in: name)).outcome
-    if case .failed(let reason) = servers {
+    if case .failed(let reason, let quote) = servers {
       return findings.append(
-        PreflightFinding(
-          .unchecked, .federation, "A datacenter does not answer: \(reason)",
+        Finding(
+          .unknown, .federation, "A datacenter does not answer: \(reason + quote)",
           remedy: "Restore the connection. If it is gone for good, run \"consul force-leave -wan\" for its servers.",
           item: name))
     }
@@ -112,12 +112,12 @@ struct FederationSurvey {
     guard wasFailing || !first.isEmpty else { return }
     try await Task.sleep(for: ReplicatedObjects.delay)
     if wasFailing, Self.isFailing(try await replicationStatus(of: name)) {
-      add(.blocker, "A datacenter keeps failing to replicate the ACLs of \(primary).", remedy: Self.remedy, [name])
+      add(.critical, "A datacenter keeps failing to replicate the ACLs of \(primary).", remedy: Self.remedy, [name])
     }
     let behind = ReplicatedObjects.lasting(first, try await differences(of: name, from: primary))
     // An older release may have dropped fields of a config entry that it did replicate.
     add(
-      .blocker, "\(name) has stopped replicating from \(primary).",
+      .critical, "\(name) has stopped replicating from \(primary).",
       remedy: Self.remedy,
       behind.filter { $0.kind != .configEntry }.map(\.description))
     add(
@@ -126,8 +126,8 @@ struct FederationSurvey {
       behind.filter { $0.kind == .configEntry }.map(\.name))
   }
 
-  private mutating func add(_ severity: PreflightFinding.Severity, _ text: String, remedy: String, _ items: [String]) {
-    findings += items.map { PreflightFinding(severity, .federation, text, remedy: remedy, item: $0) }
+  private mutating func add(_ status: Finding.Status, _ text: String, remedy: String, _ items: [String]) {
+    findings += items.map { Finding(status, .federation, text, remedy: remedy, item: $0) }
   }
 
   private mutating func differences(of name: String, from primary: String) async throws -> Differences {
@@ -189,11 +189,11 @@ extension APIRequest {
   }
 }
 
-extension PreflightFinding {
+extension Finding {
   /// The finding, as the report about another datacenter shows it.
-  func `in`(datacenter: String) -> PreflightFinding {
-    var finding = PreflightFinding(severity, area, "In \(datacenter): \(text)", remedy: remedy)
-    finding.items = items
+  func `in`(datacenter: String) -> Finding {
+    var finding = self
+    finding.text = "In \(datacenter): \(text)"
     return finding
   }
 }

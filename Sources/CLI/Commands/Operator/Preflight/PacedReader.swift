@@ -13,7 +13,8 @@ struct PacedReader {
     /// The agent's configuration turns the feature off.
     case disabled
     case denied
-    case failed(String)
+    /// `quote` continues the reason with the text of an error response, which may name a record.
+    case failed(String, quote: String = "")
 
     /// Null unless the read succeeded.
     var value: Dynamic { if case .value(let value, _) = self { value } else { .null } }
@@ -101,12 +102,12 @@ struct PacedReader {
     if FailureKind(body: text) == .unknownEntryKind { return .absent }
     if FailureKind(body: text) == .featureDisabled { return .disabled }
     if text.contains(ForwardingContext.needsTokenReplication.description) { return .disabled }
-    return [401, 403].contains(response.status) ? .denied : .failed("status \(response.status) \(text)")
+    return [401, 403].contains(response.status) ? .denied : .failed("status \(response.status)", quote: " \(text)")
   }
 
   /// Without the URL, so that equal failures merge.
   private static func cause(of error: ClientError) -> String {
-    if case .noResponse(_, _, let cause) = error { return cause }
+    if case .noResponse(_, _, let cause) = error { return cause.description }
     return error.description
   }
 }

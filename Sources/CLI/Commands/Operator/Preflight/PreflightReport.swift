@@ -1,39 +1,22 @@
 import Model
 
-/// Something that an operator has to know before a migration or a downgrade.
-struct PreflightFinding: Equatable {
-  /// In the order of the report.
-  enum Severity: String, CaseIterable {
-    /// It would stop working, or stop the migration.
-    case blocker
-    /// It could not be read, so it may hide blockers.
-    case unchecked
-    /// It would work differently.
-    case warning
-  }
+/// The part of the datacenter that a finding is about.
+enum PreflightArea: String {
+  case members, federation, agent, enterprise, peerings, ca, services, queries, kv, acl, state, log
+  case snapshot, dns, chains, intentions
+  case configEntries = "config-entries"
+}
 
-  /// The part of the datacenter.
-  enum Area: String {
-    case members, federation, agent, enterprise, peerings, ca, services, queries, kv, acl, state, log
-    case snapshot, dns, chains, intentions
-    case configEntries = "config-entries"
-  }
-
-  let severity: Severity
-  let area: Area
-  let text: String
-  let remedy: String
-  /// The members, services or records that it applies to.
-  var items: [String]
-
-  init(_ severity: Severity, _ area: Area, _ text: String, remedy: String, item: String? = nil) {
-    self.severity = severity
-    self.area = area
+extension Finding {
+  /// Something that would stop working (`critical`), would work differently (`warning`), or could not be read.
+  init(_ status: Status, _ area: PreflightArea, _ text: String, remedy: String, item: String? = nil) {
     // Validators list their errors on several lines.
-    self.text = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-    self.remedy = remedy
+    self.init(area.rawValue, status, text.split(whereSeparator: \.isWhitespace).joined(separator: " "), remedy: remedy)
     items = item.map { [$0] } ?? []
   }
+
+  /// What the report calls the status.
+  fileprivate var severity: String { [.critical: "blocker", .unknown: "unchecked"][status] ?? status.rawValue }
 }
 
 /// The findings about a datacenter; equal ones are merged.
@@ -50,9 +33,6 @@ struct PreflightReport {
     }
   }
 
-  /// How many items of a finding the text names; JSON has all.
-  private static let shownItems = 10
-
   /// The name of the agent that was asked; empty if the token may not read it.
   var agent = ""
   /// The release to go back to; nil in a report about a migration from Consul.
@@ -60,15 +40,15 @@ struct PreflightReport {
   /// The datacenters that are federated with this one.
   var otherDatacenters: [String] = []
   /// How many objects were examined in each area.
-  var examined: [PreflightFinding.Area: Int] = [:]
+  var examined: [PreflightArea: Int] = [:]
   /// Nil without a rehearsal.
   var rehearsal: RehearsalTally?
-  private var merged: [PreflightFinding] = []
+  private var merged: [Finding] = []
   private var places: [[String]: Int] = [:]
 
-  mutating func add(_ findings: [PreflightFinding]) {
+  mutating func add(_ findings: [Finding]) {
     for finding in findings {
-      let key = [finding.severity.rawValue, finding.area.rawValue, finding.text]
+      let key = [finding.status.rawValue, finding.check, finding.text]
       if let place = places[key] {
         merged[place].items += finding.items
       } else {
@@ -78,16 +58,16 @@ struct PreflightReport {
     }
   }
 
-  /// The most severe first.
-  var findings: [PreflightFinding] {
-    PreflightFinding.Severity.allCases.flatMap { severity in merged.filter { $0.severity == severity } }
+  /// The most severe first. What could not be read may hide blockers.
+  var findings: [Finding] {
+    [Finding.Status.critical, .unknown, .warning].flatMap { status in merged.filter { $0.status == status } }
   }
 
   var verdict: Verdict {
-    switch findings.first?.severity {
-    case .blocker: .blocked
-    case .unchecked: .incomplete
-    case .warning, nil: .ready
+    switch findings.first?.status {
+    case .critical: .blocked
+    case .unknown: .incomplete
+    case .warning, .passing, nil: .ready
     }
   }
 
@@ -105,7 +85,7 @@ struct PreflightReport {
   var document: Dynamic {
     let findings = findings.map { finding -> Dynamic in
       [
-        "Severity": .string(finding.severity.rawValue), "Area": .string(finding.area.rawValue),
+        "Severity": .string(finding.severity), "Area": .string(finding.check),
         "Finding": .string(finding.text), "Remedy": .string(finding.remedy),
         "Items": .array(finding.items.map { .string($0) }),
       ]
@@ -121,12 +101,7 @@ struct PreflightReport {
   }
 
   var text: String {
-    let rows = findings.flatMap { finding in
-      let rest = finding.items.count - Self.shownItems
-      let items = finding.items.prefix(Self.shownItems).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
-      return [[finding.severity.rawValue, finding.area.rawValue, finding.text]]
-        + (items.isEmpty ? [] : [["", "", "Affects " + items]]) + [["", "", "-> " + finding.remedy]]
-    }
+    let rows = findings.flatMap { $0.rows(as: $0.severity) }
     return (rows.isEmpty ? "" : Columns.render(rows) + "\n\n") + Lines.join(summary)
   }
 

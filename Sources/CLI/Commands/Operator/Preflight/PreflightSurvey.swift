@@ -6,7 +6,7 @@ import struct ProconsulKernel.ReleaseNumber
 
 /// Reads a datacenter and those that are federated with it part by part, and passes each part to its rules. Whatever it cannot read in full becomes a finding, too.
 struct PreflightSurvey {
-  private typealias Area = PreflightFinding.Area
+  private typealias Area = PreflightArea
 
   /// The first release of Consul that tells when it has filtered a list.
   private static let firstFilterHeader = ReleaseNumber(1, 11)
@@ -89,7 +89,7 @@ struct PreflightSurvey {
     case .value(.array(let peers), _): return peers.count
     case .value, .absent, .disabled: cause = "it does not answer like a Consul agent"
     case .denied: cause = "it blocks /v1/status/peers"
-    case .failed(let reason): cause = reason
+    case .failed(let reason, let quote): cause = reason + quote
     }
     throw CommandFailure("Error querying the agent: \(cause). Check -http-addr, and that the agent reaches a server.")
   }
@@ -202,7 +202,7 @@ struct PreflightSurvey {
 
   /// Applies rules to each element of a list that ACLs may filter.
   private mutating func examineEach(
-    _ area: Area, _ what: String, _ path: String, item: String? = nil, _ rules: (Dynamic) -> [PreflightFinding]
+    _ area: Area, _ what: String, _ path: String, item: String? = nil, _ rules: (Dynamic) -> [Finding]
   ) async throws {
     let elements = take(try await get(path), area, what, item: item, isList: true)?.array ?? []
     report.examined[area, default: 0] += elements.count
@@ -225,7 +225,7 @@ struct PreflightSurvey {
     isRequired: Bool = false
   ) -> Dynamic? {
     func unchecked(_ text: String, remedy: String = Self.tokenRemedy, item: String? = nil) {
-      report.add([PreflightFinding(.unchecked, area, text, remedy: remedy, item: item)])
+      report.add([Finding(.unknown, area, text, remedy: remedy, item: item)])
     }
     let uncertain = "Some \(what) may be hidden from this token; the agent does not tell."
     switch outcome {
@@ -241,8 +241,9 @@ struct PreflightSurvey {
     case .absent: if isList, !trustsLists { unchecked(uncertain) }
     case .disabled: break
     case .denied: unchecked("The token may not read the \(what).", item: item)
-    case .failed(let reason):
-      unchecked("The \(what) could not be read: \(reason)", remedy: "Run it again, with a lower -rate.", item: item)
+    case .failed(let reason, let quote):
+      unchecked(
+        "The \(what) could not be read: \(reason + quote)", remedy: "Run it again, with a lower -rate.", item: item)
     }
     return nil
   }

@@ -1,3 +1,4 @@
+import Basics
 import NIOCore
 import ProconsulKernel
 import ProconsulServer
@@ -179,7 +180,7 @@ class RoutedCall: PendingQuery, ServerUser, @unchecked Sendable {
   private func giveUp(at address: String) {
     current?.cancel()
     let reason = "\(RPCError.uncertainWrite): server \(address) is unresponsive or has lost the leader"
-    let error = RouteError.remote(.broken(reason))
+    let error = RouteError.remote(.broken(ConnectionFailure(.timedOut, reason)))
     countFailure(error)
     finish(with: error)
   }

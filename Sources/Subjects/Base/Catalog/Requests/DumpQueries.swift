@@ -123,7 +123,7 @@ package struct NodeDumpEntry: Record {
     checks = details.checks
   }
 
-  var details: NodeDetails { NodeDetails(node: Row(node), services: services, checks: checks) }
+  package var details: NodeDetails { NodeDetails(node: Row(node), services: services, checks: checks) }
 
   package static let schema = Schema<NodeDumpEntry>("structs.NodeInfo") {
     $0.field("ID", \.node.id)

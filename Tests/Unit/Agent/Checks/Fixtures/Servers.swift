@@ -5,6 +5,7 @@ import NIOHTTP1
 import NIOHTTP2
 import NIOPosix
 import NIOSSL
+import ProconsulDialing
 import ProconsulGRPC
 import ProconsulTestIsolation
 import Synchronization
@@ -17,7 +18,7 @@ let group = MultiThreadedEventLoopGroup.singleton
 struct TestServer {
   let channel: any Channel
 
-  var place: String { channel.localAddress?.hostPortText ?? "" }
+  var place: String { channel.localAddress?.place ?? "" }
   var port: Int { channel.localAddress?.port ?? 0 }
 
   static func tcp(

@@ -26,7 +26,8 @@ final class TestControl: AgentControl, Sendable {
   let nodeName = "s1"
   let proxies: [ConnectedProxy] = []
   let isSetBack = false
-  func diagnoseLeader(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
+  let reachesNoServer = false
+  func diagnoseOutage(token: String, on loop: any EventLoop) -> EventLoopFuture<Diagnosis> {
     diagnose(token: token, on: loop)
   }
 

@@ -73,8 +73,7 @@ struct AnswerComparer {
       case .disabled: return .unavailable
       case .absent where question.area == .configEntries: return .unavailable
       case .denied where request.token == nil: return .failed("the token lacks a permission")
-      // The text of an error may quote a record.
-      case .failed(let reason): return .failed(reason.hasPrefix("status") ? String(reason.prefix(10)) : reason)
+      case .failed(let reason, _): return .failed(reason)
       case .value, .absent, .denied: break
       }
       let own = try await ours(request)

@@ -9,7 +9,7 @@ struct Question {
     case dns(DNSQuestion)
   }
 
-  let area: PreflightFinding.Area
+  let area: PreflightArea
   /// How the report names the route, such as `GET /v1/health/service/:service`.
   let route: String
   /// How the report names what was asked about.
@@ -21,7 +21,7 @@ struct Question {
 
   /// - Parameter name: replaces the placeholder in `path`, which begins with a colon.
   static func get(
-    _ area: PreflightFinding.Area, _ path: String, _ name: String = "", with parameters: [(String, String)] = [],
+    _ area: PreflightArea, _ path: String, _ name: String = "", with parameters: [(String, String)] = [],
     as shape: AnswerComparison.Shape = .document, after dependencies: [APIRequest] = []
   ) -> Question {
     let segments = path.split(separator: "/", omittingEmptySubsequences: false)

@@ -13,10 +13,10 @@ import ProconsulStore
 struct Rehearsal {
   /// Why nothing could be compared.
   struct SetupError: Error {
-    let finding: PreflightFinding
+    let finding: Finding
 
-    init(_ text: String, remedy: String, _ severity: PreflightFinding.Severity = .unchecked) {
-      finding = PreflightFinding(severity, .snapshot, text, remedy: remedy)
+    init(_ text: String, remedy: String, _ status: Finding.Status = .unknown) {
+      finding = Finding(status, .snapshot, text, remedy: remedy)
     }
   }
 
@@ -60,7 +60,7 @@ struct Rehearsal {
         return try reading.finish()
       }
     } catch let error as SnapshotError {
-      throw SetupError("Proconsul cannot restore the snapshot: \(error)", remedy: "Do not migrate yet.", .blocker)
+      throw SetupError("Proconsul cannot restore the snapshot: \(error)", remedy: "Do not migrate yet.", .critical)
     } catch {
       throw SetupError(
         "The snapshot could not be read: \(describe(error))",
@@ -103,14 +103,14 @@ struct Rehearsal {
     let nameServer = nameServer(dnsAddress)
     if nameServer == nil {
       let text = "The agent has no DNS port, so DNS was not compared."
-      report.add([PreflightFinding(.warning, .dns, text, remedy: "If other agents have one, name it with -dns-addr.")])
+      report.add([Finding(.warning, .dns, text, remedy: "If other agents have one, name it with -dns-addr.")])
     }
     var comparer = AnswerComparer(
       consul: reader, copy: copy, copyClient: copyClient, index: snapshot.metadata.index, nameServer: nameServer)
     let source = try await questionSource(comparer.ours)
     if options["ACLsEnabled"] == true, source.tokens.isEmpty {
       let text = "The token may not read the secrets of other tokens, so their permissions were not compared."
-      report.add([PreflightFinding(.unchecked, .acl, text, remedy: "Use a management token.")])
+      report.add([Finding(.unknown, .acl, text, remedy: "Use a management token.")])
     }
     let steps: [(String, () async throws -> [Question])] = [
       ("the catalog", source.catalog), ("DNS", source.names),

@@ -1,13 +1,15 @@
+import Model
+
 /// The results of a rehearsal so far.
 struct RehearsalTally {
   /// An area counts as unchecked if this many times more was left out than compared, and at least this much.
   private static let leftOutFactor = 5
 
   /// How many answers and records were compared in each area.
-  private(set) var compared: [PreflightFinding.Area: Int] = [:]
+  private(set) var compared: [PreflightArea: Int] = [:]
   /// How many were left out, because they have changed since the snapshot.
-  private(set) var leftOut: [PreflightFinding.Area: Int] = [:]
-  private var noted: [PreflightFinding] = []
+  private(set) var leftOut: [PreflightArea: Int] = [:]
+  private var noted: [Finding] = []
 
   mutating func add(_ result: AnswerComparison.Result, of question: Question) {
     compared[question.area, default: 0] += result.equal + result.differences.count
@@ -17,8 +19,8 @@ struct RehearsalTally {
       // Whoever knows the ID of a prepared query can execute it, with the token that it has captured.
       if question.shape == .records(identity: ["ID"]) { item = String(item.prefix(8)) }
       noted += fields.sorted().map {
-        PreflightFinding(
-          .blocker, question.area, "Proconsul answers \(question.route) differently in \($0).",
+        Finding(
+          .critical, question.area, "Proconsul answers \(question.route) differently in \($0).",
           remedy: "Compare the answers with -serve. If this matters to you, attach this report to a bug report.",
           item: item)
       }
@@ -29,17 +31,17 @@ struct RehearsalTally {
 
   mutating func fail(_ question: Question, _ reason: String) {
     noted.append(
-      PreflightFinding(
-        .unchecked, question.area, "Consul did not answer \(question.route): \(reason).",
+      Finding(
+        .unknown, question.area, "Consul did not answer \(question.route): \(reason).",
         remedy: "Remove the cause, and rehearse again.", item: question.item.isEmpty ? nil : question.item))
   }
 
-  var findings: [PreflightFinding] {
+  var findings: [Finding] {
     let hidden = leftOut.filter { $0.value >= Self.leftOutFactor * max(compared[$0.key] ?? 0, 1) }.keys
     return noted
       + hidden.sorted { $0.rawValue < $1.rawValue }.map {
-        PreflightFinding(
-          .unchecked, $0, "Nearly everything has changed since the snapshot, so little could be compared.",
+        Finding(
+          .unknown, $0, "Nearly everything has changed since the snapshot, so little could be compared.",
           remedy: "Rehearse again with a new snapshot, at a quieter time or with a higher -rate.")
       }
   }

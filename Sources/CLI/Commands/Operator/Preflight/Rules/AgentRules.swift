@@ -7,21 +7,21 @@ enum AgentRules {
   private static let requestBytesMax = 64 << 20
 
   /// - Parameter agent: the response of `GET /v1/agent/self`.
-  static func findings(_ agent: Dynamic) -> [PreflightFinding] {
+  static func findings(_ agent: Dynamic) -> [Finding] {
     let name = agent["Config"]?["NodeName"]?.string ?? ""
-    var findings: [PreflightFinding] = []
-    func add(_ severity: PreflightFinding.Severity, _ text: String, remedy: String) {
-      findings.append(PreflightFinding(severity, .agent, text, remedy: remedy, item: name))
+    var findings: [Finding] = []
+    func add(_ status: Finding.Status, _ text: String, remedy: String) {
+      findings.append(Finding(status, .agent, text, remedy: remedy, item: name))
     }
     guard let shown = agent["DebugConfig"], shown.object != nil else {
-      add(.unchecked, "The agent does not show its configuration.", remedy: "Run \"proconsul validate\" on its files.")
+      add(.unknown, "The agent does not show its configuration.", remedy: "Run \"proconsul validate\" on its files.")
       return findings
     }
     if shown["VersionMetadata"]?.string?.hasPrefix("ent") == true { findings.append(EditionRules.enterprise()) }
     let configuration = ReportedConfiguration(debugConfig: shown)
     for error in configuration.errors {
       add(
-        .blocker, "Proconsul would not start with this configuration: \(error)",
+        .critical, "Proconsul would not start with this configuration: \(error)",
         remedy: "Change it for Proconsul, on every agent that has it.")
     }
     for (path, reason) in configuration.ineffective {

@@ -5,7 +5,7 @@ import ProconsulRoutes
 /// Service instances, prepared queries and keys, judged by the rules for writing them.
 enum CatalogRules {
   /// - Parameter instance: an element of `GET /v1/health/service/NAME`.
-  static func findings(instance: Dynamic) -> [PreflightFinding] {
+  static func findings(instance: Dynamic) -> [Finding] {
     let shown = instance["Service"] ?? .null
     let item = "\(shown["ID"]?.string ?? "") on \(instance["Node"]?["Node"]?.string ?? "")"
     let known = KnownFields(shown, NodeService.self)
@@ -22,7 +22,7 @@ enum CatalogRules {
     if !service.proxyCode.isEmpty { findings.append(MeshRules.proxyCode(.services, item: item)) }
     if proxy.transparentProxy.dialedDirectly {
       findings.append(
-        PreflightFinding(
+        Finding(
           .warning, .services, "DialedDirectly in a registration is ignored.",
           remedy: "Set it in service-defaults, or declare explicit upstreams.", item: item))
     }
@@ -30,7 +30,7 @@ enum CatalogRules {
   }
 
   /// - Parameter query: an element of `GET /v1/query`.
-  static func findings(query shown: Dynamic) -> [PreflightFinding] {
+  static func findings(query shown: Dynamic) -> [Finding] {
     // Whoever knows the whole ID may execute the query.
     let name = shown["Name"]?.string ?? ""
     let item = name.isEmpty ? String(shown["ID"]?.string?.prefix(8) ?? "") : name
@@ -47,10 +47,10 @@ enum CatalogRules {
     return findings
   }
 
-  static func findings(key: String) -> [PreflightFinding] {
+  static func findings(key: String) -> [Finding] {
     guard let problem = KeyName.problem(key) else { return [] }
     return [
-      PreflightFinding(
+      Finding(
         .warning, .kv, "These keys could be read and deleted, but not written: \(problem)",
         remedy: "Rename them, or set disable_kv_key_validation = true on each agent as you migrate it.",
         item: key.goQuoted)

@@ -28,27 +28,27 @@ enum EditionRules {
       remedy: "Peer these datacenters instead, or federate them with retry_join_wan."),
   ]
 
-  static func enterprise(item: String? = nil) -> PreflightFinding {
-    PreflightFinding(
-      .blocker, .enterprise, "Consul Enterprise cannot share a datacenter with Proconsul.",
+  static func enterprise(item: String? = nil) -> Finding {
+    Finding(
+      .critical, .enterprise, "Consul Enterprise cannot share a datacenter with Proconsul.",
       remedy: "Change to Consul's community edition first, or copy the data to a new datacenter.", item: item)
   }
 
-  static func findings(_ feature: Feature, _ objects: [Dynamic]) -> [PreflightFinding] {
+  static func findings(_ feature: Feature, _ objects: [Dynamic]) -> [Finding] {
     let names = objects.compactMap { $0[feature.key]?.string }.filter { $0 != "default" }
     return [enterprise()]
       + names.map {
-        PreflightFinding(
-          .blocker, .enterprise, feature.problem ?? "Proconsul has no \(feature.name).", remedy: feature.remedy,
+        Finding(
+          .critical, .enterprise, feature.problem ?? "Proconsul has no \(feature.name).", remedy: feature.remedy,
           item: $0)
       }
   }
 
-  static func findings(peering: Dynamic) -> [PreflightFinding] {
+  static func findings(peering: Dynamic) -> [Finding] {
     let isOver = ["DELETING", "TERMINATED"].contains(peering["State"]?.string)
     if isOver { return [] }
     return [
-      PreflightFinding(
+      Finding(
         .warning, .peerings, "Peerings are taken over, but have been tested only against recordings of Consul.",
         remedy: "Check `consul peering list` and the traffic to each peer once a migrated server leads.",
         item: peering["Name"]?.string ?? "")

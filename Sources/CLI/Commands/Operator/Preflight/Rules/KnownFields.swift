@@ -42,18 +42,18 @@ struct KnownFields {
   }
 
   /// One finding for each unknown field.
-  func findings(_ area: PreflightFinding.Area, item: String) -> [PreflightFinding] {
+  func findings(_ area: PreflightArea, item: String) -> [Finding] {
     unknown.map {
-      PreflightFinding(
-        .blocker, area, "Proconsul does not know the field \($0), and its servers stop at a record that has it.",
+      Finding(
+        .critical, area, "Proconsul does not know the field \($0), and its servers stop at a record that has it.",
         remedy: "Write the record without it. Then save and restore a snapshot, to clear the Raft log.", item: item)
     }
   }
 }
 
-extension PreflightFinding {
+extension Finding {
   /// A record that one of Proconsul's decoders or validators rejects.
-  static func rejected(_ area: Area, _ reason: some Any, item: String) -> PreflightFinding {
-    PreflightFinding(.blocker, area, "Proconsul rejects this: \(reason)", remedy: "Correct or delete it.", item: item)
+  static func rejected(_ area: PreflightArea, _ reason: some Any, item: String) -> Finding {
+    Finding(.critical, area, "Proconsul rejects this: \(reason)", remedy: "Correct or delete it.", item: item)
   }
 }

@@ -9,10 +9,10 @@ enum MemberRules {
   /// The releases of Consul that this one is known to share a datacenter with, up to but without the upper bound.
   private static let knownReleases = ReleaseNumber(1, 8)..<ReleaseNumber(2, 2)
 
-  static let noLeader = PreflightFinding(
-    .blocker, .members, "The datacenter has no leader.", remedy: "Restore the quorum before you replace any server.")
+  static let noLeader = Finding(
+    .critical, .members, "The datacenter has no leader.", remedy: "Restore the quorum before you replace any server.")
 
-  static func findings(_ members: [ClusterMember], raftPeers: Int) -> [PreflightFinding] {
+  static func findings(_ members: [ClusterMember], raftPeers: Int) -> [Finding] {
     let present = members.filter { $0.status != .left }
     let servers = present.filter { !$0.isClient }
     let isMigrated = servers.count == raftPeers && servers.allSatisfy { $0.software?.own != nil }
@@ -20,28 +20,28 @@ enum MemberRules {
       + (isMigrated ? [] : findings(raftPeers: raftPeers))
   }
 
-  private static func findings(raftPeers: Int) -> [PreflightFinding] {
+  private static func findings(raftPeers: Int) -> [Finding] {
     switch raftPeers {
     case 1:
       [
-        PreflightFinding(
+        Finding(
           .warning, .members, "There is a single server, so its replacement has no peer to get the state from.",
           remedy: "Migrate it with a snapshot, which takes a short downtime, or add two servers first.")
       ]
     case 2:
       [
-        PreflightFinding(
-          .blocker, .members, "There are two servers, so there is no quorum while one of them is replaced.",
+        Finding(
+          .critical, .members, "There are two servers, so there is no quorum while one of them is replaced.",
           remedy: "Add a third server.")
       ]
     default: []
     }
   }
 
-  private static func findings(member: ClusterMember) -> [PreflightFinding] {
-    var findings: [PreflightFinding] = []
-    func add(_ severity: PreflightFinding.Severity, _ text: String, remedy: String) {
-      findings.append(PreflightFinding(severity, .members, text, remedy: remedy, item: member.name))
+  private static func findings(member: ClusterMember) -> [Finding] {
+    var findings: [Finding] = []
+    func add(_ status: Finding.Status, _ text: String, remedy: String) {
+      findings.append(Finding(status, .members, text, remedy: remedy, item: member.name))
     }
     if member.tags["build"]?.contains("+ent") == true { findings.append(EditionRules.enterprise(item: member.name)) }
     if let release = member.software?.consul, !knownReleases.contains(release) {
@@ -51,7 +51,7 @@ enum MemberRules {
         remedy: isOlder ? "Upgrade Consul to 1.8 or later first." : "Use a newer Proconsul, or rehearse on a copy.")
     }
     if member.tags["segment"]?.isEmpty == false {
-      add(.blocker, "Network segments are not supported.", remedy: "Move these agents to the default segment.")
+      add(.critical, "Network segments are not supported.", remedy: "Move these agents to the default segment.")
     }
     if member.isClient, member.status == .failed {
       add(
@@ -61,28 +61,28 @@ enum MemberRules {
     return findings
   }
 
-  private static func findings(server member: ClusterMember) -> [PreflightFinding] {
-    var findings: [PreflightFinding] = []
-    func add(_ severity: PreflightFinding.Severity, _ text: String, remedy: String) {
-      findings.append(PreflightFinding(severity, .members, text, remedy: remedy, item: member.name))
+  private static func findings(server member: ClusterMember) -> [Finding] {
+    var findings: [Finding] = []
+    func add(_ status: Finding.Status, _ text: String, remedy: String) {
+      findings.append(Finding(status, .members, text, remedy: remedy, item: member.name))
     }
     guard let server = ServerMember(member) else {
-      add(.blocker, "Proconsul cannot read the gossip tags of a server.", remedy: "Upgrade it to a release of Consul.")
+      add(.critical, "Proconsul cannot read the gossip tags of a server.", remedy: "Upgrade it to a release of Consul.")
       return findings
     }
     if server.status != .alive {
       add(
-        .blocker, "A server is not alive, so stopping another one may lose the quorum.",
+        .critical, "A server is not alive, so stopping another one may lose the quorum.",
         remedy: "Start it, or remove it with \"consul force-leave\".")
     }
     if server.raftVersion != 3 {
       add(
-        .blocker, "A server uses Raft protocol \(server.raftVersion); Proconsul has only version 3.",
+        .critical, "A server uses Raft protocol \(server.raftVersion); Proconsul has only version 3.",
         remedy: "Set raft_protocol = 3 and restart it.")
     }
     if member.tags["acls"] == "2" {
       add(
-        .blocker, "A server runs the legacy ACL system, which is not supported.",
+        .critical, "A server runs the legacy ACL system, which is not supported.",
         remedy: "Upgrade all servers to Consul 1.8 or later, those of the primary datacenter first.")
     }
     return findings

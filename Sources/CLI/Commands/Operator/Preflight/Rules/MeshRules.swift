@@ -15,7 +15,7 @@ enum MeshRules {
   }
 
   /// - Parameter shown: an element of `GET /v1/config/KIND`.
-  static func findings(entry shown: Dynamic) -> [PreflightFinding] {
+  static func findings(entry shown: Dynamic) -> [Finding] {
     let kindName = shown["Kind"]?.string ?? ""
     let item = "\(kindName)/\(shown["Name"]?.string ?? kindName)"
     guard let kind = ConfigEntryKind(rawValue: kindName) else {
@@ -32,7 +32,7 @@ enum MeshRules {
   }
 
   /// Valid entries that need attention.
-  private static func differences(_ entry: ConfigEntry, shown: Dynamic, item: String) -> [PreflightFinding] {
+  private static func differences(_ entry: ConfigEntry, shown: Dynamic, item: String) -> [Finding] {
     var findings = entry.hasProxyCode ? [proxyCode(.configEntries, item: item)] : []
     if entry.kind == .proxyDefaults {
       findings += self.findings(proxyConfig: DynamicMap(shown["Config"]?.object ?? .init()), .configEntries, item: item)
@@ -40,7 +40,7 @@ enum MeshRules {
     return findings
   }
 
-  static func findings(proxyConfig: DynamicMap, _ area: PreflightFinding.Area, item: String) -> [PreflightFinding] {
+  static func findings(proxyConfig: DynamicMap, _ area: PreflightArea, item: String) -> [Finding] {
     guard let template = proxyConfig[EnvoyBootstrap.templateOption]?.string, !template.isEmpty else { return [] }
     var sample = EnvoyBootstrap(proxyID: "proxy", service: "service")
     sample.options.members = proxyConfig.members
@@ -56,32 +56,32 @@ enum MeshRules {
     }
   }
 
-  static func proxyCode(_ area: PreflightFinding.Area, item: String) -> PreflightFinding {
-    PreflightFinding(
+  static func proxyCode(_ area: PreflightArea, item: String) -> Finding {
+    Finding(
       .warning, area, "Writing Lua, Wasm or envoy_…_json options requires mesh:write.",
       remedy: "Add mesh = \"write\" to the tokens that write them. What is stored keeps working.", item: item)
   }
 
   /// - Parameter shown: the response of `GET /v1/connect/ca/configuration`.
-  static func findings(caConfiguration shown: Dynamic) -> [PreflightFinding] {
+  static func findings(caConfiguration shown: Dynamic) -> [Finding] {
     let provider = shown["Provider"]?.string ?? ""
     return ReportedConfiguration(caProvider: provider, config: shown["Config"]?.object ?? DynamicObject()).errors.map {
-      PreflightFinding(
-        .blocker, .ca, "Proconsul could not issue certificates with this CA configuration: \($0)",
+      Finding(
+        .critical, .ca, "Proconsul could not issue certificates with this CA configuration: \($0)",
         remedy: "Change it with \"consul connect ca set-config\".", item: provider)
     }
   }
 
   /// - Parameter root: an element of `Roots` in `GET /v1/connect/ca/roots`.
-  static func findings(root: Dynamic) -> [PreflightFinding] {
+  static func findings(root: Dynamic) -> [Finding] {
     let chain = [root["RootCert"] ?? ""] + (root["IntermediateCerts"]?.array ?? [])
     do throws(CertificatesError) {
       for pem in chain { _ = try SignedCertificate(pem: pem.string ?? "") }
       return []
     } catch {
       return [
-        PreflightFinding(
-          root["Active"] == true ? .blocker : .warning, .ca, "Proconsul cannot use a CA certificate: \(error)",
+        Finding(
+          root["Active"] == true ? .critical : .warning, .ca, "Proconsul cannot use a CA certificate: \(error)",
           remedy: "Rotate the root to an RSA key, or an EC key of 256 bits or more.", item: root["ID"]?.string)
       ]
     }
