@@ -25,7 +25,7 @@ SEEDS ?= 1000
 FIRST_SEED ?= 0
 
 # The release from which the rig upgrades, and with which `make bench` compares.
-FORMER = 5c31e2a4
+FORMER = ead93a57
 
 # How long `make search` runs.
 MINUTES ?= 60

@@ -50,11 +50,4 @@ package enum Subjects {
     guard let section = snapshotFormat[type] else { return commands.feature(ofType: type) }
     return section.feature
   }
-
-  /// Every feature that a command or a snapshot of this release may need.
-  package static let features: [LogFeature] = {
-    let types = 0..<Command.ignoreFlag
-    let ofTypes = types.compactMap { commands.feature(ofType: $0) } + types.compactMap { feature(ofRecord: $0) }
-    return ofTypes + all.flatMap { $0.commands }.flatMap { $0.contentFeatures } + [.rulesOfConsul]
-  }()
 }

@@ -589,7 +589,7 @@ spec:
           labelSelector: {matchLabels: {app: consul, component: controller}}
       containers:
         - name: controller
-          image: "proconsul:0.5.0"
+          image: "proconsul:0.6.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
@@ -607,7 +607,7 @@ spec:
             - -login-method=consul-k8s-auth-method
             - -login-meta=pod=consul/$(POD_NAME)
             - -login-meta=pod-uid=$(POD_UID)
-            - -sidecar-image=proconsul:0.5.0
+            - -sidecar-image=proconsul:0.6.0
             - -sidecar-pull-policy=IfNotPresent
             - '-sidecar-resources={"requests":{"cpu":"10m","memory":"32Mi"}}'
             - -transparent-proxy=true
@@ -673,7 +673,7 @@ spec:
             - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: consul, component: server}}}}
       initContainers:
         - name: companion
-          image: "proconsul:0.5.0"
+          image: "proconsul:0.6.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
@@ -709,7 +709,7 @@ spec:
             - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
       containers:
         - name: consul
-          image: "proconsul:0.5.0"
+          image: "proconsul:0.6.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}

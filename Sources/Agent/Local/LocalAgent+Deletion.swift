@@ -61,7 +61,6 @@ extension LocalAgent {
     if known.isEmpty { return learnNamespace(replacing: known, token: token, completion) }
     backend.query(DeletedNamespaces(among: [known]), QueryOptions(in: .default), on: loop) { [self] result in
       switch result {
-      case .failure(.unknownMethod): completion(true)
       case .failure(let error): completion(error.isRefusal)
       case .success(let answer) where answer.value.isEmpty: learnNamespace(replacing: known, token: token, completion)
       case .success:

@@ -7,7 +7,7 @@ extension ReportGaps {
   func warn(on console: Console) {
     if !silentAgents.isEmpty {
       console.warn(
-        "Some agents report nothing, because they run an earlier release: \(silentAgents.joined(separator: ", "))")
+        "Some agents report nothing, because they run Consul: \(silentAgents.joined(separator: ", "))")
     }
     if !missingDatacenters.isEmpty {
       console.warn("Some datacenters did not respond: \(missingDatacenters.joined(separator: ", "))")

@@ -30,9 +30,8 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
   case objectNotFound(String)
   /// The request needs a feature that is turned off, or that not all servers support.
   case featureUnavailable(String)
-  /// The server runs a release without this RPC method, field or kind of config entry.
+  /// The server runs a release without this RPC method or kind of config entry.
   case unknownMethod(String)
-  indirect case unknownField(name: String, String)
   case unknownEntryKind(String)
   /// The namespace or its partition is missing or being deleted, or one of its quotas is used up (`NamespaceRefusal`).
   case unwritableNamespace(String)
@@ -80,7 +79,7 @@ package enum ServerError: Error, Equatable, CustomStringConvertible {
     case .accessObjectNotFound(let what): "\(MatchedPhrase.aclNotFound): \(what)"
     case .invalid(let text), .rejected(let text), .storage(let text), .peerRefused(let text),
       .peerUnreachable(let text), .interrupted(let text), .objectNotFound(let text), .featureUnavailable(let text),
-      .unknownMethod(let text), .unknownField(_, let text), .unknownEntryKind(let text), .unwritableNamespace(let text),
+      .unknownMethod(let text), .unknownEntryKind(let text), .unwritableNamespace(let text),
       .overBudget(let text), .overWriteRate(let text), .nodeRefused(let text), .unknownService(let text),
       .foreignTrustDomain(let text):
       text

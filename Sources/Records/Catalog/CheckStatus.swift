@@ -42,8 +42,8 @@ extension HealthCheck {
   /// The output of an imported check whose instance is in maintenance.
   package static let maintenanceAtPeer = "The instance is in maintenance at the peer."
 
-  /// Whether an imported check reports maintenance. Peers send maintenance as a status, and leaders that run Consul or
-  /// Proconsul 0.3 store that status unchanged.
+  /// Whether an imported check reports maintenance. Peers send maintenance as a status, and leaders that run Consul
+  /// store that status unchanged.
   package var isMaintenanceAtPeer: Bool {
     status == CheckStatus.maintenance.rawValue || (!peerName.isEmpty && output == Self.maintenanceAtPeer)
   }

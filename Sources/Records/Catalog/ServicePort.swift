@@ -17,8 +17,6 @@ public struct ServicePort: Record {
     $0.field("Name", \.name, number: 2)
     $0.field("Port", \.port, number: 1)
     $0.field("Default", \.isDefault, number: 3)
-    $0.message.formerNumber(1, of: 2)
-    $0.message.formerNumber(2, of: 1)
   }
 }
 
@@ -43,12 +41,6 @@ extension NodeService {
 
   /// The number of a named port; nil if the instance has none of that name.
   public func port(named name: String) -> Int? { ports.named(name)?.port }
-
-  /// Whether any field names a port.
-  package var hasPortNames: Bool {
-    !ports.isEmpty || !proxy.value.localServicePorts.isEmpty
-      || proxy.value.upstreams.contains { !$0.destinationPort.isEmpty }
-  }
 
   /// The named ports that callers in the mesh can reach at this instance.
   package var meshPorts: [ServicePort] {

@@ -14,6 +14,7 @@ final class CommandApplier: StateMachine {
   private let store: StateStore
   private let tasks: ServerTasks
   private let compared: ComparedState?
+  private let members: MemberTable?
   private let logger: Logger
   private let stop: @Sendable (_ reason: String) -> Never
   private let applied: @Sendable (AppliedBatch) -> Void
@@ -23,17 +24,20 @@ final class CommandApplier: StateMachine {
   /// - Parameters:
   ///   - tasks: the server tasks of `store`; by default they keep everything in memory.
   ///   - compared: tracks whether this server's state differs from the majority's.
+  ///   - members: is told the format of the state.
   ///   - logger: logs invalid entries.
   ///   - stop: ends the process, without changing the state, if the log contains commands of another release.
   ///   - applied: called after each batch, on the thread that applies it.
   init(
-    store: StateStore, tasks: ServerTasks? = nil, compared: ComparedState? = nil, logger: Logger,
+    store: StateStore, tasks: ServerTasks? = nil, compared: ComparedState? = nil, members: MemberTable? = nil,
+    logger: Logger,
     stop: @escaping @Sendable (_ reason: String) -> Never,
     applied: @escaping @Sendable (AppliedBatch) -> Void
   ) {
     self.store = store
     self.tasks = tasks ?? ServerTasks(ServerTaskContext(store: store))
     self.compared = compared
+    self.members = members
     self.logger = logger
     self.stop = stop
     self.applied = applied
@@ -52,6 +56,7 @@ final class CommandApplier: StateMachine {
       if let partial = chunks.withLock({ $0.changes() }) { transaction.setPartialCommands(partial) }
     }
     if let last = entries.last { tasks.applied(through: last.index) }
+    if !batch.commands(FormatRaise.self).isEmpty { members?.setFormat(store.current.tables.format) }
     applied(batch)
   }
 
@@ -109,6 +114,7 @@ final class CommandApplier: StateMachine {
       try (prepared as? StreamingRestore)?.state().restored(at: index) ?? RestoredState(stored: reader, logger: logger)
     tasks.replaceState(with: state, snapshotIndex: index)
     chunks.withLock { $0 = ChunkedCommands(store.current.partialCommands) }
+    members?.setFormat(state.tables.format)
     compared?.stateReplaced()
     ServerMetrics.restore.record(since: start)
     ServerMetrics.lastRestore.set(Int(clamping: (MetricClock.now &- start) / 1_000_000))

@@ -47,7 +47,7 @@ extension RaftNode {
       return completion(.failure(.entryTooNew(outdated.description)))
     }
     do throws(CommandError) {
-      let loggable = try LoggableCommand(command, origin: members.commandOrigin, in: Subjects.commands)
+      let loggable = try LoggableCommand(command, format: members.format, in: Subjects.commands)
       if loggable.usesNamespaces, let outdated = members.outdatedPeers(for: [.namespaces]) {
         return completion(.failure(.entryTooNew(outdated.description)))
       }

@@ -8,6 +8,7 @@ package import ProconsulCA
 package import ProconsulEnrollment
 import ProconsulFederation
 package import ProconsulKernel
+package import ProconsulOperator
 package import ProconsulOutbound
 package import ProconsulPeering
 package import ProconsulRaft
@@ -23,8 +24,9 @@ package final class ServerNode: Sendable {
     package var member: ClusterMember
     package var sessionTTLMinimum = GoDuration.seconds(10)
     package var logger: Logger
-    /// The directory for temporary files.
-    package var temporaryDirectory = "/tmp"
+    /// Nil for a server that stores nothing.
+    package var dataDirectory: String?
+    package var temporaryDirectory: String { dataDirectory ?? "/tmp" }
     /// The autopilot configuration of a new cluster.
     package var autopilot = AutopilotConfiguration()
     package var requestLimits = RequestLimits()
@@ -93,7 +95,7 @@ package final class ServerNode: Sendable {
   let hasCaughtUp = Latch()
   package let comparedState: ComparedState
   package let comparer: StateComparer
-  private let featureScanner: FeatureScanner
+  private let upgradeHost: ServerUpgradeHost
   package let limiter: RequestLimiter
   package let throttles: ThrottleEnforcer
   package let callers = CallerSamples()
@@ -157,11 +159,11 @@ package final class ServerNode: Sendable {
     let comparedState = ComparedState(settings.comparison, logger: settings.logger)
     self.comparedState = comparedState
     comparer = StateComparer(comparedState, settings.comparison, members: members, logger: settings.logger)
-    featureScanner = FeatureScanner(store: store)
+    upgradeHost = ServerUpgradeHost(members: members, dataDirectory: settings.dataDirectory)
     let leaderTasks = LeaderTasks(
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
       holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters },
-      comparer: comparer, scanner: featureScanner, releases: members.releases)
+      comparer: comparer, upgradeHost: upgradeHost, releases: members.releases)
     let memberReconciler = MemberReconciler(
       settings: settings, lease: raftOptions.settings.leaderLeaseTimeout, store: store, members: members, loop: loop,
       propose: { proposals.propose($0) })
@@ -184,7 +186,8 @@ package final class ServerNode: Sendable {
     raft = try RaftNode(
       options: raftOptions, storage: storage,
       machine: CommandApplier(
-        store: store, tasks: serverTasks, compared: comparedState, logger: settings.logger, stop: settings.stop
+        store: store, tasks: serverTasks, compared: comparedState, members: members, logger: settings.logger,
+        stop: settings.stop
       ) {
         if comparedState.applied($0) {
           stopLeading()
@@ -226,7 +229,7 @@ package final class ServerNode: Sendable {
     watchdog.start(raft, on: loop)
     serverTasks.start(on: loop)
     comparer.start(raft, on: loop)
-    featureScanner.start(raft)
+    upgradeHost.start(raft)
   }
 
   /// Whether damage has set the state back, so that this server cannot tell which tokens are valid.
@@ -234,6 +237,8 @@ package final class ServerNode: Sendable {
 
   /// Nil if cluster peering is disabled.
   package var peerings: PeeringManager? { leaderTasks.components[PeeringManager.self] }
+
+  package var formatRaiser: FormatRaiser { leaderTasks.components.required(FormatRaiser.self) }
 
   /// Nil without `Settings.enrollment`.
   package var enrollmentLeader: EnrollmentLeader? { leaderTasks.components[EnrollmentLeader.self] }
@@ -280,7 +285,7 @@ package final class ServerNode: Sendable {
     leaderLogger.stop()
     watchdog.stop()
     comparer.stop()
-    featureScanner.stop()
+    upgradeHost.stop()
   }
 
   /// Stops Raft. All acknowledged writes are on disk.

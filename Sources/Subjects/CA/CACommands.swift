@@ -20,10 +20,6 @@ extension CARequest: RecordCommand {
       + (config?.isExternal == true ? [.externalProvider] : [])
   }
 
-  package static var contentFeatures: [LogFeature] {
-    Operation.allCases.compactMap(LogFeature.operation) + [.externalProvider]
-  }
-
   package var applyMetric: MetricSample? { Self.metrics[op] }
   private static let metrics = OperationMetrics("fsm.ca", Operation.allCases.map(\.rawValue))
 }
@@ -48,7 +44,7 @@ extension LogFeature {
   static let certificateAuthority = LogFeature(name: "a certificate authority", consul: ReleaseNumber(1, 2))
   /// An older server would store the configuration, but could not sign as the leader.
   static let externalProvider = LogFeature(
-    name: "Vault or AWS as the certificate authority", consul: ReleaseNumber(1, 7), own: ReleaseNumber(0, 3))
+    name: "Vault or AWS as the certificate authority", consul: ReleaseNumber(1, 7))
   static let leafIndex = LogFeature(name: "the index of a certificate", consul: ReleaseNumber(1, 5))
 
   static func operation(_ op: CARequest.Operation) -> LogFeature? {

@@ -144,7 +144,7 @@ struct ConfigPlan {
     checkInvariant(steps.allSatisfy { $0.old != nil || $0.new != nil }, "each step writes or deletes an entry")
     let batch = ConfigEntryBatch(
       steps.map { .init($0.id, from: $0.old, to: $0.new) }, datacenter: context.datacenter,
-      author: try context.author(cause), allServersKnow: context.allServersKnow)
+      author: try context.author(cause))
     if let limit = batch.exceededLimit { report.problems.append(.init(limit)) }
     // Skip the trial if there are problems: the rules between entries would report each invalid entry as missing.
     guard report.problems.isEmpty, let result = trial(of: batch) else { return .immediate(report) }
@@ -162,7 +162,7 @@ struct ConfigPlan {
 
   private mutating func checkReleases() {
     let feature = ConfigEntryBatch.feature
-    let release = "\(Release.product) \(feature.own)"
+    let release = ReleaseNumber.oldestPeerName
     let releases = context.components[AgentReleases.self]
     if !context.allServersKnow(feature) {
       let text = "The change cannot be atomic until all servers run \(release) or newer"
@@ -180,8 +180,7 @@ struct ConfigPlan {
     var transaction = StateTransaction(context.state.in(.default), recordsChanges: false)
     transaction.tables.entryObserver = nil
     transaction.tables.catalogObserver = nil
-    // As for any command without a mark in its type byte. The batch itself says whether later rules apply.
-    let result = transaction.apply(batch.command, index: report.index + 1, origin: .firstRelease)
+    let result = transaction.apply(batch.command, index: report.index + 1)
     if case .number = result { return transaction.snapshot() }
     note(result)
     return nil

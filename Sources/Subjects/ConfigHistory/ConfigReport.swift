@@ -43,7 +43,7 @@ package struct ConfigReport: Record {
   package var traffic: [StrandedTraffic] = []
   package var warnings: [String] = []
   package var harms: [Harm] = []
-  /// Whether `harms` is complete. False without a preview, or if an older release has made it or passed it on.
+  /// Whether `harms` is complete. False without a preview.
   package var listsHarms = false
   package var problems: [Problem] = []
   var refusal: HistoryRefusal?

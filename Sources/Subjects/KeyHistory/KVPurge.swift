@@ -42,7 +42,6 @@ package struct KVPurge: Record, RPCWriteRequest, NamespacedWrite {
   package func response(_ reply: Bool) -> Response { Response(isUnmatched: !reply) }
   package func reply(_ response: Response) -> Bool { !response.isUnmatched }
 
-  /// Release 0.3 sends an empty response.
   package struct Response: Record {
     fileprivate var isUnmatched = false
 

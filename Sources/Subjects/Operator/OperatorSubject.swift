@@ -5,12 +5,12 @@ package import ProconsulStore
 import ProconsulSubjectAPI
 package import ProconsulTelemetry
 
-/// The autopilot configuration. Operator queries about Raft and gossip do not use replicated state: this folder has only
+/// The autopilot configuration and the data format. Operator queries about Raft and gossip do not use replicated state: this folder has only
 /// their messages, and the agent has the routes.
 package enum OperatorSubject: Subject {
-  package static let commands: [any LogCommand.Type] = [AutopilotSetConfigRequest.self]
+  package static let commands: [any LogCommand.Type] = [AutopilotSetConfigRequest.self, FormatRaise.self]
   package static let queries: [any ReadQuery.Type] = [AutopilotGetConfiguration.self]
-  package static let writes: [any WriteRequest.Type] = [AutopilotSetConfiguration.self, DowngradeCheck.self]
+  package static let writes: [any WriteRequest.Type] = [AutopilotSetConfiguration.self, UpgradeFinish.self]
 
   package static let snapshotSections = [
     SnapshotSection(SnapshotRecord.autopilot, of: AutopilotConfiguration.self, feature: nil) { tables, writer in
@@ -21,6 +21,7 @@ package enum OperatorSubject: Subject {
   ]
 
   package static func addLeaderTasks(to leader: inout LeaderContext) {
+    leader.add(FormatRaiser(leader))
     let initial = leader.components[AutopilotConfiguration.self] ?? AutopilotConfiguration()
     let command = AutopilotSetConfiguration(initial).command(in: leader.datacenter)
     leader.add(InitialRecords(leader) { $0.autopilotConfiguration == nil ? [command] : [] })

@@ -20,19 +20,10 @@ private enum Exports {
     let respond: @Sendable ([ResolvedExportedService], ResponseHead) -> Void = { services, head in
       filter.select(from: services, for: exchange) { found in exchange.list(head, found) { $1.encodeJSON(&$0) } }
     }
-    // Consul's servers answer only over gRPC, which stays in the datacenter. Proconsul 0.2 answers only over net/rpc.
-    let overRPC: @Sendable () -> Void = {
-      exchange.read(ResolvedExportedServices(), options) { respond($0.value, exchange.head($0, options)) }
-    }
+    // Consul's servers answer only over gRPC, which stays in the datacenter.
     guard !api.hasTenancy, options.datacenter.isEmpty || options.datacenter == api.backend.datacenter else {
-      return overRPC()
+      return exchange.read(ResolvedExportedServices(), options) { respond($0.value, exchange.head($0, options)) }
     }
-    exchange.read(ExportedServicesGet(), options) { answer in
-      if answer.value.isUnsupported {
-        overRPC()
-      } else {
-        respond(answer.value.services, exchange.head(answer, options))
-      }
-    }
+    exchange.read(ExportedServicesGet(), options) { respond($0.value.services, exchange.head($0, options)) }
   }
 }

@@ -53,5 +53,5 @@ extension LogFeature {
   static let peerings = LogFeature(name: "a cluster peering", consul: ReleaseNumber(1, 14))
   /// Earlier releases only store the peerings that Consul has made.
   static let peeringStreams = LogFeature(
-    name: "a cluster peering", consul: ReleaseNumber(1, 14), own: ReleaseNumber(0, 3))
+    name: "a cluster peering", consul: ReleaseNumber(1, 14))
 }

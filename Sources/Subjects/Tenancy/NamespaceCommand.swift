@@ -86,12 +86,7 @@ package struct NamespaceCommand: Record, RecordCommand {
   }
 
   package var requiredFeatures: [LogFeature] {
-    [.namespaces] + (namespace.scope.isDefaultPartition ? [] : [.partitions]) + namespace.features
-      + (isRemembered || operation == .adopt ? [.rememberedDeletions] : [])
-  }
-
-  package static var contentFeatures: [LogFeature] {
-    [.partitions, .furtherLimits, .namespacesOfPeers, .rememberedDeletions]
+    [.namespaces] + (namespace.scope.isDefaultPartition ? [] : [.partitions])
   }
 
   /// Operators end an overload by giving a namespace a quota.
@@ -123,14 +118,6 @@ extension StateTransaction {
     removeTables(of: scope)
     tables.namespaceRecords.remove(.exact(scope.description), owner: owner)
     bumpIndex(IndexName.namespaces)
-  }
-}
-
-extension Namespace {
-  /// What a server must support to store this record, besides namespaces.
-  var features: [LogFeature] {
-    (budget?.features ?? []) + (isOrphaned ? [.rememberedDeletions] : [])
-      + (holdsOnlyImports ? [.namespacesOfPeers] : [])
   }
 }
 

@@ -38,13 +38,8 @@ final class NamespaceReplicator: LeaderTask {
     let plan = NamespaceReplicationPlan(
       local: local, restoredAt: tables.index(of: IndexName.restore), primary: answer.value,
       deleted: try await deleted(among: absent, token: token), now: leader.wallClock())
-    let isUpgraded = leader.proposals.obstacle(to: .rememberedDeletions) == nil
     for var command in plan.commands {
-      command.isRemembered = isUpgraded && command.operation == .delete
-      if command.operation == .adopt, !isUpgraded {
-        command.operation = .set
-        command.namespace.isOrphaned = false
-      }
+      command.isRemembered = command.operation == .delete
       _ = try await leader.proposals.commit(Command(command))
       guard command.namespace.isOrphaned else { continue }
       leader.logger.warning(
@@ -54,7 +49,7 @@ final class NamespaceReplicator: LeaderTask {
     return plan.isComplete ? answer.index : 0
   }
 
-  /// A primary that runs release 0.4.0 cannot report deletions, so nothing counts as deleted.
+  /// A primary that runs Consul cannot report deletions, so nothing counts as deleted.
   private func deleted(among ids: Set<String>, token: Secret) async throws(ServerError) -> Set<String> {
     if ids.isEmpty { return [] }
     var options = QueryOptions(in: .default)

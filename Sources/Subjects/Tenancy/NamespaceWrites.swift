@@ -37,7 +37,6 @@ struct NamespaceWrite: DescribedWrite {
     new.budget = (namespace.budget ?? old?.budget).flatMap { $0.isEmptyValue ? nil : $0 }
     if new.budget != old?.budget { try context.requireControl(ofPartition: scope) }
     // A secondary datacenter that cannot read one record stops replicating all namespaces.
-    try context.requireAllAgents(toSupport: new.budget == old?.budget ? [] : new.features)
     var command = NamespaceCommand(.set, new)
     if !scope.isDefaultNamespace, context.components[AccessControlSettings.self] != nil {
       command.policy = BuiltinPolicies.namespaceManagement(id: Identifier.random())
@@ -70,7 +69,7 @@ struct NamespaceDelete: DescribedWrite {
     guard var namespace = context.state.tables.record(of: scope) else { return .immediate(()) }
     namespace.deletedAt = context.now
     var command = NamespaceCommand(.delete, namespace)
-    command.isRemembered = context.allServersKnow(.rememberedDeletions)
+    command.isRemembered = true
     return .command(Command(command)) { (result) throws(ServerError) in
       _ = try result.success(prefix: "")
     }

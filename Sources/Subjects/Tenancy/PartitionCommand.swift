@@ -69,12 +69,6 @@ package struct PartitionCommand: Record, RecordCommand {
     [RequiredPermission(.operatorWrite)]
   }
 
-  package var requiredFeatures: [LogFeature] {
-    [.partitions] + partition.features + (isRemembered ? [.rememberedDeletions] : [])
-  }
-
-  package static var contentFeatures: [LogFeature] { [.partitionKeyRotation] }
-
   /// Operators end an overload by giving a partition a quota.
   package var isEssential: Bool { true }
 
@@ -112,12 +106,5 @@ extension StateTransaction {
     if tables.contains(partition.scope) { return }
     tables.partitionRecords.remove(.exact(partition.name), owner: owner)
     bumpIndex(IndexName.partitions)
-  }
-}
-
-extension Partition {
-  /// What a server must support to store this record, besides partitions.
-  var features: [LogFeature] {
-    (budget?.features ?? []) + (nextGossipKey.isEmpty && formerGossipKey.isEmpty ? [] : [.partitionKeyRotation])
   }
 }

@@ -12,7 +12,7 @@ package struct PartitionGossipKey: DescribedQuery, IndexedQuery, PartitionedQuer
   package static let method = "Partition.GossipKey"
 
   private var node = ""
-  /// Whether the response is the whole list `gossipKeys`. Agents of release 0.4.0 accept only one key.
+  /// Whether the response is the whole list `gossipKeys`. Otherwise it is the key in use.
   private var wantsAll = false
 
   package init() {}
@@ -53,10 +53,6 @@ package enum KeyRotationStep: String, FieldChoice {
   case retire
 }
 
-extension LogFeature {
-  static let partitionKeyRotation = ofTenants("rotating the gossip key of a partition")
-}
-
 extension Partition {
   /// The keys that the partition's agents accept, separated by commas. Agents encrypt with the first key.
   package var gossipKeys: Secret {
@@ -95,7 +91,6 @@ struct PartitionKeyRotate: DescribedWrite {
         "there is no partition \(name.goQuoted) with a gossip key of its own; for the default partition, use consul keyring"
       )
     }
-    try context.requireAllAgents(toSupport: [.partitionKeyRotation])
     var command = PartitionCommand(.set, Partition(name: stored.name))
     command.partition.nextGossipKey = .randomKey()
     command.keyStep = step

@@ -121,7 +121,7 @@ struct PartitionDelete: DescribedWrite {
     partition.id = stored.id
     partition.deletedAt = context.now
     var command = PartitionCommand(.delete, partition)
-    command.isRemembered = context.allServersKnow(.rememberedDeletions)
+    command.isRemembered = true
     return .command(Command(command)) { (result) throws(ServerError) in
       _ = try result.success(prefix: "")
     }

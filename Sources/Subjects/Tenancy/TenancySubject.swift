@@ -31,8 +31,8 @@ enum TenancySubject: Subject {
     } restore: { partition, transaction in
       transaction.store(partition)
     }.withFeatures(
-      ofRecord: { (partition: Partition) in partition.features },
-      inState: { Set($0.partitionRecords.rows.values.flatMap { [.partitions] + $0.value.features }) }),
+      ofRecord: { (_: Partition) in [] },
+      inState: { Set($0.partitionRecords.rows.values.map { _ in .partitions }) }),
     SnapshotSection(
       NamespaceCommand.commandType.number, of: Namespace.self, feature: .namespaces, indexes: [IndexName.namespaces]
     ) { tables, writer in
@@ -41,8 +41,8 @@ enum TenancySubject: Subject {
       transaction.store(namespace)
     }
     .withFeatures(
-      ofRecord: { (namespace: Namespace) in namespace.features },
-      inState: { Set($0.namespaceRecords.rows.values.flatMap { [.namespaces] + $0.value.features }) }),
+      ofRecord: { (_: Namespace) in [] },
+      inState: { Set($0.namespaceRecords.rows.values.map { _ in .namespaces }) }),
   ]
 
   static func serverTasks(_ server: ServerTaskContext) -> [any ServerTask] { [UsageMetrics(server.store)] }

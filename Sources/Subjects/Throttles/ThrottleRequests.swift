@@ -31,7 +31,7 @@ struct ThrottleApply: WriteRequest, RPCWriteRequest {
   }
 
   /// A Consul server would store a throttle, but not enforce it.
-  private static let enforcement = LogFeature(name: "a throttle", consul: nil, own: ReleaseNumber(0, 4))
+  private static let enforcement = LogFeature(name: "a throttle", consul: nil)
 
   typealias Response = Bool
 
@@ -68,7 +68,7 @@ struct ThrottleApply: WriteRequest, RPCWriteRequest {
     guard throttle.rate >= 1 else { throw .invalid(Self.missingRate) }
     guard context.allServersKnow(Self.enforcement) else {
       throw .featureUnavailable(
-        "Not all servers support throttles; each needs \(Release.product) \(Self.enforcement.own)")
+        "Not all servers support throttles; each needs \(ReleaseNumber.oldestPeerName)")
     }
     if case .token = target, context.access == nil { throw .invalid("Without ACLs, only an address can be throttled") }
     if isNew, context.state.throttles.value.count >= Throttle.countMax {

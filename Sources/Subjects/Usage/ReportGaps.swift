@@ -6,7 +6,7 @@ import ProconsulRoutes
 
 /// The places where activity may be missing from a report.
 package struct ReportGaps: Record {
-  /// A sample of the agents that send no reports, because they run an earlier release or Consul.
+  /// A sample of the agents that send no reports, because they run Consul.
   package var silentAgents: [String] = []
   /// The datacenters that did not respond, or that rejected the token.
   package var missingDatacenters: [String] = []

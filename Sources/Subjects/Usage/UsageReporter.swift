@@ -31,7 +31,7 @@ package actor UsageReporter {
   private static let interval = Duration.seconds(5)
   /// The maximum number of reporting rounds per second across all agents, if each agent has something new.
   private static let roundsPerSecond = 25
-  /// The pause after the servers reject a `RecordingCheck`, as servers of an earlier release do.
+  /// The pause after the servers reject a `RecordingCheck`, as those of Consul do.
   private static let refusedCheckPause = Duration.seconds(60)
   private static let backoff = Backoff(from: interval, upTo: .seconds(120))
 

@@ -40,7 +40,7 @@ enum UsageSubject: Subject {
 
 extension LogFeature {
   /// Servers without this feature would drop the reports, and agents without it send none.
-  package static let usageReports = LogFeature(name: "a report of usage", consul: nil, own: ReleaseNumber(0, 4))
+  package static let usageReports = LogFeature(name: "a report of usage", consul: nil)
 }
 
 extension ServerContext {

@@ -7,8 +7,7 @@ export function Gaps({
   of: { SilentAgents?: string[]; MissingDatacenters?: string[]; Caveats?: string[] };
 }): JSX.Element {
   const texts = [
-    of.SilentAgents &&
-      `Some agents report nothing, because they run an earlier release: ${of.SilentAgents.join(", ")}.`,
+    of.SilentAgents && `Some agents report nothing, because they run Consul: ${of.SilentAgents.join(", ")}.`,
     of.MissingDatacenters && `Some datacenters did not respond: ${of.MissingDatacenters.join(", ")}.`,
     of.Caveats?.map((text) => `${text}.`),
   ];

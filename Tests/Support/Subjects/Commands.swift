@@ -2,7 +2,7 @@ package import Model
 @testable package import ProconsulACL
 @testable import ProconsulBaseSubjects
 package import ProconsulKernel
-package import ProconsulStore
+import ProconsulStore
 
 @testable import ProconsulSubjects
 
@@ -33,8 +33,8 @@ extension Command {
 }
 
 extension LoggableCommand {
-  package init(_ command: Command, origin: CommandOrigin = .current) throws(CommandError) {
-    try self.init(command, origin: origin, in: Subjects.commands)
+  package init(_ command: Command, format: DataFormat = .unnumbered) throws(CommandError) {
+    try self.init(command, format: format, in: Subjects.commands)
   }
 }
 

@@ -10,7 +10,7 @@ import Testing
       "consul operator ",
       [
         "accept-cluster", "autopilot", "diagnose", "enrollment", "join-token", "preflight", "raft", "requests", "state",
-        "throttle", "usage",
+        "throttle", "upgrade", "usage",
       ]
     ),
     ("consul operator raft l", ["list-peers"]), ("consul operator raft list-peers -st", ["-stale"]),

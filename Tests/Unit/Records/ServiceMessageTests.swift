@@ -67,17 +67,15 @@ import Testing
     #expect(read == service)
   }
 
-  @Test(
-    arguments: [
-      (false, [0x08, 7, 0x12, 1, 0x61, 0x18, 1], [0x72]), (true, [0x10, 7, 0x0A, 1, 0x61, 0x18, 1], [0xC2, 0x3E]),
-    ] as [(Bool, [UInt8], [UInt8])])
-  func namedPortsHaveConsulsNumbersOrThoseOfRelease03(isFormer: Bool, port: [UInt8], tag: [UInt8]) throws {
+  @Test func namedPortsHaveConsulsNumbers() throws {
+    let port: [UInt8] = [0x08, 7, 0x12, 1, 0x61, 0x18, 1]
+    let tag: [UInt8] = [0x72]
     let text = #"""
       {"Ports": [{"Name": "a", "Port": 7, "Default": true}],
       "Proxy": {"LocalServicePorts": [{"Name": "a", "Port": 7, "Default": true}], "Upstreams": [{"DestinationPort": "b"}]}}
       """#
     let service = try NodeService(json: text.utf8)
-    let bytes = service.protobuf(formerNumbers: isFormer)
+    let bytes = service.protobuf()
     #expect(
       bytes.contains([0xA2, 1, 7] + port) && bytes.contains(tag + [7] + port) && bytes.contains(tag + [1, 0x62]))
     #expect(try NodeService(protobuf: bytes).protobuf() == service.protobuf())

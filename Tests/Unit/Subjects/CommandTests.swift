@@ -63,7 +63,7 @@ import Testing
   }
 
   @Test func unknownCommandsAreRefusedUnlessTheyMayBeIgnored() throws {
-    #expect(throws: CommandError.unknownCommand(type: 54)) { try Command(decoding: [54, 0xC0]) }
+    #expect(throws: CommandError.unknownCommand(type: 53)) { try Command(decoding: [53, 0xC0]) }
     #expect(throws: CommandError.emptyCommand) { try Command(decoding: [UInt8]()) }
     // A text that holds the kind, and then the request.
     let entry: [UInt8] = [22, 0xA5, 0xA3, 0x6E, 0x65, 0x77, 0x80]

@@ -20,7 +20,7 @@ import Testing
   @Test func aCommandIsLoggedAsItIsEncoded() throws {
     // The registration, its service, the proxy and the configuration lie around the lists.
     let command = Self.registration(levels: Nesting.logged - 4)
-    #expect(try LoggableCommand(command, origin: .firstRelease).bytes == command.encode())
+    #expect(try LoggableCommand(command, format: .newest).bytes == command.encode())
     #expect(try Command(decoding: command.encode()) == command)
   }
 

@@ -50,7 +50,7 @@ def test_a_token_that_no_server_can_look_up_is_not_explained(binary):
     ("GET health/services?filter=(", 400), ("GET health/service/web?filter=(", 500),
     ("GET kv-list/?%zz", 400), ("GET kv/a?%zz", 500),
     ("PUT acl/recording/a", 400), ("DELETE acl/token/a", 500),
-    ("DELETE namespace/default", 400), ("PUT operator/downgrade/check?to=x", 400),
+    ("DELETE namespace/default", 400),
     # The datacenter may exist, and be cut off.
     ("GET kv-list/?dc=dc9", 500),
 ])

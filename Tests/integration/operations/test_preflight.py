@@ -9,7 +9,7 @@ import threading
 import time
 
 import pytest
-from harness import SHARED, Agent, Cluster, wait_until, wait_until_passes
+from harness import SHARED, wait_until_passes
 from harness.secured import ROOT_TOKEN, create_token, https_cluster
 from joserfc import jwk
 
@@ -234,56 +234,3 @@ def test_it_judges_join_addresses_as_validate_does(binary, recorded, tmp_path, a
     with serving(recorded, []) as environment:
         lines = examine(binary, environment)[2]
     assert is_valid == (not any(line.startswith("blocker agent") for line in lines))
-
-
-def downgrade(agent, *arguments):
-    """The exit code, and the features that block by where they are."""
-    result = preflight(agent.binary, {"CONSUL_HTTP_ADDR": agent.url}, "-downgrade", "-format=json", *arguments)
-    assert result.stdout, result.stderr
-    return result.returncode, {each["Area"]: each["Items"] for each in json.loads(result.stdout)["Findings"]}
-
-
-def test_a_downgrade_is_blocked_by_newer_records_and_log_entries_until_the_remedies_are_followed(binary, tmp_path):
-    with Cluster(binary, "127.125", {}, servers=1, clients=1) as cluster:
-        [client] = cluster.clients
-        assert downgrade(client) == (0, {})
-        (tmp_path / "web.hcl").write_text('Kind = "service-defaults"\nName = "web"\n')
-        client.cli("config", "apply", str(tmp_path / "web.hcl"))
-        client.cli("intention", "create", "-deny", "-audit", "web", "db")
-        rules = "an atomic change of config entries that assigns virtual IPs as Consul does"
-        batch = {"log": ["an atomic change of config entries", rules]}
-        assert downgrade(client, "-to=0.3.0") == (2, {"state": ["a denial in audit mode"]} | batch)
-        assert downgrade(client) == (2, batch)
-        assert downgrade(client, "-to=0.4.3") == (2, {"log": [rules]})
-
-        client.cli("intention", "delete", "web", "db")
-        assert downgrade(client, "-to=0.3.0") == (2, {"log": ["a denial in audit mode", *batch["log"]]})
-        for verb in "save", "restore":
-            client.cli("snapshot", verb, str(tmp_path / "state.snap"))
-        assert downgrade(client, "-to=0.3.0") == (0, {})
-        assert "blocks going back to 0.4.0" in client.cli("operator", "preflight", "-downgrade").stdout
-
-        for wrong in "99.0.0", "0.0.1", "latest":
-            refused = preflight(binary, {"CONSUL_HTTP_ADDR": client.url}, "-downgrade", f"-to={wrong}")
-            assert (refused.returncode, "is not a release of Proconsul before" in refused.stderr) == (1, True), refused.stderr
-
-
-def test_a_compacted_log_makes_the_check_of_a_downgrade_incomplete(binary):
-    compaction = {"raft_snapshot_threshold": 50, "raft_trailing_logs": 10, "raft_snapshot_interval": "100ms"}
-    # On disk, compacted entries stay readable until their whole segment is deleted. A development agent drops them at once.
-    with Agent(binary, "127.125.10.1", compaction) as server:
-        for number in range(300):
-            server.put(f"/v1/kv/{number}", b"x")
-        wait_until("the log is compacted", lambda: downgrade(server) == (3, {"log": []}))
-
-
-def test_namespaces_block_a_downgrade_but_a_disabled_token_is_not_taken_for_one(binary):
-    config = {"tenancy": {"enabled": True}, "acl": {"enabled": True, "tokens": {"initial_management": ROOT_TOKEN}}}
-    with Agent(binary, "127.125.11.1", config, token=ROOT_TOKEN) as agent:
-        def stored():
-            return agent.put("/v1/operator/downgrade/check?to=0.3.0")["InState"]
-
-        agent.cli("acl", "token", "disable", "-accessor-id", agent.put("/v1/acl/token", {})["AccessorID"])
-        assert stored() == ["a disabled token"]
-        agent.put("/v1/namespace", {"Name": "shop"})
-        assert stored() == ["a disabled token", "a namespace"]

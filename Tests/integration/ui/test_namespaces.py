@@ -106,7 +106,7 @@ def test_a_phone_shows_each_switch_with_its_label_and_the_release(browser, agent
         expect(browser.page.locator(".scope > span", has_text=label)).to_be_visible()
         assert browser.page.get_by_label(label, exact=True).bounding_box()["width"] >= 90
     assert browser.page.evaluate("document.documentElement.scrollWidth <= innerWidth")
-    release = agent.get("/v1/agent/self")["Member"]["Tags"]["build"].partition("proconsul-")[2]
+    release = agent.get("/v1/agent/self")["Member"]["Tags"]["build"].partition("proconsul-")[2].partition("+")[0]
     expect(browser.page.locator("footer")).to_contain_text(f"Proconsul {release}")
     browser.pictures("scopes")
 

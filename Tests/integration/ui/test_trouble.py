@@ -126,6 +126,7 @@ def test_the_cluster_page_shows_releases_and_enrollment_and_machines_come_last_a
         with Browser(chromium, datacenter.first.url) as browser:
             browser.use(datacenter.token)
             browser.open("cluster", "all agents run Proconsul 0.")
+            browser.open("cluster", "no upgrade is under way")
             for text in "2 enrolled", "client · enrolled", "used 0 of 5 times · web tier":
                 browser.sees(text)
             # A real rotation waits for a silent agent only until gossip gives up on it.

@@ -2,7 +2,7 @@
 # docs/reference/kubernetes.md explains them. hashicorp-defaults.yaml has the defaults of that chart.
 
 # The image for the servers, the controller and the sidecars. It is built from packaging/docker/Dockerfile.
-image: proconsul:0.5.0
+image: proconsul:0.6.0
 imagePullPolicy: IfNotPresent
 # Pull secrets for the pods that this chart creates. Your own pods with a sidecar need their own pull secrets.
 imagePullSecrets: []

@@ -89,12 +89,12 @@ extension Endpoints {
         doc: .init(
           "Checks this agent, the servers and the catalog for problems.", needs: "operator:read", isAddition: true))),
     Endpoint(
-      "/v1/operator/downgrade/check", .essentialReads,
+      "/v1/operator/upgrade/finish", .essentialReads,
       Route(
-        .put, serversWrite, in: .datacenter, Operations.checkDowngrade,
+        .put, serversWrite, in: .datacenter, Operations.finishUpgrade,
         doc: .init(
-          "Lists the features in the state and the Raft log that the earlier release `to` does not support.",
-          needs: "operator:write", parameters: ["to"], isAddition: true))),
+          "Saves a snapshot on the leader and raises the data format, which ends the time for going back.",
+          needs: "operator:write", isAddition: true))),
     Endpoint(
       "/v1/operator/usage", [.consistency, .metaOnFailure, .essentialReads],
       Route(
@@ -142,10 +142,8 @@ enum Operations {
     }
   }
 
-  static func checkDowngrade(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
-    var check = DowngradeCheck()
-    check.release = request.query["to"] ?? ""
-    exchange.write(check, datacenter: request.datacenter) { report in exchange.json { report.encodeJSON(&$0) } }
+  static func finishUpgrade(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {
+    exchange.write(UpgradeFinish(), datacenter: request.datacenter) { done in exchange.json { done.encodeJSON(&$0) } }
   }
 
   static func requests(_ api: API, _ request: inout Request, _ exchange: Exchange) throws(HTTPError) {

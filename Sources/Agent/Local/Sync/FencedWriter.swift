@@ -43,12 +43,12 @@ final class FencedWriter: Sendable {
   init(_ servers: any CatalogWriter) { self.servers = servers }
 
   func write<Write: NodeWrite>(
-    _ write: Write, in scope: Scope, token: String, attempt: Int = 1, isFenced: Bool = true, on loop: any EventLoop,
+    _ write: Write, in scope: Scope, token: String, attempt: Int = 1, on loop: any EventLoop,
     _ completion: @escaping Completion
   ) {
     checkInvariant(attempt <= Self.attemptsMax, "retries stop at the limit")
     let sent = epoch.withLock { $0 }
-    let request = Fenced(write, epoch: isFenced ? sent.number : nil)
+    let request = Fenced(write, epoch: sent.number)
     servers.write(request, in: scope, token: token, on: loop) { [self] result in
       switch result {
       case .success(let receipt) where receipt.retryWithEpoch == 0: completion(.success(true))
@@ -58,9 +58,6 @@ final class FencedWriter: Sendable {
           return completion(.failure(.rejected("the leader keeps rejecting the epoch of this agent's writes")))
         }
         self.write(write, in: scope, token: token, attempt: attempt + 1, on: loop, completion)
-      // During an upgrade, the server that forwards the write may not know the field.
-      case .failure(.unknownField(name: Fenced<Write>.epochField, _)) where isFenced:
-        self.write(write, in: scope, token: token, attempt: attempt, isFenced: false, on: loop, completion)
       case .failure(let error):
         if error.leavesWriteUncertain { epoch.withLock { $0 = Epoch(number: 0, version: $0.version + 1) } }
         completion(.failure(error))

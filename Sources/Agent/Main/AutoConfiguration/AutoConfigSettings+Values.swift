@@ -90,18 +90,9 @@ extension AutoConfigSettings {
     tls.verifyOutgoing = configuration.tls.internalRPC.verifyOutgoing
     tls.verifyServerHostname = configuration.tls.internalRPC.verifyServerHostname
     tls.cipherSuites = configuration.tls.internalRPC.cipherSuites.joined(separator: ",")
-    tls.minVersion = Self.name(of: configuration.tls.internalRPC.minVersion)
+    // TLS 1.2 is the default of all agents. All releases of Consul know the legacy names.
+    let version = configuration.tls.internalRPC.minVersion
+    tls.minVersion = version == .tls12 ? "" : version.legacyName ?? ""
     self.tls = tls
-  }
-
-  /// Replaces a TLS version from a server of Proconsul 0.2 by the name that all releases of Consul know.
-  mutating func normalize() {
-    guard let version = tls.flatMap({ RuntimeConfiguration.TLS.Version(rawValue: $0.minVersion) }) else { return }
-    tls?.minVersion = Self.name(of: version)
-  }
-
-  /// TLS 1.2 is the default of all agents. It is left out because those of Proconsul 0.2 exit at `tls12`.
-  private static func name(of version: RuntimeConfiguration.TLS.Version) -> String {
-    version == .tls12 ? "" : version.legacyName ?? ""
   }
 }

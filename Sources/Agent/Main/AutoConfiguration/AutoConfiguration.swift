@@ -35,10 +35,7 @@ final class AutoConfiguration: Sendable {
       let kept = load(text, from: path, for: configuration, logger)
     {
       logger.info("auto_config: using the persisted configuration", metadata: ["file": "\(path)"])
-      let restored = AutoConfiguration(kept, path: path)
-      // Consul would not start with a file in the format of Proconsul 0.2.
-      if !text.contains("\"RaftIndex\"") { restored.saveSoon() }
-      return restored
+      return AutoConfiguration(kept, path: path)
     }
     let new = AutoConfiguration(try await AutoConfigClient(configuration).requestUntilAnswered(logger), path: path)
     try new.save()
@@ -70,9 +67,7 @@ final class AutoConfiguration: Sendable {
     // Two threads may save at the same time. The last one writes the latest state.
     try saving.withLock { _ in
       Result { () throws(AgentError) in
-        var response = state.withLock { $0.response }
-        response.config.normalize()
-        guard let text = try? response.file() else {
+        guard let text = try? state.withLock({ $0.response }).file() else {
           throw .configuration("auto_config: the response of the servers cannot be stored as JSON")
         }
         try SmallFile.replace(path, with: text)

@@ -271,7 +271,7 @@ final class GossipPools: Sendable {
     if !isWAN { wan?.forceLeave("\(known.name).\(configuration.datacenter)", prune: prune) }
   }
 
-  /// Brings the tags that name this server's cluster up to date.
+  /// Brings the tags that name this server's cluster and data format up to date.
   func announceCluster() {
     for pool in [lan, wan].compactMap(\.self) {
       do throws(GossipError) {

@@ -41,8 +41,8 @@ package final class Agent: Sendable {
     var lastSeen: Task<Void, Never>?
     /// Answers roll calls and watches callers, for `diagnose`.
     var diagnosisTasks: [Task<Void, Never>] = []
-    /// Runs `TenancyGuard`.
-    var tenancy: Task<Void, Never>?
+    /// Run `TenancyGuard` and `UpgradeKeeper`, which update their files once more when they are cancelled.
+    var guards: [Task<Void, Never>] = []
     /// Sends metrics, once started.
     var metrics: MetricsDriver?
     /// Clients waiting until the agent has left; nil once it has.
@@ -111,7 +111,7 @@ package final class Agent: Sendable {
   /// Resolves tokens; nil without ACLs.
   let access: (any AgentAccess)?
   /// Nil on client agents and in development mode.
-  private let lastSeen: LastSeenFile?
+  let lastSeen: LastSeenFile?
   private let tenancy: TenancyGuard
   /// Nil without ACLs.
   let usage: UsageJournal?
@@ -282,12 +282,18 @@ package final class Agent: Sendable {
     self.api.withLock { $0 = api }
     state.withLock { $0.http = listening }
     await state.withLock { $0.proxies }?.managed.start()
+    // It has to see the time of the last run.
+    let upgrades = UpgradeKeeper(self)
     if let lastSeen {
       let task = Task { [logger] in await lastSeen.keepUpdating(logger) }
       state.withLock { $0.lastSeen = task }
     }
     let guarding = Task { [tenancy, local, server, logger] in await tenancy.follow(local, server, logger) }
-    state.withLock { $0.tenancy = guarding }
+    let upgrading = Task {
+      var keeper = upgrades
+      await keeper?.run()
+    }
+    state.withLock { $0.guards = [guarding, upgrading] }
     local.resumeSync()
     cacheRoots(configuration)
     startUsageReports(configuration)
@@ -364,9 +370,10 @@ package final class Agent: Sendable {
     leaves.shutdown()
     state.withLock { $0.coordinates }?.cancel()
     state.withLock { $0.lastSeen }?.cancel()
-    let guarding = state.withLock { $0.tenancy }
-    guarding?.cancel()
-    await guarding?.value
+    for task in state.withLock({ $0.guards }) {
+      task.cancel()
+      await task.value
+    }
     await pools.stop()
     await cluster.stop()
     let local = local

@@ -35,7 +35,7 @@ enum ServerSetup {
     var settings = ServerNode.Settings(
       datacenter: configuration.datacenter, member: ClusterMember(configuration, nodeID: nodeID, usesTLS: usesTLS),
       logger: LogOutput.logger("agent.server"))
-    if let dataDirectory { settings.temporaryDirectory = dataDirectory }
+    settings.dataDirectory = dataDirectory
     if configuration.sessionTTLMin > .zero { settings.sessionTTLMinimum = configuration.sessionTTLMin }
     settings.autopilot = AutopilotConfiguration(configuration.autopilot)
     settings.requestLimits = RequestLimits(configuration.limits)

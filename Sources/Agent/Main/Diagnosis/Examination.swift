@@ -54,7 +54,7 @@ struct Examination {
     let groups = [
       clusters, clusters.isEmpty ? consensus : consensus.map(deferringToClusters), agentFindings, lastGoodFindings,
       discovery, deadMembers,
-      tenancyFindings, versions, disks, clocks, certificates,
+      tenancyFindings, versions, upgradeFindings, disks, clocks, certificates,
       reported.filter { !["clusters", "certificates"].contains($0.check) }, unexaminedCatalog, tokens,
       descriptors, load, callers, throttles, proxyFindings, peeringFindings, federationFindings, replicationFindings,
     ]
@@ -138,7 +138,8 @@ struct Examination {
     return [
       Finding(
         "versions", .warning, "The servers run different releases: \(groups.joined(separator: "; ")).",
-        remedy: "Finish the upgrade. Until then, writes that the oldest server would not understand are rejected.")
+        remedy:
+          "Upgrade the other servers. Until then, writes that the oldest server would not understand are rejected.")
     ]
   }
 }

@@ -57,7 +57,7 @@ extension GossipPools {
 
 extension ClusterMember {
   var answersRollCalls: Bool {
-    ServerSoftware(build: tags["build"] ?? "")?.own.map { $0 >= ReleaseNumber(0, 5) } ?? false
+    ServerSoftware(build: tags["build"] ?? "")?.isOursAndRecent ?? false
   }
 
   /// The member's name, with its partition unless that is the default.

@@ -24,6 +24,8 @@ extension Agent {
     var loaded = try loader.load()
     var configuration = loaded.configuration
     if let problem = configuration.startProblem { throw problem }
+    // Before anything reads the directory.
+    if !configuration.dataDirectory.isEmpty { try FormatStamp(dataDirectory: configuration.dataDirectory).check() }
     let level = LogLevel(configuration.logging.level) ?? .info
     let console = DescriptorSink(
       to: .standardOutput, level: level,

@@ -22,7 +22,7 @@ enum ChangeList {
       try await client.perform(request)
     } unless: { error in
       guard case ClientError.unexpectedStatus(404, _) = error else { return nil }
-      return CommandFailure("The agent runs an older release, which does not keep this history")
+      return CommandFailure("The agent runs Consul, which does not keep this history")
     }
     let changes = try [ConfigChange](from: try response.json(), DecodingContext(.api))
     if response.header("X-Consul-Results-Filtered-By-ACLs") == "true" {

@@ -43,7 +43,7 @@ struct PlannedChange {
     else { return report }
     let harms =
       report.listsHarms
-      ? report.harms.map(\.text) : ["The agent or its servers run an older release, which reports no harm."]
+      ? report.harms.map(\.text) : ["The servers could not preview this change."]
     if harms.isEmpty { return report }
     if try ReportFormat.isJSON(invocation) { try finish(report, "") }
     throw CommandFailure(
@@ -97,8 +97,8 @@ struct PlannedChange {
       guard case ClientError.unexpectedStatus(let code, let body) = error else { return uncertain }
       if code == 404 || FailureKind(error) == .unknownMethod {
         return CommandFailure(
-          "The agent or its servers run an older release, so the change cannot be previewed or made atomically. "
-            + "Nothing was written. Upgrade them, or write one entry at a time.")
+          "The agent or its servers run Consul, so the change cannot be previewed or made atomically. "
+            + "Nothing was written. Migrate them, or write one entry at a time.")
       }
       if [400, 409, 410].contains(code) { return CommandFailure("Error: \(body)").caused(by: error) }
       return code >= 500 ? uncertain : nil

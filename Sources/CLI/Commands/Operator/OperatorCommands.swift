@@ -24,6 +24,7 @@ enum OperatorCommands {
       .command("requests", "Lists the busiest clients and slow requests") { DiagnosisCommands.requests },
       .group("state", "Compares and repairs the replicated state of the servers", StateCommands.group),
       .group("throttle", "Limits the request rate of a token or an address", ThrottleCommands.group),
+      .group("upgrade", "Ends a rolling upgrade", UpgradeCommands.group),
       .group("usage", "Shows usage statistics", UsageCommands.group),
     ],
     unsupported: [

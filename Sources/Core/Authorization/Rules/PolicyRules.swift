@@ -76,7 +76,7 @@ package struct PolicyRules: Sendable, Equatable {
   package var blocks: [NamespaceBlock: AccessLevel?] = [:]
   /// The explicit namespace blocks. Excludes the implicit blocks for rules that stand directly in a partition block.
   private var namespaceBlocks: Set<NamespaceBlock> = []
-  /// Whether a namespace block contains a partition-wide rule. Release 0.4.0 cannot parse such a policy.
+  /// Whether a namespace block contains a partition-wide rule.
   package private(set) var hasWideRuleInBlock = false
 
   package init() {}

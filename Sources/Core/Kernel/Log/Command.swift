@@ -5,7 +5,7 @@ import ProconsulStore
 /// A `LogCommand` of any type.
 package struct Command: Sendable, Equatable {
   /// Set in the type byte of commands that servers may ignore.
-  package static let ignoreFlag = CommandOrigin.ignoreFlag
+  package static let ignoreFlag: UInt8 = 0x80
 
   package let body: any LogCommand
   /// The command's namespace. If nil, the request or task that proposes the command chooses it.
@@ -94,7 +94,7 @@ package struct IgnoredCommand: LogCommand {
 extension StateTransaction {
   /// Applies a log command. A failed command changes nothing.
   package mutating func apply(_ command: Command, index: UInt64, origin: CommandOrigin = .current) -> CommandResult {
-    beginCommand(index: index, origin: command.usesNamespaces ? .current : origin)
+    beginCommand(index: index, origin: origin)
     do {
       let scopes = command.writtenScopes
       if scopes.isEmpty { return try command.body.apply(to: &self) }

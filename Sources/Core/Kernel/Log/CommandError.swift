@@ -7,6 +7,8 @@ package enum CommandError: Error, Equatable, CustomStringConvertible {
   /// An unknown kind of config entry.
   case unknownKind(String)
   case unknownField(UnknownField)
+  /// See `DataFormat.refusal`.
+  case newerFormat(String)
   case emptyCommand
   case malformedCommand(type: UInt8, MessagePackError)
   /// An invalid protobuf command.
@@ -25,14 +27,14 @@ package enum CommandError: Error, Equatable, CustomStringConvertible {
     case .malformedCommand(let type, let error): "command of type \(type) does not decode: \(error)"
     case .malformedMessage(let type, let error): "command of type \(type) does not decode: \(error)"
     case .commandWithoutChange(let type): "command of type \(type) does not say what it changes"
-    case .tooManyParts(let reason): reason
+    case .tooManyParts(let reason), .newerFormat(let reason): reason
     }
   }
 
   /// Whether the command may be valid for another release.
   package var isOfAnotherRelease: Bool {
     switch self {
-    case .unknownCommand, .unknownKind, .unknownField: true
+    case .unknownCommand, .unknownKind, .unknownField, .newerFormat: true
     default: false
     }
   }

@@ -77,11 +77,12 @@ package struct LoggableCommand: Sendable {
   /// this.
   package var usesNamespaces: Bool { bytes.first == CommandEnvelope.type }
 
+  /// - Parameter format: that of the state.
   /// - Throws: if the command must not be logged.
-  package init(_ command: Command, origin: CommandOrigin, in table: CommandTable) throws(CommandError) {
+  package init(_ command: Command, format: DataFormat, in table: CommandTable) throws(CommandError) {
     if let problem = command.body.exceededLimit { throw .tooManyParts(problem) }
     var encoded = command.encode()
-    encoded[0] = origin.firstByte(ofType: encoded[0])
+    if format == .unnumbered { encoded[0] = FirstRelease.marked(encoded[0]) }
     bytes = encoded
     if !command.body.alwaysDecodes { _ = try table.decode(bytes, depthLimit: Nesting.logged) }
   }

@@ -39,8 +39,6 @@ package protocol LogCommand: Sendable, Equatable {
   var requiredFeatures: [LogFeature] { get }
   /// What the servers of a secondary datacenter must support to replicate the records that it writes.
   var replicatedFeatures: [LogFeature] { get }
-  /// All features that `requiredFeatures` may name besides those of the types.
-  static var contentFeatures: [LogFeature] { get }
   /// The distinct namespaces that the command writes to, apart from its own and the default.
   var otherScopes: [Scope] { get }
 
@@ -67,7 +65,6 @@ package protocol LogCommand: Sendable, Equatable {
 extension LogCommand {
   package var requiredFeatures: [LogFeature] { commandType.feature.map { [$0] } ?? [] }
   package var replicatedFeatures: [LogFeature] { [] }
-  package static var contentFeatures: [LogFeature] { [] }
   package var exceededLimit: String? { nil }
   package var otherScopes: [Scope] { [] }
   package var alwaysDecodes: Bool { false }

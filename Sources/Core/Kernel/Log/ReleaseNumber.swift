@@ -21,11 +21,9 @@ package struct ReleaseNumber: Sendable, Hashable, Comparable, CustomStringConver
     self.init(major, minor, patch)
   }
 
-  /// The release of this program.
-  package static let current = ReleaseNumber(Release.productVersion) ?? ReleaseNumber(0, 1)
-
-  /// The first release of the minor version before this one.
-  package var previousMinor: ReleaseNumber { ReleaseNumber(major, max(minor - 1, 0)) }
+  /// The release of this program from which a rolling upgrade starts. An older agent is taken to know no more than Consul.
+  package static let oldestPeer = ReleaseNumber(0, 5)
+  package static let oldestPeerName = "\(Release.product) \(oldestPeer)"
 
   package var description: String { "\(major).\(minor).\(patch)" }
 
@@ -40,6 +38,8 @@ package struct ServerSoftware: Sendable, Equatable, CustomStringConvertible {
   package var consul: ReleaseNumber
   /// The release of this program; nil for Consul.
   package var own: ReleaseNumber?
+  /// The highest format that it supports.
+  package var format = DataFormat.unnumbered
 
   /// - Parameter build: `1.21.4:abcdef01`, or `Release.build` of any release.
   package init?(build: String) {
@@ -47,9 +47,11 @@ package struct ServerSoftware: Sendable, Equatable, CustomStringConvertible {
     guard let first = parts.first, let consul = ReleaseNumber(first) else { return nil }
     self.consul = consul
     guard parts.count == 2, parts[1].hasPrefix(Release.buildMarker) else { return }
-    // A build without its own number is from the first release.
     own = ReleaseNumber(parts[1].dropFirst(Release.buildMarker.count + 1)) ?? ReleaseNumber(0, 1)
+    format = parts[1].split(separator: "+").dropFirst().first.flatMap { DataFormat(String($0)) } ?? .unnumbered
   }
+
+  package var isOursAndRecent: Bool { own.map { $0 >= .oldestPeer } ?? false }
 
   package var description: String { own.map { "\(Release.product) \($0)" } ?? consul.description }
 }

@@ -7,6 +7,8 @@ package enum SnapshotError: Error, Equatable, CustomStringConvertible {
   case truncated(offset: Int)
   case enterpriseRecord(type: UInt8)
   case unknownField(UnknownField)
+  /// See `DataFormat.refusal`.
+  case newerFormat(String)
   /// An object refers to a missing one.
   case inconsistent(String)
 
@@ -20,6 +22,7 @@ package enum SnapshotError: Error, Equatable, CustomStringConvertible {
     case .unknownField(let field):
       "\(field): the snapshot comes from another release, and dropping the field would change its meaning. "
         + "Remove what uses the field there, and take another snapshot"
+    case .newerFormat(let refusal): "\(refusal). Use the release that saved it, or a later one"
     case .inconsistent(let reason): reason
     }
   }

@@ -20,10 +20,21 @@ struct SnapshotHeader: Record {
 struct SnapshotIndex: Record {
   var key = ""
   var value: UInt64 = 0
+  /// Repeats the value of a stamp. Consul skips this field, whereas our releases without format numbers refuse to restore it.
+  var format: UInt64 = 0
 
   static let schema = Schema<SnapshotIndex>("state.IndexEntry") {
     $0.field("Key", \.key)
     $0.field("Value", \.value)
+    $0.field("DataFormat", \.format, .omitEmptyOnWire)
+  }
+}
+
+extension DataFormat {
+  /// The record that gives a snapshot at least this format. It comes first, so that no reader trips over a newer record.
+  package var snapshotStamp: [UInt8] {
+    let row = SnapshotIndex(key: IndexName.dataFormat, value: number, format: number)
+    return self > .unnumbered ? [SnapshotRecord.index] + row.messagePack : []
   }
 }
 

@@ -127,6 +127,8 @@ package struct SnapshotFormat: Sendable {
     tables, writer in
     for row in tables.index.rows.values { try writer.add(SnapshotIndex(key: row.name, value: row.value)) }
   } restore: { row, transaction in
-    transaction.setIndex(row.key, row.value)
+    guard row.key == IndexName.dataFormat else { return transaction.setIndex(row.key, row.value) }
+    if let refusal = DataFormat(row.value).refusal(of: "the snapshot") { throw SnapshotError.newerFormat(refusal) }
+    transaction.bumpIndex(row.key, to: row.value)
   }.namespaced
 }

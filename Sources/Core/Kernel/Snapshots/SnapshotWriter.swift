@@ -49,13 +49,14 @@ package struct SnapshotWriter {
     for row in rows { try add { row.encode(&$0) } }
   }
 
-  /// Makes Consul and earlier releases refuse the snapshot, because they would ignore a restriction in one of its records.
+  /// Makes Consul refuse the snapshot, because it would ignore a restriction in one of its records.
   package mutating func keepFromOtherPrograms() { hasOptInField = true }
 
   fileprivate mutating func write(_ tables: Tables, _ format: SnapshotFormat) throws {
     let names = format.sections.flatMap(\.indexes)
     let lastIndex = tables.allScopes.lazy.map(tables.in).flatMap { names.map($0.index(of:)) }.max()
     SnapshotHeader(lastIndex: lastIndex ?? 0).encode(&writer)
+    writer.raw(tables.format.snapshotStamp)
     for section in format.sections {
       type = section.type
       try section.write(tables, &self)

@@ -6,10 +6,6 @@ import ProconsulStore
 // it. Agents and secondary datacenters discard their own data in the namespace only in the first case, so the servers
 // remember the IDs of deleted namespaces.
 
-extension LogFeature {
-  package static let rememberedDeletions = ofTenants("telling a deleted namespace from a lost one")
-}
-
 extension IndexName {
   /// The prefix of index rows that are named after a deleted ID. A row's value is the log index of the deletion.
   fileprivate static let deletedTenant = "deleted-tenant/"

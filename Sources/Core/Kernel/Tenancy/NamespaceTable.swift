@@ -32,18 +32,7 @@ extension WatchPoint {
 }
 
 extension LogFeature {
-  package static let namespaces = LogFeature(name: "a namespace", consul: nil, own: ReleaseNumber(0, 4))
-  package static let namespacesOfPeers = ofTenants("a namespace that is shared with a peer")
-  package static let furtherLimits = ofTenants("a limit on tokens or config entries")
-
-  /// A feature of namespaces and partitions that requires release 0.4.1.
-  package static func ofTenants(_ name: String) -> LogFeature {
-    LogFeature(name: name, consul: nil, own: ReleaseNumber(0, 4, 1))
-  }
-}
-
-extension NamespaceBudget {
-  package var features: [LogFeature] { limits.tokens > 0 || limits.configEntries > 0 ? [.furtherLimits] : [] }
+  package static let namespaces = LogFeature(name: "a namespace", consul: nil)
 }
 
 /// A namespace or a partition: something that can have a quota and can be deleted.

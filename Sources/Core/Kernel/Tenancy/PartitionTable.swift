@@ -40,5 +40,5 @@ extension QueryResult {
 }
 
 extension LogFeature {
-  package static let partitions = LogFeature(name: "an admin partition", consul: nil, own: ReleaseNumber(0, 4))
+  package static let partitions = LogFeature(name: "an admin partition", consul: nil)
 }

@@ -1,4 +1,5 @@
 import ProconsulTelemetry
+import Synchronization
 
 /// Term and vote in a small file that is replaced atomically and therefore never half-written. A checksum mismatch means
 /// damage.
@@ -8,13 +9,14 @@ import ProconsulTelemetry
 ///  12  u32      length of the vote; 0xFFFFFFFF for none
 ///  16  u64      term
 ///  24           vote (UTF-8)
-///               in version 2: index and term of `certain` and of `possible` (u64 each), and u8 flags: 1 `includesVotes`, 2 `isRecovery`
+///               during a loss: index and term of `certain` and of `possible` (u64 each), and u8 flags: 1 `includesVotes`, 2 `isRecovery`
 ///               u32 CRC-32C of everything before
 ///
-/// Version 2 is written only while the server has a loss to make up for. Earlier releases refuse it, since they would vote.
+/// Releases up to 0.5 read only version 1. Version 2 keeps them from voting while the server has a loss to make up for, and
+/// version 3 from a state that has a data format number.
 package final class FileTermStorage: TermStorage {
   private static let magic: [UInt8] = Array("PCRAFTTM".utf8)
-  private static let version: UInt32 = 2
+  private static let version: UInt32 = 3
   private static let lossBytes = 33
   /// In place of the vote, this stands for `StorageLoss.everything`, which earlier releases understand, too.
   private static let incompleteLog = "(log is incomplete)"
@@ -23,6 +25,8 @@ package final class FileTermStorage: TermStorage {
 
   private let disk: any Disk
   private let directory: String
+  /// The lowest version to write. The lock is held during a write.
+  private let versionMin = Mutex<UInt32>(1)
 
   private var path: String { directory + "/term" }
 
@@ -33,6 +37,10 @@ package final class FileTermStorage: TermStorage {
   }
 
   package func load() throws(StorageError) -> HardState? {
+    try versionMin.withLock { (lowest) throws(StorageError) in try load(&lowest) }
+  }
+
+  private func load(_ lowest: inout UInt32) throws(StorageError) -> HardState? {
     RaftMetrics.termReads.increment()
     let disk = self.disk
     let path = self.path
@@ -42,21 +50,38 @@ package final class FileTermStorage: TermStorage {
     }
     // A process that crashed after the rename may not have made it durable.
     try onDisk { () throws(DiskError) in try disk.synchronizeDirectory(directory) }
-    return try bytes.withUnsafeBytesTyped { bytes throws(StorageError) in try Self.decode(bytes, path: path) }
+    return try bytes.withUnsafeBytesTyped { bytes throws(StorageError) in
+      let state = try Self.decode(bytes, path: path)
+      if bytes.littleEndian(at: 8, as: UInt32.self) == Self.version { lowest = Self.version }
+      return state
+    }
   }
 
   /// After a failure, either the old or the new state is stored: every attempt writes a new file.
   package func store(_ state: HardState) throws(StorageError) {
-    RaftMetrics.termWrites.increment()
-    try onDisk { () throws(DiskError) in try disk.replace(path, in: directory, with: Self.encode(state)) }
+    try versionMin.withLock { (lowest) throws(StorageError) in try store(state, lowest) }
   }
 
-  static func encode(_ state: HardState) -> [UInt8] {
+  private func store(_ state: HardState, _ lowest: UInt32) throws(StorageError) {
+    RaftMetrics.termWrites.increment()
+    let bytes = Self.encode(state, versionMin: lowest)
+    try onDisk { () throws(DiskError) in try disk.replace(path, in: directory, with: bytes) }
+  }
+
+  /// Changes to version 3 for good.
+  func lockOutEarlierReleases() throws(StorageError) {
+    try versionMin.withLock { (lowest) throws(StorageError) in
+      if let state = try load(&lowest), lowest < Self.version { try store(state, Self.version) }
+      lowest = Self.version
+    }
+  }
+
+  static func encode(_ state: HardState, versionMin: UInt32 = 1) -> [UInt8] {
     let isMarker = state.loss == .everything && state.votedFor == nil
     let loss = isMarker ? nil : state.loss
     let vote = (isMarker ? incompleteLog : state.votedFor).map { Array($0.utf8) }
     var bytes = magic
-    bytes.appendLittleEndian(loss == nil ? 1 : version)
+    bytes.appendLittleEndian(max(loss == nil ? 1 : 2, versionMin))
     bytes.appendLittleEndian(vote.map { UInt32(clamping: $0.count) } ?? noVote)
     bytes.appendLittleEndian(state.term)
     bytes.append(contentsOf: vote ?? [])
@@ -75,9 +100,9 @@ package final class FileTermStorage: TermStorage {
       throw .corrupt(file: path, offset: 0, reason: "not a term file")
     }
     try bytes.checkSumAndVersion(supported: Self.version, path: path)
-    let hasLoss = bytes.littleEndian(at: 8, as: UInt32.self) == version
     let voteLength = bytes.littleEndian(at: 12, as: UInt32.self)
     let end = 24 + (voteLength == noVote ? 0 : Int(voteLength))
+    let hasLoss = bytes.littleEndian(at: 8, as: UInt32.self) > 1 && end < bytes.count - 4
     guard end + (hasLoss ? lossBytes : 0) == bytes.count - 4 else {
       throw .corrupt(file: path, offset: 12, reason: "the length of the vote is wrong")
     }
@@ -95,5 +120,12 @@ package final class FileTermStorage: TermStorage {
         isRecovery: bytes[end + 32] & 2 != 0)
     }
     return state
+  }
+}
+
+extension RaftNode {
+  /// Makes the releases that know no data format numbers refuse this server's files. It blocks.
+  package func lockOutEarlierReleases() throws(StorageError) {
+    try (storage.term as? FileTermStorage)?.lockOutEarlierReleases()
   }
 }

@@ -1,5 +1,6 @@
 import Model
 package import ProconsulRaft
+import Synchronization
 
 /// What a server's gossip tags say about the cluster that it belongs to.
 package struct ClusterClaim: Sendable, Equatable {
@@ -35,10 +36,11 @@ package struct ClusterClaim: Sendable, Equatable {
 }
 
 extension MemberTable {
-  /// This agent's gossip tags, with those that name its cluster.
+  /// This agent's gossip tags, with those that name its cluster and its data format.
   package func tags(_ others: [String: String]) -> [String: String] {
     var tags = others
     ownCluster?.write(to: &tags)
+    ownFormat.withLock { $0 }?.write(to: &tags)
     return tags
   }
 }

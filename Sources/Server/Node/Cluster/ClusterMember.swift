@@ -1,5 +1,5 @@
 import Model
-import ProconsulKernel
+package import ProconsulKernel
 
 /// A member of a gossip pool.
 package struct ClusterMember: Sendable, Equatable {
@@ -59,7 +59,7 @@ package struct ServerMember: Sendable, Equatable {
   package var isReadReplica: Bool
   package var usesTLS: Bool
   package var version: String
-  var software: ServerSoftware
+  package var software: ServerSoftware
   package var raftVersion: Int
   /// The WAN gossip port, if any.
   package var wanPort: Int?
@@ -67,6 +67,8 @@ package struct ServerMember: Sendable, Equatable {
   package var grpcTLSPort: Int?
   /// Nil for a server that does not check cluster IDs.
   package var cluster: ClusterClaim?
+  /// Nil for a server that has no format number, no state yet, or no data directory.
+  package var formatClaim: FormatClaim?
   package var status: ClusterMember.Status
 
   /// Product and version, for people.
@@ -106,6 +108,7 @@ package struct ServerMember: Sendable, Equatable {
     grpcPort = grpc
     grpcTLSPort = grpcTLS
     cluster = ClusterClaim(tags: tags)
+    formatClaim = FormatClaim(tags: tags)
     status = member.status
   }
 
@@ -138,9 +141,5 @@ extension ClusterMember {
   /// The gossip tag that marks agents with `tenancy.enabled`.
   package static let tenancyTag = "tenancy"
 
-  /// Whether the member is known to run without namespaces. Release 0.4.0 has the setting, but does not set the tag.
-  package var lacksTenancy: Bool {
-    tags[Self.tenancyTag] == nil
-      && ServerSoftware(build: tags["build"] ?? "").map { $0.own != ReleaseNumber(0, 4) } == true
-  }
+  package var lacksTenancy: Bool { tags[Self.tenancyTag] == nil && tags["build"] != nil }
 }

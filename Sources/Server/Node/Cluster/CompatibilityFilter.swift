@@ -56,6 +56,10 @@ package final class CompatibilityFilter: Sendable {
   /// Why a server must not receive these entries; nil if it may.
   package func refusal(of entries: [LogEntry], for id: ServerID) -> String? {
     guard !entries.isEmpty, let server = outdatedServer(id) else { return nil }
+    if let problem = OutdatedServers(members.format, for: server) {
+      logOnce(problem.description, server)
+      return problem.description
+    }
     for entry in entries {
       guard let problem = OutdatedServers(entry.features, among: [server]) else { continue }
       requestSnapshot(for: server, because: problem)
@@ -100,6 +104,7 @@ package final class CompatibilityFilter: Sendable {
   ) {
     SystemThread.detached(name: "older-snapshot") { [self] in
       do {
+        if let problem = OutdatedServers(members.format, for: server) { throw problem }
         completion(.success(try Self.adapt(original, for: server, in: folder)))
       } catch {
         logOnce("\(error)", server)
@@ -221,12 +226,8 @@ extension LogEntry {
   var features: [LogFeature] {
     // Only KV commands are chunked, and later chunks may start with any byte.
     guard kind == .command, extensions.isEmpty, let first = data.first else { return [] }
-    if CommandOrigin.isMark(first) { return [.rulesOfConsul] + features(ofType: first & ~Command.ignoreFlag) }
-    return first & Command.ignoreFlag == 0 ? features(ofType: first) : []
-  }
-
-  private func features(ofType type: UInt8) -> [LogFeature] {
+    guard first & Command.ignoreFlag == 0 || FirstRelease.isMark(first) else { return [] }
     if let command = try? Subjects.commands.decode(data) { return command.features }
-    return [Subjects.commands.feature(ofType: type)].compactMap { $0 }
+    return [Subjects.commands.feature(ofType: first & ~Command.ignoreFlag)].compactMap { $0 }
   }
 }

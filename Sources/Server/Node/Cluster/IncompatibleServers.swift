@@ -1,3 +1,4 @@
+import Model
 import ProconsulKernel
 import ProconsulRaft
 
@@ -9,10 +10,11 @@ struct IncompatibleServers: Sendable, Equatable {
   /// - Parameters:
   ///   - newcomers: all servers that could be added now.
   ///   - features: the features that a snapshot of the state uses.
+  ///   - format: that of the state.
   /// - Returns: the reasons for servers that are newly excluded.
-  mutating func update(_ newcomers: [ServerMember], features: [LogFeature]) -> [OutdatedServers] {
+  mutating func update(_ newcomers: [ServerMember], features: [LogFeature], format: DataFormat) -> [OutdatedServers] {
     let before = ids
-    let reasons = newcomers.compactMap { OutdatedServers(features, among: [$0]) }
+    let reasons = newcomers.compactMap { OutdatedServers(format, for: $0) ?? OutdatedServers(features, among: [$0]) }
     ids = Set(reasons.flatMap(\.servers).map(\.id))
     return reasons.filter { before.isDisjoint(with: $0.servers.map(\.id)) }
   }

@@ -285,7 +285,7 @@ final class MemberReconciler: Sendable {
     var features = entries.flatMap(\.restoredFeatures)
     if !newcomers.isEmpty { features += Subjects.snapshotFormat.recordFeatures(in: current) }
     let (ids, reasons) = state.withLock { state in
-      let reasons = state.incompatible.update(newcomers, features: features)
+      let reasons = state.incompatible.update(newcomers, features: features, format: current.tables.format)
       return (state.incompatible.ids, reasons)
     }
     members.setIncompatible(ids)

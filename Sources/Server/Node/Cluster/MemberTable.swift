@@ -2,8 +2,6 @@ import Basics
 package import Model
 package import ProconsulKernel
 package import ProconsulRaft
-import ProconsulStore
-import ProconsulSubjects
 import Synchronization
 
 /// A change in a gossip pool.
@@ -67,6 +65,9 @@ package final class MemberTable: Sendable {
   private let mayHaveOutdatedPeers = Atomic<Bool>(false)
   /// Outside the lock for the same reason.
   private let includesConsul = Atomic<Bool>(false)
+  private let formatNumber = Atomic(DataFormat.unnumbered.number)
+  /// What this agent announces, if it is a server.
+  let ownFormat = Mutex<FormatClaim?>(nil)
 
   /// - Parameters:
   ///   - usesGateways: whether the servers of other datacenters are reached through mesh gateways.
@@ -142,8 +143,8 @@ package final class MemberTable: Sendable {
       choices[name] = choice
     }
     state.wanChoices = choices
-    state.outdatedRemoteServers = Self.outdated(
-      state.wanServers.filter { $0.key != datacenter }.flatMap(\.value).sorted { bytewiseLess($0.name, $1.name) })
+    state.outdatedRemoteServers = state.wanServers.filter { $0.key != datacenter }.flatMap(\.value).withoutDeparted
+      .filter { !$0.software.isOursAndRecent }.sorted { bytewiseLess($0.name, $1.name) }
     updateOutdatedFlag(state)
   }
 
@@ -175,17 +176,19 @@ package final class MemberTable: Sendable {
     state.lanServers = split.ours
     state.otherServers = split.others
     includesConsul.store(state.lanServers.contains { $0.isActiveConsul }, ordering: .relaxed)
-    state.outdatedServers = Self.outdated(state.lanServers)
+    state.outdatedServers = state.lanServers.withoutDeparted.filter {
+      !$0.software.isOursAndRecent || $0.software.format < format
+    }
     updateOutdatedFlag(state)
   }
 
-  private static func outdated(_ servers: [ServerMember]) -> [ServerMember] {
-    let alive = Set(servers.filter { $0.status == .alive }.map(\.id))
-    return servers.filter { server in
-      // A renamed server remains in gossip for a while under its old name, as failed.
-      let isGone = server.status == .left || (server.status != .alive && alive.contains(server.id))
-      return !isGone && !Subjects.features.allSatisfy { $0.isKnown(to: server.software) }
-    }
+  /// - Returns: whether the claim has changed.
+  package func setOwnFormat(_ claim: FormatClaim) -> Bool { ownFormat.withLock { exchange(&$0, with: claim) } != claim }
+
+  /// Sets the format of this server's state.
+  func setFormat(_ format: DataFormat) {
+    guard formatNumber.exchange(format.number, ordering: .relaxed) != format.number else { return }
+    state.withLock { updateServers(&$0) }
   }
 
   /// Tells a server of the primary datacenter which other datacenters replicate from it.
@@ -403,8 +406,8 @@ package final class MemberTable: Sendable {
   /// Whether a server of this datacenter runs Consul.
   package var hasConsulServers: Bool { includesConsul.load(ordering: .relaxed) }
 
-  /// The origin that a leader gives its commands, so that all servers apply them alike.
-  var commandOrigin: CommandOrigin { outdatedPeers(for: [.rulesOfConsul]) == nil ? .current : .firstRelease }
+  /// The format of this server's state.
+  var format: DataFormat { DataFormat(formatNumber.load(ordering: .relaxed)) }
 
   /// The server with this id, preferably a live member. It may belong to another cluster.
   package func server(id: String) -> ServerMember? {

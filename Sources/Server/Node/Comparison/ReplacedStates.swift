@@ -30,23 +30,8 @@ package struct ReplacedStates: Sendable {
     try content.rewind()
     var position = successor
     position.index = state.appliedIndex
-    let archive = try SnapshotArchiveWriter(content, size: size, at: position)
-
-    let temporary = "\(folder)/replaced.tmp"
-    let file = try disk.open(temporary, .create)
-    defer {
-      file.close()
-      try? disk.remove(temporary)
-    }
-    var offset: UInt64 = 0
-    while let piece = try archive.next() {
-      try file.writePaced(piece, at: offset)
-      offset += UInt64(piece.count)
-    }
-    try file.synchronize()
-    let path = "\(folder)/replaced-\(position.index).snap"
-    try disk.rename(temporary, to: path)
-    try disk.synchronizeDirectory(folder)
-    return path
+    let name = "replaced-\(position.index).snap"
+    try SnapshotArchiveWriter(content, size: size, at: position).save(as: name, in: folder, on: disk)
+    return "\(folder)/\(name)"
   }
 }

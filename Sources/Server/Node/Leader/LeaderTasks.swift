@@ -34,7 +34,7 @@ final class LeaderTasks: Sendable {
     loop: any EventLoop, now: @escaping @Sendable () -> UInt64 = MonotonicClock.now,
     wallClock: @escaping @Sendable () -> Timestamp = WallClock.now,
     holdsLease: @escaping @Sendable () -> Bool = { true }, datacenters: FederatedDatacenters? = nil,
-    comparer: (any StateComparing)? = nil, scanner: (any FeatureScanning)? = nil, releases: AgentReleases? = nil
+    comparer: (any StateComparing)? = nil, upgradeHost: (any UpgradeHost)? = nil, releases: AgentReleases? = nil
   ) {
     var context = LeaderContext(
       datacenter: settings.datacenter, store: store, proposals: proposals, secondary: secondary, loop: loop,
@@ -42,7 +42,7 @@ final class LeaderTasks: Sendable {
     context.wallClock = wallClock
     context.components[FederatedDatacenters.self] = datacenters
     context.components[(any StateComparing).self] = comparer
-    context.components[(any FeatureScanning).self] = scanner
+    context.components[(any UpgradeHost).self] = upgradeHost
     context.components[AgentReleases.self] = releases
     for subject in Subjects.all {
       subject.addLeaderTasks(to: &context)

@@ -6,9 +6,6 @@ import Synchronization
 /// Sends the `SnapshotAttachment` ahead of a snapshot, so that the attachment survives even if every server is
 /// replaced.
 package struct AttachmentTransfer: Sendable {
-  /// The first release that takes the attachment off the snapshot.
-  private static let firstRelease = ReleaseNumber(0, 3)
-
   private let file: AttachmentFile?
   private let members: MemberTable
 
@@ -21,7 +18,7 @@ package struct AttachmentTransfer: Sendable {
   package func toSend(
     _ request: InstallSnapshotRequest, _ content: any SnapshotContent, to id: ServerID, at address: ServerAddress
   ) -> (request: InstallSnapshotRequest, content: any SnapshotContent) {
-    guard let release = receiver(id, at: address)?.software.own, release >= Self.firstRelease,
+    guard receiver(id, at: address)?.software.isOursAndRecent == true,
       let attachment = file?.open(), let size = try? Int64(clamping: attachment.size())
     else { return (request, content) }
     var request = request

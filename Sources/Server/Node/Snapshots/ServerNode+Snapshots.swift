@@ -1,7 +1,9 @@
 import Basics
+import Model
 package import NIOCore
 import ProconsulBaseSubjects
 package import ProconsulKernel
+import ProconsulOperator
 import ProconsulRaft
 import ProconsulSnapshotArchive
 import ProconsulStore
@@ -57,8 +59,15 @@ extension ServerNode: SnapshotBackend {
     ArchiveWork.run { [self] in
       let content: ArchiveWork.Content
       do {
+        // A restore neither lowers nor raises the format.
+        let format = formatRaiser.promisedFormat
         content = try ArchiveWork.unpack(archive, in: folder) {
-          Subjects.all.flatMap { $0.recordsOutlastingRestore(in: store.current) }
+          format.snapshotStamp + Subjects.all.flatMap { $0.recordsOutlastingRestore(in: store.current) }
+        }
+        if format < .newest, let saved = try? content.streaming.state().tables.format, saved > format {
+          throw ServerError.rejected(
+            "the snapshot has data format \(saved), but this datacenter still has format \(format). Run `consul operator "
+              + "upgrade finish` first, or restore the snapshot on new servers")
         }
         // Outdated peers that cannot restore the snapshot would stay behind.
         for server in members.outdatedPeers {
@@ -186,5 +195,23 @@ extension SnapshotArchiveWriter {
     metadata.configuration.clusterID = cluster
     metadata.configuration.clusterCreatedAt = HistoryIdentity.creationTime(of: cluster) ?? 0
     try self.init(metadata, modified: milliseconds / 1000) { try state.read(into: $0) }
+  }
+
+  /// Writes the whole archive, and blocks until it is durable.
+  func save(as name: String, in folder: String, on disk: any Disk) throws {
+    let temporary = "\(folder)/archive.tmp"
+    let file = try disk.open(temporary, .create)
+    defer {
+      file.close()
+      try? disk.remove(temporary)
+    }
+    var offset: UInt64 = 0
+    while let piece = try next() {
+      try file.writePaced(piece, at: offset)
+      offset += UInt64(piece.count)
+    }
+    try file.synchronize()
+    try disk.rename(temporary, to: "\(folder)/\(name)")
+    try disk.synchronizeDirectory(folder)
   }
 }

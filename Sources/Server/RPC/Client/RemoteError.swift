@@ -10,7 +10,7 @@ package struct RemoteError: Sendable, Equatable {
 
   /// The error text exactly as it was received.
   let text: String
-  /// The structured error. Nil from Consul and from earlier releases, and if a server failed to forward the call.
+  /// The structured error. Nil from Consul, and if a server failed to forward the call.
   let coded: CodedError?
   let meaning: ServerError
 
@@ -48,7 +48,7 @@ package struct RemoteError: Sendable, Equatable {
 /// The body of an error response, which Consul ignores. It describes the error as it arose on the original server.
 struct CodedError: Record {
   var code = ""
-  /// Refines `code`. Earlier releases neither send nor forward it.
+  /// Refines `code`.
   var kind = ""
   var message = ""
 
@@ -96,7 +96,7 @@ extension ServerError {
     case .notBootstrapped: "not-bootstrapped"
     case .accessObjectNotFound: "unknown-acl-object"
     case .invalid, .objectNotFound, .featureUnavailable, .unknownEntryKind, .foreignTrustDomain, .lockout: "invalid"
-    case .rejected, .interrupted, .unknownMethod, .unknownField, .unwritableNamespace, .overBudget, .overWriteRate,
+    case .rejected, .interrupted, .unknownMethod, .unwritableNamespace, .overBudget, .overWriteRate,
       .nodeRefused, .unknownService:
       "rejected"
     case .storage: "storage"
@@ -124,7 +124,6 @@ extension ServerError {
     ),
     ("no-feature", featureUnavailable, [MatchedPhrase.aclDisabled, "\(ForwardingContext.needsTokenReplication)"]),
     ("unknown-method", unknownMethod, [MatchedPhrase.unknownMethod]),
-    ("unknown-field", { .unknownField(name: firstQuotation(in: $0), $0) }, ["unknown field \""]),
     ("unknown-entry-kind", unknownEntryKind, [MatchedPhrase.unknownEntryKind]),
     ("node-refused", nodeRefused, [MatchedPhrase.nodeRejected]),
     ("unknown-service", unknownService, [MatchedPhrase.unknownServiceID, MatchedPhrase.missingService]),
@@ -160,10 +159,6 @@ extension ServerError {
 
   fileprivate static func accessObjectNotFound(described text: String) -> ServerError {
     .accessObjectNotFound(detail(of: text, after: MatchedPhrase.aclNotFound))
-  }
-
-  private static func firstQuotation(in text: String) -> String {
-    String(text.drop { $0 != "\"" }.dropFirst().prefix { $0 != "\"" })
   }
 
   private static func detail(of text: String, after phrase: String) -> String {

@@ -28,7 +28,6 @@ struct LocalSubscriptions: Sendable {
   func begin(_ request: SubscribeRequest, _ metadata: HPACKHeaders, _ call: GRPCServerCall) throws(GRPCStatus)
     -> any GRPCCallHandler
   {
-    let formerNumbers = SubscribeService.usesFormerNumbers(metadata)
     let heldAccessIndex = SubscribeService.accessIndex(in: metadata)
     let subject = try SubscribeService.subject(request)
     // A server that has just started has an empty state, which must not be mistaken for an empty cluster.
@@ -43,7 +42,7 @@ struct LocalSubscriptions: Sendable {
         throw Self.notStreamed
       }
       let subscription = Subscription(
-        call, publisher, server.store, permissions, formerNumbers: formerNumbers,
+        call, publisher, server.store, permissions,
         metadata: heldAccessIndex == nil ? [:] : [SubscribeService.accessIndexName: String(state.accessIndex)])
       let isOutdated = state.permissions(of: request.token, mayDifferSince: heldAccessIndex ?? 0)
       subscription.start(subject, seen: request.index, mayResume: !isOutdated)

@@ -12,8 +12,7 @@ package struct SubscribeService: Sendable {
   /// The path for non-default namespaces. Older servers reject it, whereas at `path` they would answer from the default
   /// namespace.
   static let scopedPath = "/subscribe.StateChangeSubscription/SubscribeInNamespace"
-  /// The metadata that subscribers send. Consul names its gRPC library here. Agents of Proconsul 0.3 send nothing, and
-  /// use other field numbers for named ports (wire/protobuf.md).
+  /// The metadata that subscribers send. Consul names its gRPC library here.
   static let metadata: HPACKHeaders = ["user-agent": "proconsul"]
   /// The metadata key for `ReadPosition.accessIndex`. A request carries the access index of the subscriber's view, and
   /// a response carries the stream's.
@@ -53,8 +52,6 @@ package struct SubscribeService: Sendable {
 
   static func path(in scope: Scope) -> String { scope.isDefault ? path : scopedPath }
 
-  static func usesFormerNumbers(_ metadata: HPACKHeaders) -> Bool { !metadata.contains(name: "user-agent") }
-
   static func accessIndex(in metadata: HPACKHeaders) -> UInt64? {
     metadata.first(name: accessIndexName).flatMap { UInt64($0) }
   }
@@ -69,7 +66,7 @@ package struct SubscribeService: Sendable {
       throw GRPCStatus(.internal, "grpc: error unmarshalling request: \(error)")
     }
     if !request.datacenter.isEmpty, request.datacenter != server.datacenter {
-      var forwarded = Self.usesFormerNumbers(metadata) ? [:] : Self.metadata
+      var forwarded = Self.metadata
       forwarded.add(contentsOf: metadata[Self.viewIndexName].map { (Self.viewIndexName, $0) })
       return try forward(message, to: request.datacenter, call, path: Self.path(in: request.scope), metadata: forwarded)
     }

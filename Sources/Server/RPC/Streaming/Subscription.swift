@@ -48,21 +48,18 @@ final class Subscription: GRPCCallHandler, Sendable {
   private let publisher: EventPublisher
   private let store: StateStore
   private let permissions: Permissions?
-  private let usesFormerNumbers: Bool
   private let metadata: HPACKHeaders
   private let box: NIOLoopBoundBox<Confined>
   private var confined: Confined { box.value }
 
   /// - Parameters:
   ///   - permissions: nil without ACLs.
-  ///   - formerNumbers: whether the subscriber is an agent of Proconsul 0.3 or earlier.
   ///   - metadata: the metadata of the response.
   init(
     _ call: GRPCServerCall, _ publisher: EventPublisher, _ store: StateStore, _ permissions: Permissions?,
-    formerNumbers: Bool, metadata: HPACKHeaders
+    metadata: HPACKHeaders
   ) {
     self.metadata = metadata
-    usesFormerNumbers = formerNumbers
     self.call = call
     self.publisher = publisher
     self.store = store
@@ -111,9 +108,6 @@ final class Subscription: GRPCCallHandler, Sendable {
     let visible = visible(updates)
     // Anonymous subscribers are not told that results were filtered.
     let isFiltered = visible.count < updates.count && permissions?.reader.isAnonymous == false
-    if usesFormerNumbers, visible.contains(where: { $0.formerPayload != nil }) {
-      return (visible.map(\.withFormerNumbers), isFiltered)
-    }
     return visible.count == updates.count ? nil : (visible, isFiltered)
   }
 

@@ -31,9 +31,7 @@ struct TopicUpdate: Sendable {
   /// The peer that the instance is imported from; "" for a local one.
   private var peer = ""
   /// The payload of an `Event`, without its index.
-  private(set) var payload: [UInt8]
-  /// The payload for agents of Proconsul 0.3, if it differs.
-  private(set) var formerPayload: [UInt8]?
+  let payload: [UInt8]
 
   init(_ op: Int, _ instance: ServiceInstance) {
     node = instance.node.value.node
@@ -42,13 +40,6 @@ struct TopicUpdate: Sendable {
     var event = StreamEvent()
     event.serviceHealth = ServiceHealthUpdate(op, op == CatalogOp.deregister ? Self.withBareNode(instance) : instance)
     payload = event.protobuf()
-    if instance.service.value.hasPortNames { formerPayload = event.protobuf(formerNumbers: true) }
-  }
-
-  var withFormerNumbers: TopicUpdate {
-    var update = self
-    update.payload = formerPayload ?? payload
-    return update
   }
 
   init(_ op: Int, name: String) {

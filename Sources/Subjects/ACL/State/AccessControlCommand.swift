@@ -108,8 +108,6 @@ package enum AccessControlCommand: LogCommand {
     }
   }
 
-  package static var contentFeatures: [LogFeature] { [.globRules, .storedTemplates, .disabledTokens, .recordedTokens] }
-
   /// These commands let an operator remove the permissions of a client that causes an overload.
   package var isEssential: Bool {
     switch self {

@@ -1,22 +1,19 @@
 import Model
 package import ProconsulKernel
 
-/// ACL features that Consul and earlier releases would ignore, and so would grant or deny differently from this
-/// release.
+/// ACL features that Consul would ignore, and so would grant or deny differently.
 extension LogFeature {
   static let globRules = addition("a glob rule")
   static let storedTemplates = addition("a policy template")
   static let disabledTokens = addition("a disabled token")
   static let recordedTokens = addition("recording a token")
-  static let wideRulesInBlocks = ofTenants("a rule about the whole partition in a namespace block")
+  static let wideRulesInBlocks = addition("a rule about the whole partition in a namespace block")
 
   /// A secondary datacenter without support would store the token or role without these permissions.
   fileprivate static let templatedPolicies = LogFeature(name: "a templated policy", consul: ReleaseNumber(1, 17))
   fileprivate static let nodeIdentities = LogFeature(name: "a node identity", consul: ReleaseNumber(1, 8, 1))
 
-  private static func addition(_ name: String) -> LogFeature {
-    LogFeature(name: name, consul: nil, own: ReleaseNumber(0, 4))
-  }
+  private static func addition(_ name: String) -> LogFeature { LogFeature(name: name, consul: nil) }
 }
 
 extension ACLPolicy {
@@ -50,7 +47,7 @@ extension WriteContext {
         releases.agents(lacking: feature) + (primaryDatacenter == nil ? releases.remoteServers(lacking: feature) : [])
       if outdated.isEmpty { continue }
       throw .invalid(
-        "\(feature.name) needs every agent to run \(Release.product) \(feature.own) or newer; not yet upgraded: "
+        "\(feature.name) needs every agent to run \(ReleaseNumber.oldestPeerName) or newer; not yet upgraded: "
           + AgentReleases.abridged(outdated).joined(separator: ", "))
     }
   }
@@ -60,7 +57,7 @@ extension ServerError {
   /// The error for an agent that joined after the feature came into use, and does not send `EnforcesExtensions`.
   static func outdatedReader(of feature: LogFeature) -> ServerError {
     .invalid(
-      "the result contains \(feature.name), which the requesting agent would not enforce: upgrade it to \(Release.product) \(feature.own)"
+      "the result contains \(feature.name), which the requesting agent would not enforce: upgrade it to \(Release.product)"
     )
   }
 }

@@ -61,7 +61,7 @@ extension StateTransaction {
     if elsewhere || (!scope.isDefault && tables[shared: Schemas.aclTokens][.of(token.accessorID)] != nil) {
       throw .accessorTaken
     }
-    guard followsConsul, let holder = tables.tokenInAnyNamespace(token.secretID) else { return }
+    guard !follows(.duplicateNamesAndSecrets), let holder = tables.tokenInAnyNamespace(token.secretID) else { return }
     if holder !== stored(token) { throw .secretTaken }
   }
 
@@ -150,7 +150,8 @@ extension StateTransaction {
   ///   - holder: the id of the stored object with the name.
   ///   - written: the ids in the command, which may keep their names or exchange them.
   private func requireFree(_ name: String, of kind: String, holder: String?, written: [String]) throws(ACLStateError) {
-    guard followsConsul, let holder, !written.contains(where: { $0.isSameName(as: holder) }) else { return }
+    guard !follows(.duplicateNamesAndSecrets), let holder, !written.contains(where: { $0.isSameName(as: holder) })
+    else { return }
     throw .nameTaken(kind: kind, name: name)
   }
 

@@ -32,7 +32,6 @@ struct HistoryBeginning: Record, RecordCommand {
 }
 
 extension IndexName {
-  fileprivate static let historyID = "kv-history-id"
   fileprivate static let historyBeginning = "kv-history-beginning"
 }
 

@@ -17,7 +17,6 @@ extension KVSRequest: RecordCommand {
   }
 
   package var requiredFeatures: [LogFeature] { dirEnt.features }
-  package static var contentFeatures: [LogFeature] { [.expiringKeys] }
 
   /// The request has a fixed depth of three levels, and contains only strings, bytes and numbers.
   package var alwaysDecodes: Bool { true }

@@ -43,7 +43,6 @@ extension PreparedQueryRequest: RecordCommand {
   }
 
   package var requiredFeatures: [LogFeature] { query.features }
-  package static var contentFeatures: [LogFeature] { [.queriesAcrossNamespaces] }
   package var applyMetric: MetricSample? { OperationMetrics.sample("fsm.prepared-query", op) }
 }
 

@@ -95,7 +95,7 @@ extension PreparedQuery {
 }
 
 extension LogFeature {
-  static let queriesAcrossNamespaces = ofTenants("a prepared query across namespaces")
+  static let queriesAcrossNamespaces = LogFeature(name: "a prepared query across namespaces", consul: nil)
 }
 
 extension ServiceQuery {

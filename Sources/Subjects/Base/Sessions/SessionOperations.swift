@@ -25,7 +25,7 @@ extension StateTransaction {
     for id in session.allChecks {
       guard let check = checkRow(id, node: node) ?? nodeCheck(id, node: node) else { throw .missingCheck(id: id) }
       // Such a check is critical until its session exists.
-      if followsConsul, check.value.followsSession { continue }
+      if check.value.followsSession, !follows(.ordinarySessionChecks) { continue }
       if check.value.status == CheckStatus.critical.rawValue { throw .criticalCheck(id: id) }
     }
     var session = session
@@ -66,7 +66,7 @@ extension StateTransaction {
 
   /// The checks of the session's node that name the session.
   private func checks(following session: Session) -> [HealthCheck] {
-    guard followsConsul else { return [] }
+    if follows(.ordinarySessionChecks) { return [] }
     let index = tables.checks.index(Schemas.CheckIndex.session)
     let rows = index.values(prefix: .of("", session.node, session.name, closed: true))
     // Keys ignore case, names of sessions do not.

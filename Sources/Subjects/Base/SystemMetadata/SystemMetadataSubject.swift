@@ -49,7 +49,6 @@ extension SystemMetadataRequest: RecordCommand {
   package var isEssential: Bool { true }
 
   package var requiredFeatures: [LogFeature] { [.systemMetadata] + (entry?.features ?? []) }
-  package static var contentFeatures: [LogFeature] { [.virtualIPRanges] }
 
   package var applyMetric: MetricSample? { OperationMetrics.sample("fsm.system_metadata", op) }
 }

@@ -42,11 +42,6 @@ extension TxnRequest: RecordCommand {
     return features + ops.flatMap { $0.service?.value.service.features ?? [] }
   }
 
-  package static var contentFeatures: [LogFeature] {
-    KVVerb.allCases.compactMap(LogFeature.verb) + [.sessionCheck, .expectedResponse, .expiringKeys, .unchangedKeys]
-      + NodeService.allFeatures
-  }
-
   /// Operations on keys have a fixed depth, and contain only strings, bytes and numbers.
   package var alwaysDecodes: Bool {
     ops.allSatisfy { operation in

@@ -1,4 +1,5 @@
 import Model
+import ProconsulKernel
 import ProconsulStore
 
 extension StateTransaction {
@@ -45,7 +46,7 @@ extension StateTransaction {
   /// The node whose index a check-and-set of `node` compares. Consul looks at the name only.
   private func nodeToReplace(by node: Node) -> Row<Node>? {
     let named = nodeEntry(node.key)?.node
-    return followsConsul ? named : nodeRow(of: node) ?? named
+    return follows(.nodesComparedByID) ? nodeRow(of: node) ?? named : named
   }
 
   // MARK: Services

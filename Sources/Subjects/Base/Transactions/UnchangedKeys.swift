@@ -38,5 +38,5 @@ package enum UnchangedKeys {
 
 extension LogFeature {
   package static let unchangedKeys = LogFeature(
-    name: "a rollback with a condition", consul: nil, own: ReleaseNumber(0, 4))
+    name: "a rollback with a condition", consul: nil)
 }

@@ -10,11 +10,8 @@ extension StateTransaction {
   /// Whether virtual IPs are assigned and released as Consul does. Until Consul enables them, the rules of Proconsul's first
   /// release apply.
   private var assignsLikeConsul: Bool {
-    switch origin {
-    case .firstRelease: false
-    case .consul: tables.systemMetadata[.of(ConsulFeatureFlags.virtualIPs)] != nil
-    case .current: true
-    }
+    origin == .consul
+      ? tables.systemMetadata[.of(ConsulFeatureFlags.virtualIPs)] != nil : !follows(.virtualIPsOfMeshInstances)
   }
 
   // MARK: Assigning

@@ -62,7 +62,7 @@ extension ServiceVirtualIP {
 
 extension LogFeature {
   /// Consul reads the ranges from the options of each server.
-  static let virtualIPRanges = LogFeature(name: "a range of virtual IPs", consul: nil, own: ReleaseNumber(0, 3))
+  static let virtualIPRanges = LogFeature(name: "a range of virtual IPs", consul: nil)
   static let virtualIPs = LogFeature(name: "a virtual IP", consul: ReleaseNumber(1, 11))
   static let manualVirtualIPs = LogFeature(name: "a manual virtual IP", consul: ReleaseNumber(1, 16))
 }

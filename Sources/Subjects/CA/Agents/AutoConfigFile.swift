@@ -16,7 +16,7 @@ extension AutoConfigResponse {
 
   /// The content of the file. Empty fields are omitted: Consul rejects unknown ones, and its releases name some differently.
   ///
-  /// The serial number of a root stays a number. The mapping allows that, and Proconsul 0.2 reads nothing else.
+  /// The serial number of a root stays a number. The mapping allows that.
   package func file() throws(JSONError) -> String {
     var writer = JSONWriter()
     encodeJSON(&writer, [])

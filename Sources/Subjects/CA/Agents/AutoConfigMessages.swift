@@ -132,7 +132,7 @@ package struct AutoConfigSettings: ProtobufMessage, Record {
     package var verifyServerHostname = false
     /// Names, separated by commas.
     package var cipherSuites = ""
-    /// `tls10` to `tls13`. Servers of Proconsul 0.2 send `TLSv1_2` and the like.
+    /// `tls10` to `tls13`.
     package var minVersion = ""
 
     package init() {}

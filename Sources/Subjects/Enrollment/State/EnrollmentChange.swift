@@ -23,13 +23,9 @@ struct EnrollmentChange: Record, RecordCommand {
 
   static let commandType = CommandType(56, feature: .enrollment)
 
-  static var contentFeatures: [LogFeature] { [.ephemeralMachines] }
-
   var entries: [Entry] = []
-  /// Whether an entry stores an ephemeral machine or join token, which earlier releases would treat as permanent.
-  var storesEphemeral = false
-
-  var requiredFeatures: [LogFeature] { storesEphemeral ? [.enrollment, .ephemeralMachines] : [.enrollment] }
+  /// Without effect. The logs of release 0.5 have this field.
+  private var storesEphemeral = false
 
   func apply(to transaction: inout StateTransaction) throws -> CommandResult {
     let before = transaction.snapshot()
@@ -74,12 +70,10 @@ struct EnrollmentEdit {
 
   mutating func put(_ machine: Machine) {
     set(EnrollmentKey.machine(machine.node, in: machine.scope), machine.json)
-    if machine.isEphemeral { change.storesEphemeral = true }
   }
 
   mutating func put(_ token: JoinTokenRecord) {
     set(EnrollmentKey.joinTokens + token.id, token.json)
-    if token.isEphemeral { change.storesEphemeral = true }
   }
 
   mutating func remove(_ machine: Machine) { set(EnrollmentKey.machine(machine.node, in: machine.scope), "") }
@@ -101,7 +95,5 @@ struct EnrollmentEdit {
 }
 
 extension LogFeature {
-  package static let enrollment = LogFeature(name: "enrollment", consul: nil, own: ReleaseNumber(0, 4, 2))
-  package static let ephemeralMachines = LogFeature(
-    name: "an ephemeral join token or machine", consul: nil, own: ReleaseNumber(0, 5))
+  package static let enrollment = LogFeature(name: "enrollment", consul: nil)
 }

@@ -39,11 +39,6 @@ extension StateSnapshot {
   /// Whether gossip, rather than an external registration, has put the node into the catalog.
   func hasAgent(_ node: Node) -> Bool { check(CheckID.serfHealth, node: node.node) != nil }
 
-  /// Whether there is an ephemeral machine or join token.
-  package var hasEphemeralRecords: Bool {
-    machines.contains(where: \.isEphemeral) || joinTokens.contains(where: \.isEphemeral)
-  }
-
   package func isExpelled(_ machine: Machine) -> Bool { systemMetadata(EnrollmentKey.expelled + machine.id) != nil }
 
   /// The nodes that the catalog has as servers, with their RPC ports.

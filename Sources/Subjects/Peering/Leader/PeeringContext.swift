@@ -43,7 +43,7 @@ struct PeeringContext: Sendable {
 
   var current: StateSnapshot { store.current.in(scope) }
 
-  var acceptsNamespaces: Bool { hasTenancy && proposals.obstacle(to: .namespacesOfPeers) == nil }
+  var acceptsNamespaces: Bool { hasTenancy && proposals.obstacle(to: .namespaces) == nil }
 
   func logger(for peering: Peering) -> Logger {
     var logger = logger

@@ -106,8 +106,6 @@ package struct ExportsToPeer: PartitionedQuery, DescribedQuery {
 package struct ExportedServicesGet: GRPCQuery, SinglePermissionQuery {
   package struct Reply: ProtobufMessage, Sendable {
     package var services: [ResolvedExportedService] = []
-    /// Whether the servers know only `ResolvedExportedServices`.
-    package var isUnsupported = false
 
     package init() {}
 
@@ -116,12 +114,6 @@ package struct ExportedServicesGet: GRPCQuery, SinglePermissionQuery {
 
   package static let protobufPackage = "hashicorp.consul.internal.configentry"
   package static let method = "ConfigEntryService.GetResolvedExportedServices"
-
-  package static var replyOfOlderServers: Reply? {
-    var reply = Reply()
-    reply.isUnsupported = true
-    return reply
-  }
 
   package init() {}
 

@@ -45,7 +45,7 @@ package struct TrustBundlesOfService: PartitionedQuery, GRPCQuery, PeeringMethod
   package struct Reply: ProtobufMessage, Sendable, Equatable {
     var index: UInt64 = 0
     package var bundles: [TrustBundle] = []
-    /// Repeats the query's namespace. A server of release 0.4.0 leaves it out, and answers for the default namespace.
+    /// Repeats the query's namespace. A server of Consul leaves it out, and answers for the default namespace.
     package var namespace = ""
 
     package init() {}

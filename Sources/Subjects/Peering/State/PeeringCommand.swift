@@ -36,7 +36,6 @@ enum PeeringCommand: LogCommand {
   }
 
   static let commandTypes = (35...40).map { CommandType($0, feature: .peerings) }
-  static var contentFeatures: [LogFeature] { [.peeringStreams] }
 
   var commandType: CommandType {
     let number: UInt8 =

@@ -38,7 +38,6 @@ struct Exporter {
   private var queue: ArraySlice<Resource> = []
   private var queued: Set<Resource> = []
   private var nonce: UInt32 = 0
-  private var usesFormerNumbers = false
 
   init(peer: String, datacenter: String) {
     self.peer = peer
@@ -57,14 +56,6 @@ struct Exporter {
 
   mutating func changed(_ resource: Resource) {
     if resources[resource] != nil, queued.insert(resource).inserted { queue.append(resource) }
-  }
-
-  /// A peer that runs Proconsul 0.3 uses other field numbers for named ports, and is recognised by the error with which
-  /// it rejects ours.
-  mutating func refused(because reason: String) {
-    guard !usesFormerNumbers, reason.hasPrefix("it does not decode: mismatch(number: 1,") else { return }
-    usesFormerNumbers = true
-    for resource in Self.resources(of: names) { changed(resource) }
   }
 
   private mutating func add(_ resource: Resource) {
@@ -99,7 +90,7 @@ struct Exporter {
       return step(resource, .serverAddresses, found)
     case .service(let service):
       let found = state.read(in: service.scope) { $0.exportedInstances(of: service.name) }.map {
-        Optional(InstanceList(instances: $0).protobuf(formerNumbers: usesFormerNumbers))
+        Optional(InstanceList(instances: $0).protobuf())
       }
       return step(resource, .service, found, id: service.name, in: service.scope)
     case .proxies(let service):
@@ -110,7 +101,7 @@ struct Exporter {
       let found = state.read(in: service.scope) {
         $0.exportedProxies(of: service.name, to: peer, datacenter: datacenter)
       }.map { proxies in
-        proxies.map { InstanceList(instances: $0).protobuf(formerNumbers: usesFormerNumbers) } ?? (wasSent ? [] : none)
+        proxies.map { InstanceList(instances: $0).protobuf() } ?? (wasSent ? [] : none)
       }
       return step(resource, .service, found, id: service.name + proxySuffix, in: service.scope)
     }

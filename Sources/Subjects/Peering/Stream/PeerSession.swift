@@ -190,7 +190,7 @@ final class PeerSession {
       if !step.dropped.isEmpty { forgetRefusals(except: exporter.labels, .outgoing) }
       if resource == .serviceList {
         let reason =
-          "the peer takes only the default namespace, unless all its servers run Proconsul 0.4.1 with tenancy.enabled"
+          "the peer takes only the default namespace, unless all its servers run Proconsul with tenancy.enabled"
         record("*/*", .outgoing, refusal: exporter.withholdsNamespaces ? reason : nil)
       }
     }
@@ -287,7 +287,6 @@ final class PeerSession {
     let isEarlyAcknowledgement = type == .serviceList && !request.nonce.isEmpty
     if subscriptions.contains(type) || isEarlyAcknowledgement {
       guard let id = refusals.answered(request.nonce) else { return }
-      if let refusal = request.refusal { exporter.refused(because: refusal.message) }
       return record(id, .outgoing, refusal: request.refusal.map { "the peer says: \($0.message.excerpt)" })
     }
     guard request.nonce.isEmpty, request.refusal == nil else {

@@ -14,14 +14,6 @@ extension ProtobufMessage {
     return writer.bytes
   }
 
-  /// The encoded message for a reader that may know only the numbers given to `ProtobufLayout.formerNumber`.
-  package func protobuf(formerNumbers: Bool) -> [UInt8] {
-    var writer = ProtobufWriter()
-    writer.usesFormerNumbers = formerNumbers
-    writeFields(&writer)
-    return writer.bytes
-  }
-
   public init(protobuf bytes: UnsafeRawBufferPointer) throws(ProtobufError) {
     self.init()
     var reader = ProtobufReader(bytes)
@@ -76,7 +68,6 @@ struct ProtobufField: Sendable {
   let number: UInt32
   let offset: Int
   let operations: any ProtobufOperations
-  var formerNumber: UInt32?
 }
 
 /// The operations of a field whose type is known only to the conforming class, like `FieldOperations`.
@@ -162,22 +153,13 @@ public struct ProtobufLayout<Root>: Sendable {
   /// Adds a message that is written empty and not read.
   public mutating func emptyMessage(_ number: UInt32) { add(number, 0, EmptyMessageOperations()) }
 
-  /// Registers the number that a field had in earlier releases. The decoder also accepts that number, unless a field of
-  /// the same wire type uses it now.
-  package mutating func formerNumber(_ former: UInt32, of number: UInt32) {
-    for place in fields.indices where fields[place].number == number { fields[place].formerNumber = former }
-  }
-
   /// Keeps the fields that the layout does not list, and writes them after the others.
   package mutating func keepUnknownFields(in path: WritableKeyPath<Root, [UInt8]>) {
     unknownFields = MemoryLayout.place(of: path)
   }
 
   func write(_ root: UnsafeRawPointer, _ writer: inout ProtobufWriter) {
-    for field in fields {
-      let number = writer.usesFormerNumbers ? field.formerNumber ?? field.number : field.number
-      field.operations.write(root + field.offset, number, &writer)
-    }
+    for field in fields { field.operations.write(root + field.offset, field.number, &writer) }
     if let unknownFields { writer.fields((root + unknownFields).assumingMemoryBound(to: [UInt8].self).pointee) }
   }
 
@@ -185,7 +167,7 @@ public struct ProtobufLayout<Root>: Sendable {
     // Writers emit fields in order, so the search usually ends within a few steps.
     var place = 0
     while try reader.next() {
-      guard let field = find(reader.number, from: &place) ?? renumbered(from: reader.number) else {
+      guard let field = find(reader.number, from: &place) else {
         if let unknownFields {
           (root + unknownFields).assumingMemoryBound(to: [UInt8].self).pointee += try reader.field()
         } else {
@@ -193,19 +175,9 @@ public struct ProtobufLayout<Root>: Sendable {
         }
         continue
       }
-      let start = reader.offset
-      do {
-        try field.operations.read(root + field.offset, &reader)
-      } catch {
-        guard case .mismatch = error, reader.offset == start, let other = renumbered(from: reader.number) else {
-          throw error
-        }
-        try other.operations.read(root + other.offset, &reader)
-      }
+      try field.operations.read(root + field.offset, &reader)
     }
   }
-
-  private func renumbered(from number: UInt32) -> ProtobufField? { fields.first { $0.formerNumber == number } }
 
   private func find(_ number: UInt32, from place: inout Int) -> ProtobufField? {
     if place == fields.count || fields[place].number > number { place = 0 }

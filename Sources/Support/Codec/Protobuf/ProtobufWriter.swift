@@ -9,8 +9,6 @@ public enum ProtobufWireType: UInt8, Sendable {
 /// Writes Protocol Buffers messages.
 public struct ProtobufWriter {
   public private(set) var bytes: [UInt8] = []
-  /// See `ProtobufLayout.formerNumber`.
-  var usesFormerNumbers = false
 
   public init() {}
 

@@ -3,7 +3,7 @@ import { grouped } from "../../data/causes";
 import { worstFirst } from "../../data/health";
 import { Live, useLive } from "../../data/live";
 import { Health } from "../../data/records";
-import { AgentMember, ListedMachine, RaftPeer } from "../../data/schema";
+import { AgentMember, Diagnosis, ListedMachine, RaftPeer } from "../../data/schema";
 import { count, dotted, hostPort } from "../../data/text";
 import { List } from "../../parts/List";
 import { SearchedList } from "../../parts/SearchedList";
@@ -11,6 +11,7 @@ import { Loaded } from "../../parts/Loaded";
 import { Page, Section } from "../../parts/Page";
 import { Status } from "../../parts/Status";
 import { page } from "../../shell/route";
+import { healthOf, Remedy } from "../overview/Findings";
 import { Enrollment, useEnrollment } from "./Enrollment";
 
 interface Autopilot {
@@ -28,11 +29,11 @@ const states: [string, Health][] = [
 ];
 const state = (member: AgentMember) => states[member.Status] ?? states[0];
 
-/** The tag `build` is `1.21.4:abcdef01` for Consul, and `1.21.4:proconsul-0.5.0` for Proconsul. */
+/** The tag `build` is `1.21.4:abcdef01` for Consul, and `1.21.4:proconsul-0.6.0+18` for Proconsul. */
 function software({ Tags }: AgentMember): string {
   const [consul, revision = ""] = Tags?.build?.split(":") ?? [];
   if (!revision.startsWith("proconsul")) return consul ? `Consul ${consul}` : "unknown";
-  return `Proconsul ${revision.slice("proconsul-".length) || "0.1"}`;
+  return `Proconsul ${revision.slice("proconsul-".length).split("+")[0]}`;
 }
 
 /** What the live agents run, and how many run each release if there are several. */
@@ -87,6 +88,20 @@ function Members({ live, machines }: { live: Live<AgentMember[]>; machines: List
         />
       )}
     </Loaded>
+  );
+}
+
+/** What `consul operator diagnose` says about the data format. */
+function Upgrade(): JSX.Element | null {
+  const diagnosis = useLive<Diagnosis>(isOwnDatacenter() ? "/v1/operator/diagnose" : undefined, "rarely");
+  const finding = diagnosis.value?.Findings?.find(({ Check }) => Check === "upgrade");
+  if (!finding) return null;
+  return (
+    <Section title="Upgrade">
+      <div className={finding.Status === "passing" ? undefined : `banner ${healthOf(finding)}`}>
+        <Remedy of={{ ...finding, Remedy: `${finding.Finding} ${finding.Remedy ?? ""}` }} />
+      </div>
+    </Section>
   );
 }
 
@@ -153,6 +168,7 @@ export function Cluster(): JSX.Element {
           )}
         </Loaded>
       </Section>
+      <Upgrade />
       <Enrollment {...enrollment} />
       <Section title="Members">
         <Members live={members} machines={enrollment.machines} />

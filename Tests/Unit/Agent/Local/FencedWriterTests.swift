@@ -36,16 +36,8 @@ import Testing
     ([.success(7), .success(0), .success(0)], [0, 7, 7]),
     ([.success(7), .failure(.noLeader), .success(0)], [0, 7, 7]),
     ([.success(7), .failure(.interrupted("timeout")), .success(8), .success(0)], [0, 7, 0, 8]),
-    (
-      [
-        .success(7), .failure(.unknownField(name: "SyncEpoch", #"unknown field "SyncEpoch" in Fenced"#)), .success(0),
-        .success(0),
-      ],
-      [0, 7, nil, 7]
-    ),
     ([.success(7), .failure(.overBudget("full")), .success(0)], [0, 7, 7]),
     ([.success(7), .failure(.rejected(MatchedPhrase.overBudget)), .success(8), .success(0)], [0, 7, 0, 8]),
-    ([.success(7), .failure(.unknownField(name: "Other", "SyncEpoch")), .success(8), .success(0)], [0, 7, 0, 8]),
     ([.success(1), .success(2), .success(3), .success(4), .success(0)], [0, 1, 2, 3, 4]),
   ]
 

@@ -25,7 +25,7 @@ private struct MissingName: Error, CustomStringConvertible {
 }
 
 extension Note: RecordCommand {
-  static let commandType = CommandType(60, feature: LogFeature(name: "a note", consul: nil, own: ReleaseNumber(0, 3)))
+  static let commandType = CommandType(60, feature: LogFeature(name: "a note", consul: nil))
 
   func apply(to transaction: inout StateTransaction) throws -> CommandResult {
     if name.isEmpty { throw MissingName() }
@@ -71,12 +71,12 @@ private let section = SnapshotSection(60, of: Note.self, feature: Note.commandTy
 
   @Test func itsCommandIsDecodedOnlyWhereItIsRegistered() throws {
     let table = CommandTable([Note.self])
-    let logged = try LoggableCommand(command, origin: .current, in: table).bytes
+    let logged = try LoggableCommand(command, format: .newest, in: table).bytes
     #expect(try table.decode(logged) == command)
     #expect(throws: CommandError.unknownCommand(type: 60)) { try CommandTable([]).decode(logged) }
   }
 
-  @Test(arguments: [("1.21.4:abcdef01", false), ("1.21.4:proconsul-0.2.0", false), ("1.21.4:proconsul-0.3.0", true)])
+  @Test(arguments: [("1.21.4:abcdef01", false), ("1.21.4:proconsul-0.4.3", false), ("1.21.4:proconsul-0.5.0", true)])
   func itsCommandWaitsForServersThatKnowIt(build: String, isKnown: Bool) throws {
     let software = try #require(ServerSoftware(build: build))
     #expect(command.features.allSatisfy { $0.isKnown(to: software) } == isKnown)

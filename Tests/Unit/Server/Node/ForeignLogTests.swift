@@ -50,7 +50,7 @@ import Testing
   private static let enterprise =
     "It belongs to Consul Enterprise, whose servers cannot be in one cluster with this one."
 
-  @Test(arguments: [(44, newer), (54, newer), (10, enterprise), (64, enterprise)] as [(UInt8, String)])
+  @Test(arguments: [(44, newer), (53, newer), (10, enterprise), (64, enterprise)] as [(UInt8, String)])
   func aServerEndsBeforeACommandThatItDoesNotKnow(type: UInt8, advice: String) async {
     let store = StateStore()
     let unknown = LogEntry(index: 2, term: 1, kind: .command, data: [type, 0xC0])

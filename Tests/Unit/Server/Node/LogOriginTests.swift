@@ -25,8 +25,9 @@ import Testing
         .apply([LogEntry(index: index, term: term, kind: kind, data: data)], results: &results)
     }
 
-    func followsConsul(term: Term, _ origin: CommandOrigin = .firstRelease) throws -> Bool {
-      take(.command, term: term, try LoggableCommand(.register(LogOriginTests.registration), origin: origin).bytes)
+    func followsConsul(term: Term, isMarked: Bool = false) throws -> Bool {
+      let command = Command.register(LogOriginTests.registration)
+      take(.command, term: term, isMarked ? try LoggableCommand(command, format: .unnumbered).bytes : command.encode())
       return store.current.service("web", node: "n")?.value.weights == Weights()
     }
 
@@ -67,7 +68,7 @@ import Testing
     follower.take(.barrier, term: 3)
     #expect(try follower.followsConsul(term: 3))
     #expect(try !follower.followsConsul(term: 4))
-    #expect(try follower.followsConsul(term: 4, .current))
+    #expect(try follower.followsConsul(term: 4, isMarked: true))
     #expect(try !follower.followsConsul(term: 4))
   }
 
@@ -97,30 +98,33 @@ import Testing
     #expect(try follower.followsConsul(term: 7) == isConsul)
   }
 
-  @Test func aLeaderKeepsTheFormerRulesWhileAServerOfTheFirstReleaseIsThere() async throws {
-    let server = try await LoneServer()
-    defer { server.node.shutdown() }
-    for (build, passing) in [(Self.firstRelease, 0), (Release.build, 1), (Self.firstRelease, 0), ("1.8.7:x", 1)] {
-      // Failed, so that the leader does not wait for its vote.
-      server.node.members.put(.server("s2", status: .failed, tags: ["build": build]))
-      try await server.register(Self.registration)
-      #expect(server.node.store.current.service("web", node: "n")?.value.weights?.passing == passing, "\(build)")
-    }
+  @Test func withAFormatNumberEveryCommandFollowsTodaysRules() throws {
+    let follower = Follower()
+    #expect(try !follower.followsConsul(term: 2))
+    follower.take(.command, term: 2, Command(FormatRaise(to: .firstNumbered)).encode())
+    #expect(try follower.followsConsul(term: 2))
+    let second = Follower()
+    try second.restore(SpoolFile(follower.snapshot))
+    #expect(try second.followsConsul(term: 3))
   }
 
-  @Test func aServerOfTheFirstReleaseGetsNoEntryThatItWouldApplyDifferently() throws {
-    let members = Self.members(Self.firstRelease, "1.8.7:x")
-    let filter = CompatibilityFilter(members: members, folder: "/tmp", logger: LogLines().logger)
-    func refusal(_ command: Command, _ origin: CommandOrigin, for id: String) throws -> String? {
-      let data = try LoggableCommand(command, origin: origin).bytes
-      return filter.refusal(of: [LogEntry(index: 1, term: 1, kind: .command, data: data)], for: id)
+  @Test func aLeaderFollowsTodaysRulesInAStateWithoutAFormatNumber() async throws {
+    let server = try await LoneServer()
+    defer { server.node.shutdown() }
+    try await server.register(Self.registration)
+    #expect(server.node.store.current.tables.format == .unnumbered)
+    #expect(server.node.store.current.service("web", node: "n")?.value.weights == Weights())
+  }
+
+  @Test func aMarkDoesNotHideWhatACommandNeeds() throws {
+    let filter = CompatibilityFilter(members: Self.members("1.8.7:x"), folder: "/tmp", logger: LogLines().logger)
+    func refusal(_ command: Command) throws -> String? {
+      let data = try LoggableCommand(command, format: .unnumbered).bytes
+      return filter.refusal(of: [LogEntry(index: 1, term: 1, kind: .command, data: data)], for: "id-s0")
     }
-    let register = Command.register(Self.registration)
-    #expect(try refusal(register, .firstRelease, for: "id-s0") == nil)
-    #expect(try refusal(register, .current, for: "id-s0")?.hasSuffix("s0 runs Proconsul 0.1.0") == true)
-    #expect(try refusal(register, .current, for: "id-s1") == nil)
+    #expect(try refusal(.register(Self.registration)) == nil)
     let mesh = Command.configEntry(ConfigEntryRequest(.upsert, ConfigEntry(MeshDefaults(name: "mesh"))))
-    #expect(try refusal(mesh, .current, for: "id-s1")?.hasSuffix("s1 runs 1.8.7") == true)
+    #expect(try refusal(mesh)?.hasSuffix("s0 runs 1.8.7") == true)
   }
 
   @Test func anUnchangedConfigEntryIsNotLoggedForFollowersOfConsul() async throws {

@@ -17,14 +17,16 @@ final class LoneServer: Sendable {
   private let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.any()
 
   /// Keeps its log in `folder`, or nothing on disk.
-  init(in folder: String? = nil, log: LogLines = LogLines()) async throws {
+  init(in folder: String? = nil, log: LogLines = LogLines(), build: String = "1.21.4:1") async throws {
     let member = ClusterMember(
       name: "s1", address: "127.0.0.1", port: 8301,
-      tags: ["role": "consul", "dc": "dc1", "id": "a", "port": "8300", "vsn": "2", "build": "1.21.4:1"])
+      tags: ["role": "consul", "dc": "dc1", "id": "a", "port": "8300", "vsn": "2", "build": build])
     let settings = RaftSettings(
       heartbeatTimeout: .milliseconds(20), electionTimeout: .milliseconds(20), leaderLeaseTimeout: .milliseconds(20))
+    var server = ServerNode.Settings(datacenter: "dc1", member: member, logger: log.logger)
+    server.dataDirectory = folder
     node = try ServerNode(
-      settings: ServerNode.Settings(datacenter: "dc1", member: member, logger: log.logger),
+      settings: server,
       raftOptions: RaftOptions(
         id: "a", address: "127.0.0.1:8300", settings: settings,
         snapshots: folder == nil ? .inMemory : SnapshotPolicy(),

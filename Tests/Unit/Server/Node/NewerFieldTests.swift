@@ -79,14 +79,32 @@ import Testing
     return archive
   }
 
-  @Test func aStoredSnapshotWithThemOpensOnlyIfAnEarlierReleaseHasAcceptedIt() throws {
+  @Test func aStoredSnapshotWithThemOpensOnlyIfTheFirstReleaseMayHaveStoredIt() throws {
     let state = try Self.state([0] + Self.registration())
     let log = LogLines()
     #expect(try RestoredState(stored: SpoolFile(state), logger: log.logger).snapshot.service("w", node: "n") != nil)
     #expect(log.lines.count == 1 && log.lines[0].contains("Ports"))
-    #expect(throws: SnapshotError.unknownField(Self.ports)) {
-      try RestoredState(stored: SpoolFile(state + RestoredState.ending(sentByConsulIn: 2)), logger: log.logger)
+    let history = try [SnapshotRecord.index] + Self.packed(#"{"Key": "kv-history-id", "Value": 7}"#)
+    for ending in [RestoredState.ending(sentByConsulIn: 2), DataFormat.newest.snapshotStamp, history] {
+      #expect(throws: SnapshotError.unknownField(Self.ports)) {
+        try RestoredState(stored: SpoolFile(state + ending), logger: log.logger)
+      }
     }
+  }
+
+  @Test func aLaterFormatIsRefusedBeforeItsRecordsAreRead() async throws {
+    let later = DataFormat(DataFormat.newest.number + 1)
+    let refusal = try #require(later.refusal(of: "the snapshot"))
+    let state = try Self.state(later.snapshotStamp + [0, 0xC1])
+    #expect(throws: SnapshotError.newerFormat(refusal)) {
+      try RestoredState(stored: SpoolFile(state), logger: LogLines().logger)
+    }
+    let server = try await LoneServer(build: Release.build)
+    defer { server.node.shutdown() }
+    let error = await #expect(throws: ServerError.self) { try await server.restore(Self.archive(state)) }
+    #expect(error?.description.contains(refusal) == true && server.value("started") == "yes")
+    let stop = #expect(throws: CommandError.self) { try Command(decoding: Command(FormatRaise(to: later)).encode()) }
+    #expect(stop?.isOfAnotherRelease == true)
   }
 
   @Test func aWriteWithThemIsRefused() async throws {

@@ -63,7 +63,7 @@ import Testing
     "Operator.AutopilotSetConfiguration", "Operator.ThrottleApply", "ACL.TokenRecord", "Intention.AuditReport",
     "Intention.AuditAllow", "Intention.AuditBlindSpot", "Internal.AssignManualServiceVIPs",
     "FederationState.Apply", "Operator.AcceptCluster",
-    "Operator.CompareStates", "Operator.DowngradeCheck", "Namespace.Write", "Namespace.Delete", "Partition.Write",
+    "Operator.CompareStates", "Operator.FinishUpgrade", "Namespace.Write", "Namespace.Delete", "Partition.Write",
     "Partition.Delete",
     "Partition.RotateKey", "Enrollment.Enable", "Enrollment.ChangeKeys", "Enrollment.Expel",
     "Enrollment.JoinTokenCreate", "Enrollment.JoinTokenRevoke",
@@ -331,7 +331,7 @@ import Testing
     read([.operatorRead], .denied, secret: "") { _ in AutopilotGetConfiguration() },
     write([.operatorWrite]) { _ in AutopilotSetConfiguration(AutopilotConfiguration()) },
     write([.operatorWrite]) { _ in CompareStates() },
-    write([.operatorWrite]) { _ in DowngradeCheck() },
+    write([.operatorWrite], failure: "the data format stays") { _ in UpgradeFinish() },
     write([.operatorWrite]) { _ in ClusterAcceptance() },
     read([.operatorRead], .denied, secret: "") { _ in ThrottleList() },
     // Whoever knows a secret may say that it was used. `RoutePermissionTests` has the filtering of audited calls.

@@ -20,7 +20,6 @@ struct RemoteErrorTests {
 
   /// Each error that has a text of its own, with the code that earlier releases know it by, and its HTTP status.
   static func worded(naming name: String) -> [(error: ServerError, code: String, status: Int)] {
-    let quoted = name.goQuoted
     return [
       (NamespaceRefusal.missing(.partition(name)).serverError, "rejected", 400),
       (NamespaceRefusal.beingDeleted(.partition(name)).serverError, "rejected", 400),
@@ -35,7 +34,6 @@ struct RemoteErrorTests {
         "rejected", 500
       ),
       (.unknownMethod(RPCFailure.unknownMethod(name).text), "rejected", 500),
-      (.unknownField(name: "SyncEpoch", "unknown field \"SyncEpoch\" in \(quoted)"), "rejected", 500),
       (.unknownEntryKind("\(MatchedPhrase.unknownEntryKind): \(name)"), "invalid", 500),
       (.foreignTrustDomain("the CSR is for a different trust domain, \(name): use another"), "invalid", 500),
       (.objectNotFound(MatchedPhrase.queryNotFound), "invalid", 500),

@@ -6,14 +6,22 @@ import Testing
 @testable import ProconsulKernel
 @testable import ProconsulOperator
 
+private struct InAllNamespaces: Authorizer, AuthorizerResolver {
+  let allowed: Set<Permission>
+
+  func allows(_ permission: Permission) -> Bool { allowed.contains(permission) }
+  func `in`(_ scope: Scope) -> any Authorizer { self }
+  func authorizer(for token: String) throws(AccessControlError) -> any Authorizer { self }
+}
+
 struct CatalogCheckupTests {
   private let catalog = Catalog()
 
-  private func findings(members: [CatalogCheckup.Member] = [], sizeMax: Int = 1000, allowing: Allowing? = nil)
+  private func findings(members: [CatalogCheckup.Member] = [], sizeMax: Int = 1000, allowing: Set<Permission>? = nil)
     -> [Finding]
   {
     var context = WriteContext(state: catalog.state, datacenter: "dc1", components: Components())
-    context.access = allowing.map { RequestAuthorization("token", in: .default, $0) }
+    context.access = allowing.map { RequestAuthorization("token", in: .default, InAllNamespaces(allowed: $0)) }
     return CatalogCheckup.findings(in: context, sizeMax: sizeMax) { _ in members }
   }
 
@@ -33,9 +41,9 @@ struct CatalogCheckupTests {
   @Test func `What the token may not read is neither named nor called tidy`() {
     for node in ["open", "secret"] { abandon(node) }
     let members: [CatalogCheckup.Member] = [("hidden-1", true, "1", nil), ("hidden-2", true, "1", nil)]
-    let found = findings(members: members, allowing: Allowing([.nodeRead("open")]))
+    let found = findings(members: members, allowing: [.nodeRead("open")])
     #expect(found.map(\.status) == [.warning, .unknown] && found.map(\.downNodes) == [["open"], []])
-    #expect(findings(allowing: Allowing([])).map(\.status) == [.unknown])
+    #expect(findings(allowing: []).map(\.status) == [.unknown])
   }
 
   @Test func `Many findings and long lists are abridged`() {

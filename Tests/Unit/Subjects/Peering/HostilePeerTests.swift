@@ -58,7 +58,7 @@ import Testing
     #expect(check.status == "critical" && check.isMaintenanceAtPeer && cluster.logged.count == 1)
   }
 
-  @Test func aPeerOfRelease03GetsNamedPortsInItsOwnLayout() throws {
+  @Test func aPeerGetsNamedPorts() throws {
     defer { cluster.stop() }
     var request = RegisterRequest()
     request.node = "n1"
@@ -73,10 +73,6 @@ import Testing
       try #require(link.sent.compactMap(\.response).last { $0.id == "api" })
     }
     #expect(try sent().resource?.content.bytes.contains([0x08, 7, 0x12, 1, 0x61]) == true)
-    let refusal = ResourceRefusal.unusable("it does not decode: mismatch(number: 1, offset: 40)")
-    link.receive(
-      PeerMessage(request: .init(nonce: try sent().nonce, typeURL: ResourceType.service.url, refusal: refusal)))
-    #expect(try sent().resource?.content.bytes.contains([0x10, 7, 0x0A, 1, 0x61]) == true)
   }
 
   @Test func aRefusedServiceIsNoProblemOnceItIsNoLongerExported() {

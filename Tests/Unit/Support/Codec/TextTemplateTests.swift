@@ -36,7 +36,7 @@ struct TextTemplateTests {
     ("{{ end }}", "belongs to no if"), (#"{{ template "a" }}"#, #""template" is not supported"#),
     ("{{ range .A }}{{ end }}", "range needs a list"), ("{{ $x }}", "$x is not declared"),
     ("{{ break }}", "belongs to no range"), ("{{ slice .List 1 3 }}", "do not suit slice"),
-    ("{{ print x }}", #""x" is not supported"#),
+    ("{{ print x }}", #"write it in quotes: "x""#),
     ("{{ }}", "a value is missing"),
     ("{{ eq .A 1 }}", "do not suit eq"), ("{{ index .List 2 }}", "do not suit index"), (#"{{ "a }}"#, "is not closed"),
     ("{{ (.A }}", "is not closed"), ("{{ .A .A }}", "only a function"), ("{{/* }}", "is not closed"),

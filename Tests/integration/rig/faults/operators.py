@@ -60,3 +60,6 @@ def upgrade(datacenter: Datacenter, _: Random) -> Iterator[str]:
     machine.agent.binary = datacenter.binaries.current
     machine.start()
     yield machine.name
+    if all(map(datacenter.runs_current, datacenter.servers)):
+        # The remaining faults and client agents meet the new format.
+        wait_until("the format rises", lambda: machine.agent.request("PUT", "/v1/operator/upgrade/finish").status == 200)

@@ -2,13 +2,9 @@ import ConsulClient
 import Model
 import Synchronization
 
-/// `consul operator preflight`: what would not work after a migration from Consul, or after a downgrade.
+/// `consul operator preflight`: what would not work after a migration from Consul.
 enum PreflightCommand {
   private static let rate = Flag.int("rate", default: 50, "Maximum number of requests per second.")
-  private static let downgrade = Flag.bool(
-    "downgrade", "Check a Proconsul datacenter for what prevents going back to an earlier release.")
-  private static let release = Flag.string(
-    "to", "With -downgrade, the release to go back to, such as 0.3.0. The default is the previous minor release.")
   private static let rehearse = Flag.bool(
     "rehearse", "Also load a snapshot into memory, and compare Proconsul's answers with Consul's.")
   private static let serve = Flag.bool(
@@ -37,18 +33,13 @@ enum PreflightCommand {
 
             $ proconsul operator preflight -rehearse -token-file=management.token
 
-        With -downgrade, the command examines a Proconsul datacenter instead. It lists the features in the stored
-        records and the Raft log that an earlier release does not support, and needs operator:write.
-
-            $ proconsul operator preflight -downgrade -to=0.3.0
-
         The exit code is 0 if there is no blocker, 2 if there is one, 3 if no blocker was found but some parts are
         unchecked, and 1 if the agent does not respond.
         """,
       clientFlags: ClientFlags.connection,
       flags: [
-        rate.any, rehearse.any, serve.any, snapshot.any, AgeFlags.identityFile.any, dnsAddress.any, downgrade.any,
-        release.any, ReportFormat.flag.any,
+        rate.any, rehearse.any, serve.any, snapshot.any, AgeFlags.identityFile.any, dnsAddress.any,
+        ReportFormat.flag.any,
       ]
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
@@ -62,11 +53,6 @@ enum PreflightCommand {
         invocation.console.out(isJSON ? report.document.prettyText : report.text)
         return report.verdict.exitCode
       }
-      if invocation[downgrade] {
-        guard !invocation[rehearse] else { throw CommandFailure("-rehearse cannot be combined with -downgrade") }
-        return show(try await .ofDowngrade(to: invocation[release], client))
-      }
-      guard invocation[release].isEmpty else { throw CommandFailure("-to has no effect without -downgrade") }
       if invocation[rehearse] { return try await rehearse(invocation, client, show: show) }
       return show(try await survey(client, PacedReader(rate: invocation[rate]) { try await client.send($0) }))
     }

@@ -2,7 +2,7 @@ import Model
 
 /// The part of the datacenter that a finding is about.
 enum PreflightArea: String {
-  case members, federation, agent, enterprise, peerings, ca, services, queries, kv, acl, state, log
+  case members, federation, agent, enterprise, peerings, ca, services, queries, kv, acl
   case snapshot, dns, chains, intentions
   case configEntries = "config-entries"
 }
@@ -35,8 +35,6 @@ struct PreflightReport {
 
   /// The name of the agent that was asked; empty if the token may not read it.
   var agent = ""
-  /// The release to go back to; nil in a report about a migration from Consul.
-  var downgradeTarget: String?
   /// The datacenters that are federated with this one.
   var otherDatacenters: [String] = []
   /// How many objects were examined in each area.
@@ -109,16 +107,13 @@ struct PreflightReport {
     var lines = counts.filter { !$0.areas.isEmpty }.map { _, label, areas in
       "\(label): " + areas.map { "\($0.key) \($0.value)" }.joined(separator: ", ")
     }
-    let validator = downgradeTarget.map { "the \"proconsul validate\" of \($0)" } ?? "\"proconsul validate\""
-    lines.append("Configuration files are not visible through the API: run \(validator) on every machine.")
+    lines.append("Configuration files are not visible through the API: run \"proconsul validate\" on every machine.")
     if !otherDatacenters.isEmpty {
       lines.append(
         "The client agents of other datacenters need their own preflight: \(otherDatacenters.joined(separator: ", ")).")
     }
     switch verdict {
-    case .ready:
-      lines.append(
-        "Ready: nothing found that blocks \(downgradeTarget.map { "going back to \($0)" } ?? "the migration").")
+    case .ready: lines.append("Ready: nothing found that blocks the migration.")
     case .blocked: lines.append("Not ready: resolve the blockers first.")
     case .incomplete: lines.append("Incomplete: no blocker found, but some parts could not be checked.")
     }

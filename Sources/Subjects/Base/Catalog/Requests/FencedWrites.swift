@@ -29,7 +29,6 @@ extension CatalogDeregister: NodeWrite {
 /// A write that carries its agent's epoch (`WriteFences`). Without an epoch, its wire format is the same as that of
 /// `Write`.
 package struct Fenced<Write: NodeWrite>: RPCWriteRequest, NamespacedWrite {
-  package static var epochField: String { "SyncEpoch" }
   package static var method: String { Write.method }
   package static var duration: MetricSample? { Write.duration }
   package static var schema: Schema<Self> { Write.fencedSchema }
@@ -75,7 +74,7 @@ package struct Fenced<Write: NodeWrite>: RPCWriteRequest, NamespacedWrite {
   fileprivate static func describe() -> Schema<Self> {
     Schema(Write.Request.schema.name) {
       $0.embed(\.arguments)
-      $0.field(epochField, \.epoch, .omitEmptyOnWire)
+      $0.field("SyncEpoch", \.epoch, .omitEmptyOnWire)
     }
   }
 }

@@ -19,12 +19,11 @@ extension RegisterRequest: RecordCommand {
 
   package var requiredFeatures: [LogFeature] {
     checks.flatMap(\.features) + (service?.features ?? [])
-      + (isImport && service?.scope.isDefaultNamespace == false ? [.namespacesOfPeers] : [])
+      + (isImport && service?.scope.isDefaultNamespace == false ? [.namespaces] : [])
   }
 
   package var isImport: Bool { !peerName.isEmpty }
 
-  package static var contentFeatures: [LogFeature] { [.sessionCheck, .expectedResponse] + NodeService.allFeatures }
   package var exceededLimit: String? { PartLimits.problem(self) }
 
   package var applyMetric: MetricSample? { Self.metric }
@@ -56,7 +55,7 @@ extension LogFeature {
   /// Servers without support refuse the session of such a check, and so lack its locks.
   static let sessionCheck = LogFeature(name: "a check of type session", consul: ReleaseNumber(1, 21))
   static let expectedResponse = LogFeature(
-    name: "a check that expects a status or a text", consul: nil, own: ReleaseNumber(0, 4))
+    name: "a check that expects a status or a text", consul: nil)
 }
 
 extension HealthCheck {

@@ -2,15 +2,12 @@ import Model
 import ProconsulKernel
 
 extension LogFeature {
-  static let namedPorts = LogFeature(
-    name: "a service with named ports", consul: ReleaseNumber(1, 22), own: ReleaseNumber(0, 3))
+  static let namedPorts = LogFeature(name: "a service with named ports", consul: ReleaseNumber(1, 22))
   /// The servers assign a virtual IP to each such port, which those of Consul would not do in the same way.
-  static let meshPorts = LogFeature(name: "a named port in the mesh", consul: nil, own: ReleaseNumber(0, 3))
+  static let meshPorts = LogFeature(name: "a named port in the mesh", consul: nil)
 }
 
 extension NodeService {
-  static let allFeatures: [LogFeature] = [.namedPorts, .meshPorts]
-
   /// What a server must support to store this instance.
   var features: [LogFeature] {
     var features: [LogFeature] = ports.isEmpty ? [] : [.namedPorts]

@@ -11,7 +11,7 @@ extension StateTransaction {
     // Only relevant to the agent that registered it.
     service.locallyRegisteredAsSidecar = false
     service.scope = scope
-    if followsConsul { service.weights = service.weights?.orDefault ?? Weights() }
+    if !follows(.uncheckedWeights) { service.weights = service.weights?.orDefault ?? Weights() }
     assignVirtualIP(to: &service)
     if let old = serviceEntry(service.id, node: node)?.service.value {
       service.createIndex = old.createIndex

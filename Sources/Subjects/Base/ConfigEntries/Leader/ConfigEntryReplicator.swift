@@ -93,7 +93,7 @@ final class ConfigEntryReplicator: LeaderTask {
     guard changes.count > 1 || concernsOtherNamespaces, isSupported(ConfigEntryBatch.feature) else { return false }
     let batch = ConfigEntryBatch(
       changes.map { ConfigEntryBatch.Operation($0, in: state.scope) }, datacenter: datacenter,
-      author: CommandAuthor(.replication), allServersKnow: isSupported)
+      author: CommandAuthor(.replication))
     guard batch.exceededLimit == nil, case .number = try await log(batch.command) else { return false }
     return true
   }

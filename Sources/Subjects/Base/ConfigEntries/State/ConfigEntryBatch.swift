@@ -10,10 +10,7 @@ package import ProconsulStore
 /// Its result is the log index, `false` if an entry is not as expected, or a list of `RuleViolation`.
 package struct ConfigEntryBatch: Record, RecordCommand {
   package static let feature = LogFeature(
-    name: "an atomic change of config entries", consul: nil, own: ReleaseNumber(0, 4, 3))
-  private static let currentRules = LogFeature(
-    name: "an atomic change of config entries that assigns virtual IPs as Consul does", consul: nil,
-    own: ReleaseNumber(0, 5))
+    name: "an atomic change of config entries", consul: nil)
   package static let commandType = CommandType(55, feature: feature)
   package static let operationsMax = 20_000
 
@@ -63,7 +60,7 @@ package struct ConfigEntryBatch: Record, RecordCommand {
 
   private var datacenter = ""
   private var token = ""
-  /// Whether `CommandOrigin.current` applies. The type byte has no mark for it, since 0.4.3 would not know that mark.
+  /// This command's mark in a state without a format number, see `FirstRelease`.
   private var hasCurrentRules = false
   /// The operations, each on a different entry.
   private(set) var operations: [Operation] = []
@@ -71,9 +68,9 @@ package struct ConfigEntryBatch: Record, RecordCommand {
   package init() {}
 
   package init(
-    _ operations: [Operation], datacenter: String, author: CommandAuthor, allServersKnow: (LogFeature) -> Bool
+    _ operations: [Operation], datacenter: String, author: CommandAuthor
   ) {
-    hasCurrentRules = allServersKnow(Self.currentRules)
+    hasCurrentRules = true
     self.operations = operations
     self.datacenter = datacenter
     token = author.logged
@@ -129,14 +126,12 @@ package struct ConfigEntryBatch: Record, RecordCommand {
 
   package var requiredFeatures: [LogFeature] {
     Array(Set(operations.flatMap(\.request.requiredFeatures))).sorted { $0.name < $1.name } + [Self.feature]
-      + (hasCurrentRules ? [Self.currentRules] : [])
   }
 
   package var replicatedFeatures: [LogFeature] {
     operations.filter(\.scope.isDefaultPartition).flatMap(\.request.replicatedFeatures)
   }
 
-  package static var contentFeatures: [LogFeature] { ConfigEntryRequest.contentFeatures + [currentRules] }
   package var otherScopes: [Scope] { Set(operations.map(\.scope)).subtracting([.default]).sorted() }
   package var isReplicated: Bool { token == CommandAuthor(.replication).logged }
 

@@ -28,11 +28,6 @@ extension ConfigEntryRequest: RecordCommand {
     [.upsert, .upsertIfUnchanged].contains(ConfigEntryOp(rawValue: op)) ? entry.replicatedFeatures : []
   }
 
-  package static var contentFeatures: [LogFeature] {
-    ConfigEntryKind.allCases.map(LogFeature.entry) + ConfigEntryOp.allCases.compactMap(LogFeature.operation)
-      + IntentionRequest.contentFeatures + LogFeature.entryFields + [.samenessGroups, .partitions]
-  }
-
   package var isReplicated: Bool { token == CommandAuthor(.replication).logged }
 
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {
@@ -77,8 +72,6 @@ extension IntentionRequest: RecordCommand {
     return (source.legacyID.isEmpty ? [.intentionsWithoutID] : []) + source.features.compactMap { $0 }
       + (namesNamespaces ? [.namespaces] : [])
   }
-
-  package static var contentFeatures: [LogFeature] { [.tokenOfCaller, .sourceOfPeer, .sourceOfGroup, .auditedDenials] }
 
   package func resultWithoutChange(in state: StateSnapshot) -> CommandResult? {
     state.resultIfEntriesStay(Command(self))

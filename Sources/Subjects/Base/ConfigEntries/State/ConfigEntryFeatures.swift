@@ -14,10 +14,10 @@ extension LogFeature {
   static let sourceOfPeer = LogFeature(name: "an intention for a service of a peer", consul: ReleaseNumber(1, 14))
   static let sourceOfGroup = LogFeature(name: "an intention for a sameness group", consul: ReleaseNumber(1, 16))
 
-  /// Consul would drop the field, and earlier releases stop at it.
-  static let auditedDenials = LogFeature(name: "a denial in audit mode", consul: nil, own: ReleaseNumber(0, 4))
+  /// Consul would drop the field.
+  static let auditedDenials = LogFeature(name: "a denial in audit mode", consul: nil)
   /// Consul's community edition knows this kind, but rejects it.
-  static let samenessGroups = LogFeature(name: "a sameness group", consul: nil, own: ReleaseNumber(0, 4))
+  static let samenessGroups = LogFeature(name: "a sameness group", consul: nil)
 
   static func entry(_ kind: ConfigEntryKind) -> LogFeature {
     let consul = ReleaseNumber(kind.traits.since.major, kind.traits.since.minor)
@@ -51,7 +51,7 @@ extension ConfigEntry {
 
   private var sharingFeatures: [LogFeature] {
     if kind == .samenessGroup { return [.samenessGroups] }
-    if self.as(ExportedServices.self)?.exportsNamespacesToPeers == true { return [.namespacesOfPeers] }
+    if self.as(ExportedServices.self)?.exportsNamespacesToPeers == true { return [.namespaces] }
     guard record.common.namesNamespaces else { return [] }
     return kind == .exportedServices || otherScopes.contains { !$0.isInSamePartition(as: scope) } ? [.partitions] : []
   }

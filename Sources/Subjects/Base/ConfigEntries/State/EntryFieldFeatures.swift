@@ -3,7 +3,7 @@ import ProconsulKernel
 import ProconsulMeshRules
 
 /// The fields of config entries that are newer than Consul 1.21.4, or that only Consul Enterprise has. Its servers would drop
-/// or ignore them, and those of Proconsul 0.2 would ignore them or stop at them.
+/// or ignore them.
 extension LogFeature {
   static let requestHeaderLimit = field("MaxRequestHeadersKB", since: ReleaseNumber(1, 21, 5))
   static let failureCounts = field("a count of 5xx or gateway failures", since: ReleaseNumber(2, 0))
@@ -26,7 +26,7 @@ extension LogFeature {
   ]
 
   private static func field(_ name: String, since consul: ReleaseNumber?) -> LogFeature {
-    LogFeature(name: "a config entry with \(name)", consul: consul, own: ReleaseNumber(0, 3))
+    LogFeature(name: "a config entry with \(name)", consul: consul)
   }
 
   /// The feature if an entry uses it.

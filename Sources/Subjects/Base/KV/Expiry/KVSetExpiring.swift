@@ -32,7 +32,7 @@ package struct KVSetExpiring: DescribedWrite, NamespacedWrite {
 
 extension LogFeature {
   /// Other servers would keep the key for good once they lead.
-  static let expiringKeys = LogFeature(name: "a key with a TTL", consul: nil, own: ReleaseNumber(0, 3))
+  static let expiringKeys = LogFeature(name: "a key with a TTL", consul: nil)
 }
 
 extension KVEntry {

@@ -21,6 +21,24 @@ import Testing
     #expect(try disk.list("/data/raft").sorted() == ["raft.db"])
   }
 
+  @Test(arguments: [
+    nil, StorageLoss(certain: LogPosition(index: 3, term: 1), possible: LogPosition(index: 4, term: 2)),
+  ])
+  func earlierReleasesStayLockedOutAfterAnElectionAndARestart(loss: StorageLoss?) throws {
+    let disk = SimulatedDisk(seed: 1)
+    try disk.createDirectory("/raft")
+    func version() throws -> UInt8 { try disk.open("/raft/term", .read).read(12, at: 0)[8] }
+    var state = HardState(term: 2, loss: loss)
+    try FileTermStorage(disk: disk, directory: "/raft").store(state)
+    #expect(try version() == (loss == nil ? 1 : 2))
+    try FileTermStorage(disk: disk, directory: "/raft").lockOutEarlierReleases()
+    let restarted = FileTermStorage(disk: disk, directory: "/raft")
+    #expect(try restarted.load() == state && version() == 3)
+    state.term = 3
+    try restarted.store(state)
+    #expect(try restarted.load() == state && version() == 3)
+  }
+
   @Test func aClusterIsBootstrappedOnlyOnce() throws {
     let disk = SimulatedDisk(seed: 1)
     let first = try Recovery(open(disk), bootstrap: alone)

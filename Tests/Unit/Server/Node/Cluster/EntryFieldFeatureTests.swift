@@ -45,7 +45,7 @@ import Testing
       return entry.features.allSatisfy { $0.isKnown(to: software) }
     }
     #expect(try Self.builds.first(where: knows) == first)
-    #expect(try knows("1.21.4:proconsul-0.2.0") == (first == Self.builds[0]))
+    #expect(try knows("1.21.4:proconsul-0.4.3") == (first == Self.builds[0]))
     #expect(try knows(Release.build))
     #expect(entry.restoredFeatures == entry.features)
   }

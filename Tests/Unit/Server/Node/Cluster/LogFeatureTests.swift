@@ -60,6 +60,7 @@ import Testing
     #expect(ServerSoftware(build: "1.21.4:proconsul")?.own == ReleaseNumber(0, 1))
     let later = try #require(ServerSoftware(build: "1.30.0:proconsul-0.12.3"))
     #expect(later.description == "Proconsul 0.12.3")
+    #expect([consul, later, own].map(\.format) == [.unnumbered, .unnumbered, .newest])
     #expect(ReleaseNumber(0, 9, 9) < ReleaseNumber(0, 12) && ReleaseNumber(1, 10) > ReleaseNumber(1, 9, 17))
   }
 
@@ -111,29 +112,10 @@ import Testing
       types.filter { type in Subjects.commands.feature(ofType: type).map { !$0.isKnown(to: software) } ?? false } == [])
   }
 
-  @Test func thisReleaseKnowsEverythingAndTheNewestOfConsulAllButOurOwn() throws {
-    let own: Set = [
-      "a named port in the mesh", "a range of virtual IPs", "a config entry with PrioritizeByLocality",
-      "a config entry with RateLimits", "a config entry with the extension builtin/fault-injection",
-      "a config entry with a JWT requirement at an API gateway", "a key with a TTL", "a rollback with a condition",
-      "a check that expects a status or a text", "a namespace", "an admin partition", "a sameness group",
-      "a glob rule", "a policy template", "a disabled token", "recording a token", "a denial in audit mode",
-      "a limit on tokens or config entries", "telling a deleted namespace from a lost one",
-      "a namespace that is shared with a peer", "a prepared query across namespaces",
-      "rotating the gossip key of a partition", "enrollment", "an atomic change of config entries",
-      "an ephemeral join token or machine",
-      "an atomic change of config entries that assigns virtual IPs as Consul does",
-    ]
-    for (build, unknown) in [(Release.build, Set<String>()), ("2.1.0:abcdef01", own)] {
-      let software = try #require(ServerSoftware(build: build))
-      #expect(Set(Subjects.features.filter { !$0.isKnown(to: software) }.map(\.name)) == unknown)
-    }
-  }
-
   @Test(arguments: [("consul", false), ("vault", true), ("aws-pca", true)])
   func anExternalProviderWaitsForServersThatCanLeadWithIt(provider: String, waits: Bool) {
     let table = MemberTable(datacenter: "dc1")
-    table.put(Self.server("old", "1.21.4:proconsul-0.2.0"))
+    table.put(Self.server("old", "1.6.0:x"))
     var request = CARequest(.setRootsAndConfiguration)
     request.config = CAConfiguration()
     request.config?.provider = provider
@@ -150,19 +132,18 @@ import Testing
         == "an intention needs every server to run 1.9.0 or newer; server-2 runs 1.8.7, server-3 runs 1.7.3")
   }
 
-  /// What a later release of this program introduces, with servers of the one before and of Consul beside it.
-  @Test func aLaterReleaseOfThisProgramWaitsForTheEarlierOne() {
-    let ours = LogFeature(name: "a queue", consul: nil, own: ReleaseNumber(0, 2))
-    let both = LogFeature(name: "a topic", consul: ReleaseNumber(1, 22), own: ReleaseNumber(0, 2))
-    let servers = [("s1", "1.21.4:proconsul-0.2.0"), ("s2", "1.21.4:proconsul-0.1.0"), ("s3", "1.21.4:x")]
+  @Test func aReleaseBeforeThePreviousOneKnowsNoMoreThanConsul() {
+    let ours = LogFeature(name: "a queue", consul: nil)
+    let both = LogFeature(name: "a topic", consul: ReleaseNumber(1, 22))
+    let servers = [("s1", "1.21.4:proconsul-0.5.0"), ("s2", "1.21.4:proconsul-0.4.3"), ("s3", "1.21.4:x")]
       .compactMap { ServerMember(Self.server($0, $1)) }
     #expect(
       OutdatedServers([ours], among: servers)?.description
-        == "a queue needs every server to run Proconsul 0.2.0 or newer; s2 runs Proconsul 0.1.0, s3 runs 1.21.4")
+        == "a queue needs every server to run Proconsul 0.5.0 or newer; s2 runs Proconsul 0.4.3, s3 runs 1.21.4")
     #expect(
       OutdatedServers([both], among: servers)?.description
-        == "a topic needs every server to run 1.22.0 or Proconsul 0.2.0 or newer; "
-        + "s2 runs Proconsul 0.1.0, s3 runs 1.21.4")
+        == "a topic needs every server to run 1.22.0 or Proconsul 0.5.0 or newer; "
+        + "s2 runs Proconsul 0.4.3, s3 runs 1.21.4")
     #expect(OutdatedServers([ours, both], among: Array(servers.prefix(1))) == nil)
   }
 
@@ -198,16 +179,16 @@ import Testing
   @Test func aServerStaysOutWhileTheStateWouldCrashIt() throws {
     let old = try #require(ServerMember(Self.server("s4", "1.8.7:x")))
     var incompatible = IncompatibleServers()
-    #expect(incompatible.update([old], features: [.entry(.serviceDefaults)]) == [])
+    #expect(incompatible.update([old], features: [.entry(.serviceDefaults)], format: .newest) == [])
     #expect(incompatible.ids == [])
-    let reasons = incompatible.update([old], features: [.entry(.serviceIntentions)])
+    let reasons = incompatible.update([old], features: [.entry(.serviceIntentions)], format: .newest)
     #expect(
       reasons.map(\.description) == [
         "a config entry of kind service-intentions needs every server to run 1.9.0 or newer; s4 runs 1.8.7"
       ])
-    #expect(incompatible.update([old], features: [.entry(.serviceIntentions)]) == [])
+    #expect(incompatible.update([old], features: [.entry(.serviceIntentions)], format: .newest) == [])
     #expect(incompatible.ids == ["id-s4"])
-    #expect(incompatible.update([old], features: []) == [])
+    #expect(incompatible.update([old], features: [], format: .newest) == [])
     #expect(incompatible.ids == [])
   }
 
@@ -246,7 +227,8 @@ import Testing
       (Self.transaction(.getOrEmpty), "1.8.7:x", nil),
     ]
     for (place, (command, build, needs)) in cases.enumerated() {
-      #expect(Self.primary(of: build).outdatedServers(for: command)?.feature.name == needs, "case \(place)")
+      let reason = Self.primary(of: build).outdatedServers(for: command)?.description
+      #expect(reason?.split(separator: " needs ").first.map(String.init) == needs, "case \(place)")
       #expect(Self.primary(of: build, replicates: false).outdatedServers(for: command) == nil, "case \(place)")
     }
   }

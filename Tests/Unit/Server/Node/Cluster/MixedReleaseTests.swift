@@ -135,15 +135,14 @@ import Testing
     // The state does not show it any more, the log does.
     #expect(try await first.backend.write(ConfigEntryDelete(.serviceIntentions, "db"), on: first.loop))
     try await first.put("a", "1")
-    let second = try await TestServer(2, of: hosts, bootstrap: false)
+    let storage = RaftStorage.memory()
+    let second = try await TestServer(2, of: hosts, storage: storage, bootstrap: false)
     var newcomer = TestServer.member(2, hosts[1])
     newcomer.tags["build"] = "1.8.7:abcdef01"
     first.node.members.put(newcomer)
     try await eventually { second.stored("a") == "1" }
     #expect(log.lines.contains { $0.contains("an outdated server receives a snapshot instead of log entries") })
-    var features: [LogFeature] = []
-    _ = try second.node.raft.visitEntries(after: 0) { features += $0.features }
-    #expect(!features.contains(.entry(.serviceIntentions)))
+    #expect(try storage.snapshots.newestUsable().snapshot != nil)
     await second.stop()
     await first.stop()
   }

@@ -94,7 +94,7 @@ extension TestServer {
 
   /// Subscribes to the health of a service.
   func subscribe(
-    _ service: String, isFormer: Bool = false, _ change: (inout SubscribeRequest) -> Void = { _ in }
+    _ service: String, _ change: (inout SubscribeRequest) -> Void = { _ in }
   ) async throws -> (Told, GRPCClientCall) {
     var request = SubscribeRequest()
     request.topic = StreamTopic.serviceHealth.rawValue
@@ -105,7 +105,7 @@ extension TestServer {
     let (told, message) = (Told(), request.protobuf())
     let connection = try await connection()
     let call = try await connection.loop.submit {
-      connection.call(SubscribeService.path, message, metadata: isFormer ? [:] : SubscribeService.metadata, told)
+      connection.call(SubscribeService.path, message, metadata: SubscribeService.metadata, told)
     }.get()
     return (told, call)
   }
@@ -150,17 +150,15 @@ extension TestServer {
     await server.stop()
   }
 
-  @Test(arguments: [true, false]) func onlyASubscriberWithoutAUserAgentGetsThePortsOfRelease03(isFormer: Bool)
-    async throws
-  {
+  @Test func aSubscriberGetsNamedPorts() async throws {
     let server = try await TestServer()
     var request = RegisterRequest.instance("web", node: "a")
     request.service?.port = 0
     request.service?.ports = [ServicePort(name: "a", port: 7, isDefault: true)]
     server.apply(Command(request))
-    let (told, _) = try await server.subscribe("web", isFormer: isFormer)
+    let (told, _) = try await server.subscribe("web")
     await told.wait(2)
-    #expect(told.bytes.contains(isFormer ? [0x10, 7, 0x0A, 1, 0x61] : [0x08, 7, 0x12, 1, 0x61]))
+    #expect(told.bytes.contains([0x08, 7, 0x12, 1, 0x61]))
     var query = HealthServiceNodes(service: "web")
     for (name, count) in [("a", 1), ("b", 0)] {
       query.portName = name

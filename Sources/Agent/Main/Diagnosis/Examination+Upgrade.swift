@@ -1,0 +1,57 @@
+import Model
+import ProconsulKernel
+import ProconsulOperator
+import ProconsulServer
+
+extension Examination {
+  /// The leader retries every minute, and a large snapshot takes a few more. In seconds.
+  private static let raiseTimeMax: Int64 = 600
+
+  /// Where an upgrade stands. Empty if no server announces a format, as in development mode.
+  var upgradeFindings: [Finding] {
+    let progress = FormatProgress(members.compactMap { ServerMember($0) })
+    guard let format = progress.format else { return [] }
+    let ours = progress.servers.filter { $0.software.own != nil }
+    let outdated = ours.filter { $0.software.format < format }
+    if !outdated.isEmpty {
+      return [
+        Finding(
+          "upgrade", .critical, "The data format is \(format), but \(outdated.releases), which cannot use it.",
+          remedy: "Install the release of the other servers there. Until then, those servers receive no data.")
+      ]
+    }
+    let tooOld = ours.filter { !$0.software.isOursAndRecent }
+    if !tooOld.isEmpty {
+      return [
+        Finding(
+          "upgrade", .critical,
+          "A rolling upgrade starts from \(ReleaseNumber.oldestPeerName), but \(tooOld.releases).",
+          remedy: "Install \(ReleaseNumber.oldestPeerName) on all agents first. The data format has not changed yet.")
+      ]
+    }
+    let target = progress.target
+    guard format < target else {
+      return [Finding("upgrade", .passing, "The data format is \(format), and no upgrade is under way.")]
+    }
+    let rise = "the data format from \(format) to \(target)"
+    let behind = progress.servers(below: target)
+    guard behind.isEmpty, let due = progress.due else {
+      let text = "You can still go back. The leader raises \(rise) a day after all servers run the new release"
+      return [Finding("upgrade", .passing, text + (behind.isEmpty ? "." : ": \(behind.releases)."))]
+    }
+    let time = Timestamp(unixSeconds: due)
+    guard now < Timestamp(unixSeconds: due + Self.raiseTimeMax) else {
+      return [
+        Finding(
+          "upgrade", .warning, "The leader should have raised \(rise) at \(time).",
+          remedy: "Run `consul operator upgrade finish`, which raises it or says what prevents that.")
+      ]
+    }
+    return [
+      Finding(
+        "upgrade", .passing,
+        "All servers run the new release. You can go back until \(time), when the leader raises \(rise). "
+          + "`consul operator upgrade finish` raises it now.")
+    ]
+  }
+}

@@ -1,0 +1,46 @@
+import ProconsulKernel
+import ProconsulOperator
+import ProconsulRaft
+import ProconsulSnapshotArchive
+import Synchronization
+
+/// Gives the `FormatRaiser` this server's members, Raft configuration and disk.
+final class ServerUpgradeHost: UpgradeHost {
+  private let members: MemberTable
+  private let dataDirectory: String?
+  private let raft = Mutex<RaftNode?>(nil)
+
+  init(members: MemberTable, dataDirectory: String?) {
+    self.members = members
+    self.dataDirectory = dataDirectory
+  }
+
+  func start(_ node: RaftNode) { raft.withLock { $0 = node } }
+  func stop() { raft.withLock { $0 = nil } }
+
+  var obstacle: String? {
+    // Only a server without peers can lead before `start`.
+    let peers = raft.withLock { $0 }?.latestConfiguration.servers ?? []
+    return FormatProgress(members.servers).obstacle(peers: peers.count > 1 ? peers : [])
+  }
+
+  func saveSnapshot(named name: String) async throws -> String {
+    guard let dataDirectory else { return "" }
+    guard let raft = raft.withLock({ $0 }) else { throw ServerError.shuttingDown }
+    return try await withCheckedThrowingContinuation { continuation in
+      raft.snapshot { [members] result in
+        ArchiveWork.run {
+          continuation.resume(
+            with: Result {
+              let state = try result.get()
+              try SnapshotArchiveWriter(
+                state, size: state.metadata.size, at: state.metadata.position, cluster: members.ownCluster?.id ?? ""
+              ).save(as: name, in: dataDirectory, on: FileSystemDisk())
+              try ArchiveFolder.verify("\(dataDirectory)/\(name)")
+              return "\(dataDirectory)/\(name)"
+            })
+        }
+      }
+    }
+  }
+}
