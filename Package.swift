@@ -167,7 +167,7 @@ module(
   "ProconsulGossip", at: "Sources/Core/Gossip",
   [
     "Model", "ProconsulFileDescriptors", "ProconsulTelemetry", "ProconsulZlib",
-    .product(name: "Crypto", package: "swift-crypto"),
+    .product(name: "Crypto", package: "swift-crypto"), .product(name: "HeapModule", package: "swift-collections"),
   ])
 module("ProconsulRPCFraming", at: "Sources/Core/RPCFraming", ["Model"], options: [.specialised, .plainImports])
 module(

@@ -1,3 +1,5 @@
+import Model
+
 package enum UUIDSyntax {
   /// Why the text is not a UUID; nil if it is one.
   package static func problem(of id: String) -> String? {
@@ -10,7 +12,6 @@ package enum UUIDSyntax {
   }
 
   private static func code(_ scalar: UnicodeScalar) -> String {
-    let digits = String(scalar.value, radix: 16, uppercase: true)
-    return String(repeating: "0", count: max(0, 4 - digits.count)) + digits
+    String(scalar.value, radix: 16, uppercase: true).leftPadded(to: 4)
   }
 }

@@ -1,3 +1,4 @@
+import Model
 import ProconsulZlib
 
 /// A zlib stream at a stable address, which the library stores.
@@ -107,14 +108,9 @@ package final class GzipDecompressor {
       }
       if count > 0 {
         hasBegun = true
-        let result: Result<Void, SnapshotArchiveError> = buffer.withUnsafeBytes { output in
-          do throws(SnapshotArchiveError) {
-            return .success(try sink(UnsafeRawBufferPointer(rebasing: output[..<count])))
-          } catch {
-            return .failure(error)
-          }
+        try buffer.withBytes { (output) throws(SnapshotArchiveError) in
+          try sink(UnsafeRawBufferPointer(rebasing: output[..<count]))
         }
-        try result.get()
       }
       switch status {
       case Z_STREAM_END:

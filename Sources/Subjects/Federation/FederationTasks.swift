@@ -113,10 +113,7 @@ final class FederationTasks: LeaderTask {
     var options = QueryOptions(in: .default)
     options.token = token.revealed
     options.minIndex = index
-    let call = CancellableCall<Answer<[Row<FederationState>]>>()
-    let answer = try await call.result { [options] completion in
-      secondary.query(FederationStateList(), options, on: self.loop, completion)
-    }
+    let answer = try await secondary.answer(to: FederationStateList(), options, on: loop)
     let current = store.current
     for state in answer.value.map(\.value) {
       let own = current.federationState(of: state.datacenter).value?.value

@@ -29,9 +29,7 @@ final class NamespaceReplicator: LeaderTask {
     var options = QueryOptions(in: .default)
     options.token = token.revealed
     options.minIndex = index
-    let answer = try await CancellableCall<Answer<[Namespace]>>().result { [options] completion in
-      secondary.query(NamespaceList(isComplete: true), options, on: leader.loop, completion)
-    }
+    let answer = try await secondary.answer(to: NamespaceList(isComplete: true), options, on: leader.loop)
     let tables = leader.current().tables
     let local = tables.namespaceRecords.rows.values.map(\.value).filter { !$0.holdsOnlyImports }
     let absent = Set(local.map(\.id)).subtracting(answer.value.map(\.id))
@@ -55,9 +53,7 @@ final class NamespaceReplicator: LeaderTask {
     var options = QueryOptions(in: .default)
     options.token = token.revealed
     do throws(ServerError) {
-      let answer = try await CancellableCall<Answer<[String]>>().result { [options] completion in
-        secondary.query(DeletedNamespaces(among: ids.sorted()), options, on: leader.loop, completion)
-      }
+      let answer = try await secondary.answer(to: DeletedNamespaces(among: ids.sorted()), options, on: leader.loop)
       return Set(answer.value)
     } catch {
       guard case .unknownMethod = error else { throw error }

@@ -43,17 +43,6 @@ package struct AWSPartition: Sendable {
     standard,
   ]
 
-  /// The partition of a region.
-  init(region: String) { self = Self.all.first { region.hasPrefix($0.regions) } ?? Self.standard }
-
-  private init(regions: String, domain: String, dualStackDomain: String, iamHost: String, iamRegion: String) {
-    self.regions = regions
-    self.domain = domain
-    self.dualStackDomain = dualStackDomain
-    self.iamHost = iamHost
-    self.iamRegion = iamRegion
-  }
-
   /// `https://sts.eu-west-1.amazonaws.com/`
   static func stsURL(region: String) -> String { "https://sts.\(region).\(AWSPartition(region: region).domain)/" }
 
@@ -76,4 +65,9 @@ package struct AWSPartition: Sendable {
       && parts.dropLast().allSatisfy { !$0.isEmpty && $0.utf8.allSatisfy { (0x61...0x7A).contains($0) } }
       && parts[parts.count - 1].utf8.allSatisfy { (0x30...0x39).contains($0) } && !parts[parts.count - 1].isEmpty
   }
+}
+
+extension AWSPartition {
+  /// The partition of a region.
+  init(region: String) { self = Self.all.first { region.hasPrefix($0.regions) } ?? Self.standard }
 }

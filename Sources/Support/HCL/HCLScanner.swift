@@ -182,8 +182,7 @@ struct HCLScanner {
   }
 
   private static func codePoint(_ scalar: UnicodeScalar) -> String {
-    let digits = String(scalar.value, radix: 16, uppercase: true)
-    return String(repeating: "0", count: max(4 - digits.count, 0)) + digits
+    String(scalar.value, radix: 16, uppercase: true).leftPadded(to: 4)
   }
 
   private static func continuesWord(_ byte: UInt8) -> Bool {

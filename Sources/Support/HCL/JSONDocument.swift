@@ -107,8 +107,7 @@ private struct TreeBuilder: JSONBuilder {
     case 0x20...0x7E: return "'\(Character(UnicodeScalar(byte)))'"
     default:
       if byte >= 0xA1, byte != 0xAD { return "'\(Character(UnicodeScalar(byte)))'" }
-      let digits = String(byte, radix: 16)
-      return #"'\x"# + (digits.count == 1 ? "0" : "") + digits + "'"
+      return #"'\x"# + String(byte, radix: 16).leftPadded(to: 2) + "'"
     }
   }
 }

@@ -10,7 +10,7 @@ extension RuntimeConfiguration {
       return .invalid(
         "Invalid log level: \(logging.level). Choose trace, debug, info, warn or error")
     }
-    if logging.enableSyslog, !SyslogSink.knows(facility: logging.syslogFacility) {
+    if logging.enableSyslog, !QueuedSink.knows(facility: logging.syslogFacility) {
       return .invalid("Syslog setup error: invalid syslog facility: \(logging.syslogFacility)")
     }
     if let problem = Self.nodeIDProblem(nodeID) {

@@ -1,4 +1,5 @@
 import Basics
+import ProconsulSystem
 
 /// An IPv4 or IPv6 address in A and AAAA records.
 package enum DNSAddress: Hashable, Sendable {
@@ -14,15 +15,23 @@ package enum DNSAddress: Hashable, Sendable {
     let parsed = copy.withUTF8 { bytes -> DNSAddress? in
       guard (2...45).contains(bytes.count) else { return nil }
       if bytes.contains(UInt8(ascii: ":")) {
-        return Self.parseV6(bytes[...])
+        // The C library would stop reading at a null byte.
+        guard !bytes.contains(0), let address = Platform.parseIPv6(text) else { return nil }
+        return DNSAddress(upper: address.high, lower: address.low)
       }
-      return Self.parseV4(bytes[...]).map(DNSAddress.v4)
+      return Self.parseV4(bytes).map(DNSAddress.v4)
     }
     guard let parsed else { return nil }
     self = parsed
   }
 
-  private static func parseV4(_ bytes: Slice<UnsafeBufferPointer<UInt8>>) -> UInt32? {
+  /// An IPv6 address, or the IPv4 address that is mapped into it.
+  init(upper: UInt64, lower: UInt64) {
+    self = upper == 0 && lower >> 32 == 0xFFFF ? .v4(UInt32(truncatingIfNeeded: lower)) : .v6(upper, lower)
+  }
+
+  /// Runs for each address of an answer, with less than half the instructions of `Platform.parseIPv4`.
+  private static func parseV4(_ bytes: UnsafeBufferPointer<UInt8>) -> UInt32? {
     var address: UInt32 = 0
     var part: UInt32 = 0
     var digits = 0
@@ -43,49 +52,6 @@ package enum DNSAddress: Hashable, Sendable {
       }
     }
     return dots == 3 && digits > 0 ? address << 8 | part : nil
-  }
-
-  private static func parseV6(_ bytes: Slice<UnsafeBufferPointer<UInt8>>) -> DNSAddress? {
-    var groups: [UInt16] = []
-    groups.reserveCapacity(8)
-    var gap: Int?
-    var rest = bytes
-    if rest.starts(with: [UInt8(ascii: ":"), UInt8(ascii: ":")]) {
-      gap = 0
-      rest = rest.dropFirst(2)
-    }
-    while !rest.isEmpty {
-      let end = rest.firstIndex(of: UInt8(ascii: ":")) ?? rest.endIndex
-      let field = rest[rest.startIndex..<end]
-      if end == rest.endIndex, field.contains(UInt8(ascii: ".")) {
-        guard let v4 = parseV4(field) else { return nil }
-        groups.append(UInt16(v4 >> 16))
-        groups.append(UInt16(truncatingIfNeeded: v4))
-        rest = rest[rest.endIndex...]
-        break
-      }
-      guard (1...4).contains(field.count), let group = hexadecimal(field), groups.count < 8 else { return nil }
-      groups.append(UInt16(truncatingIfNeeded: group))
-      rest = rest[end...]
-      guard !rest.isEmpty else { break }
-      rest = rest.dropFirst()
-      guard let next = rest.first else { return nil }
-      if next == UInt8(ascii: ":") {
-        guard gap == nil else { return nil }
-        gap = groups.count
-        rest = rest.dropFirst()
-      }
-    }
-    if let gap {
-      guard groups.count < 8 else { return nil }
-      groups.insert(contentsOf: Array(repeating: 0, count: 8 - groups.count), at: gap)
-    }
-    guard groups.count == 8 else { return nil }
-    let halves = [groups[0..<4], groups[4..<8]].map { $0.reduce(UInt64(0)) { $0 << 16 | UInt64($1) } }
-    if halves[0] == 0, halves[1] >> 32 == 0xFFFF {
-      return .v4(UInt32(truncatingIfNeeded: halves[1]))
-    }
-    return .v6(halves[0], halves[1])
   }
 
   private static func hexadecimal(_ digits: some Sequence<UInt8>) -> UInt64? {

@@ -47,7 +47,8 @@ package struct DNSName: Hashable, Sendable {
 
   /// Equality, ignoring ASCII case.
   package func isEqual(to other: DNSName) -> Bool {
-    wire.count == other.wire.count && zip(wire, other.wire).allSatisfy { Self.lowercase($0) == Self.lowercase($1) }
+    // Folding the case never changes a length byte: they end at 63, and "A" is 65.
+    wire.count == other.wire.count && zip(wire, other.wire).allSatisfy { $0.asciiLowercased == $1.asciiLowercased }
   }
 
   /// Whether this is `ancestor` or a subdomain of it, ignoring case.
@@ -58,16 +59,10 @@ package struct DNSName: Hashable, Sendable {
     while offset < start { offset += 1 + Int(wire[offset]) }
     guard offset == start else { return false }
     for index in 0..<ancestor.wire.count
-    where Self.lowercase(wire[start + index]) != Self.lowercase(ancestor.wire[index]) {
+    where wire[start + index].asciiLowercased != ancestor.wire[index].asciiLowercased {
       return false
     }
     return true
-  }
-
-  /// An ASCII letter in lower case. Length bytes are never affected: they end at 63, "A" is 65.
-  @inline(__always)
-  static func lowercase(_ byte: UInt8) -> UInt8 {
-    byte &- 65 < 26 ? byte | 0x20 : byte
   }
 }
 

@@ -114,8 +114,7 @@ extension SocketAddress {
     case .v6:
       withAddressBytes { bytes in
         let halves = [bytes[..<8], bytes[8...]].map { $0.reduce(UInt64(0)) { $0 << 8 | UInt64($1) } }
-        return halves[0] == 0 && halves[1] >> 32 == 0xFFFF
-          ? .v4(UInt32(truncatingIfNeeded: halves[1])) : .v6(halves[0], halves[1])
+        return DNSAddress(upper: halves[0], lower: halves[1])
       }
     case .unixDomainSocket: nil
     }

@@ -112,14 +112,14 @@ private struct UpstreamExchange: Sendable {
         .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: DNSMessageWriter.byteMax))
         .channelInitializer { channel in
           channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandler(UpstreamDatagramHandler(exchange, address, promise))
+            try channel.pipeline.syncOperations.addHandler(exchange.datagramHandler(for: address, promise))
           }
         }
         .connect(to: address)
     case .stream:
       connected = Connector(on: loop, timeout: timeout) { channel in
         try channel.pipeline.syncOperations.addHandlers(
-          ByteToMessageHandler(DNSFrameDecoder()), UpstreamStreamHandler(exchange, promise))
+          ByteToMessageHandler(DNSFrameDecoder()), exchange.streamHandler(promise))
       }.connect(to: address)
     }
     connected.whenFailure { promise.fail($0) }
@@ -128,6 +128,27 @@ private struct UpstreamExchange: Sendable {
       connected.whenSuccess { $0.close(promise: nil) }
     }
     return promise.futureResult
+  }
+
+  /// Ignores datagrams that are not the response.
+  private func datagramHandler(for server: SocketAddress, _ promise: EventLoopPromise<[UInt8]>)
+    -> UpstreamHandler<AddressedEnvelope<ByteBuffer>>
+  {
+    let query = AddressedEnvelope(remoteAddress: server, data: ByteBuffer(bytes: message))
+    return UpstreamHandler(query, promise) { envelope in
+      if let bytes = envelope.data.withUnsafeReadableBytes(self.response) { promise.succeed(bytes) }
+    }
+  }
+
+  /// Fails unless the first message is the response.
+  private func streamHandler(_ promise: EventLoopPromise<[UInt8]>) -> UpstreamHandler<ByteBuffer> {
+    var query = ByteBufferAllocator().buffer(capacity: message.count + 2)
+    query.writeInteger(UInt16(truncatingIfNeeded: message.count))
+    query.writeBytes(message)
+    return UpstreamHandler(query, promise) { buffer in
+      guard let bytes = buffer.withUnsafeReadableBytes(self.response) else { return promise.fail(Closed()) }
+      promise.succeed(bytes)
+    }
   }
 
   /// The response to the query; nil if the bytes are not one.
@@ -149,67 +170,26 @@ private struct UpstreamExchange: Sendable {
   }
 }
 
-private final class UpstreamDatagramHandler: ChannelInboundHandler {
-  typealias InboundIn = AddressedEnvelope<ByteBuffer>
-  typealias OutboundOut = AddressedEnvelope<ByteBuffer>
+/// Sends a query and passes on what arrives. Fails the promise if the channel fails or closes.
+private final class UpstreamHandler<Packet: Sendable>: ChannelInboundHandler {
+  typealias InboundIn = Packet
+  typealias OutboundOut = Packet
 
-  private let exchange: UpstreamExchange
-  private let server: SocketAddress
+  private let query: Packet
   private let promise: EventLoopPromise<[UInt8]>
+  private let receive: (Packet) -> Void
 
-  init(_ exchange: UpstreamExchange, _ server: SocketAddress, _ promise: EventLoopPromise<[UInt8]>) {
-    self.exchange = exchange
-    self.server = server
+  init(_ query: Packet, _ promise: EventLoopPromise<[UInt8]>, receive: @escaping (Packet) -> Void) {
+    self.query = query
     self.promise = promise
+    self.receive = receive
   }
 
   func channelActive(context: ChannelHandlerContext) {
-    let buffer = context.channel.allocator.buffer(bytes: exchange.message)
-    context.writeAndFlush(wrapOutboundOut(AddressedEnvelope(remoteAddress: server, data: buffer))).whenFailure {
-      [promise] in promise.fail($0)
-    }
+    context.writeAndFlush(wrapOutboundOut(query)).whenFailure { [promise] in promise.fail($0) }
   }
 
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    let buffer = unwrapInboundIn(data).data
-    if let response = buffer.withUnsafeReadableBytes(exchange.response) { promise.succeed(response) }
-  }
-
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    promise.fail(error)
-  }
-
-  func channelInactive(context: ChannelHandlerContext) {
-    promise.fail(UpstreamExchange.Closed())
-  }
-}
-
-private final class UpstreamStreamHandler: ChannelInboundHandler {
-  typealias InboundIn = ByteBuffer
-  typealias OutboundOut = ByteBuffer
-
-  private let exchange: UpstreamExchange
-  private let promise: EventLoopPromise<[UInt8]>
-
-  init(_ exchange: UpstreamExchange, _ promise: EventLoopPromise<[UInt8]>) {
-    self.exchange = exchange
-    self.promise = promise
-  }
-
-  func channelActive(context: ChannelHandlerContext) {
-    var buffer = context.channel.allocator.buffer(capacity: exchange.message.count + 2)
-    buffer.writeInteger(UInt16(truncatingIfNeeded: exchange.message.count))
-    buffer.writeBytes(exchange.message)
-    context.writeAndFlush(wrapOutboundOut(buffer)).whenFailure { [promise] in promise.fail($0) }
-  }
-
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    if let response = unwrapInboundIn(data).withUnsafeReadableBytes(exchange.response) {
-      promise.succeed(response)
-    } else {
-      promise.fail(UpstreamExchange.Closed())
-    }
-  }
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) { receive(unwrapInboundIn(data)) }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     promise.fail(error)
@@ -225,16 +205,8 @@ struct DNSFrameDecoder: ByteToMessageDecoder {
   typealias InboundOut = ByteBuffer
 
   mutating func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) -> DecodingState {
-    guard
-      let length = buffer.getInteger(at: buffer.readerIndex, as: UInt16.self),
-      let message = buffer.getSlice(at: buffer.readerIndex + 2, length: Int(length))
-    else { return .needMoreData }
-    buffer.moveReaderIndex(forwardBy: 2 + Int(length))
+    guard let message = buffer.readLengthPrefixedSlice(as: UInt16.self) else { return .needMoreData }
     context.fireChannelRead(wrapInboundOut(message))
     return .continue
-  }
-
-  mutating func decodeLast(context: ChannelHandlerContext, buffer: inout ByteBuffer, seenEOF: Bool) -> DecodingState {
-    decode(context: context, buffer: &buffer)
   }
 }

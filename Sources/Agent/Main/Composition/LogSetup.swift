@@ -14,12 +14,12 @@ enum LogSetup {
       let rotation = LogRotation(
         sizeLimit: logging.rotateBytes, ageLimit: logging.rotateDuration.nanoseconds, keptFiles: logging.rotateMaxFiles)
       do throws(LogFileError) {
-        sinks.append(try FileSink(path: logging.file, rotation: rotation, level: level, json: logging.json))
+        sinks.append(try QueuedSink(path: logging.file, rotation: rotation, level: level, json: logging.json))
       } catch {
         throw .configuration("Failed to setup logging: \(error)")
       }
     }
-    if logging.enableSyslog, let sink = SyslogSink(facility: logging.syslogFacility, level: level, json: logging.json) {
+    if logging.enableSyslog, let sink = QueuedSink(facility: logging.syslogFacility, level: level, json: logging.json) {
       sinks.append(sink)
     }
     return sinks

@@ -107,7 +107,7 @@ extension Agent {
   func printMetrics() {
     let settings = MetricsSettings(configuration.telemetry)
     Self.onOwnThread {
-      let console = DescriptorSink(to: .standardError, level: .info)
+      let console = QueuedSink(to: .standardError, level: .info)
       for interval in MetricsRegistry.shared.recentIntervals { console.writeText(interval.text(settings)) }
     }
   }

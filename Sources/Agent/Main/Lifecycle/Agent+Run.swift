@@ -27,7 +27,7 @@ extension Agent {
     // Before anything reads the directory.
     if !configuration.dataDirectory.isEmpty { try FormatStamp(dataDirectory: configuration.dataDirectory).check() }
     let level = LogLevel(configuration.logging.level) ?? .info
-    let console = DescriptorSink(
+    let console = QueuedSink(
       to: .standardOutput, level: level,
       json: configuration.logging.json)
     LogOutput.shared.add(console)

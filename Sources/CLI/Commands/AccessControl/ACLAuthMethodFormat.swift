@@ -22,7 +22,8 @@ enum ACLAuthMethodFormat {
       lines += ["   Selector:      \(rule.selector)", "   BindNamespace: \(rule.bindNamespace)"]
     }
     if showsMeta { lines += indexes(method.createIndex, method.modifyIndex, width: 14) }
-    return Lines.block(lines + ["Config:"]) + indented(.object(method.config.members))
+    let config = Array(Dynamic.object(method.config.members).json.utf8).withUnsafeBytes { prettyJSON($0, indent: "  ") }
+    return Lines.block(lines + ["Config:"]) + String(decoding: config, as: UTF8.self)
   }
 
   static func text(_ methods: [ACLAuthMethodListStub], showsMeta: Bool) -> String {
@@ -60,21 +61,5 @@ enum ACLAuthMethodFormat {
     guard var object = ACLFormat.json(rule).object else { return .null }
     if let name = object["BindVars"]?["name"] { object["BindVars"] = ["Name": name] }
     return .object(object)
-  }
-
-  /// JSON indented by two spaces per level.
-  static func indented(_ value: Dynamic, _ level: Int = 0) -> String {
-    let inner = String(repeating: "  ", count: level + 1)
-    let outer = String(repeating: "  ", count: level)
-    switch value {
-    case .object(let members) where !members.isEmpty:
-      let lines = members.sorted { bytewiseLess($0.key, $1.key) }.map { key, value in
-        "\(inner)\(Dynamic.string(key).json): \(indented(value, level + 1))"
-      }
-      return "{\n\(lines.joined(separator: ",\n"))\n\(outer)}"
-    case .array(let elements) where !elements.isEmpty:
-      return "[\n\(elements.map { inner + indented($0, level + 1) }.joined(separator: ",\n"))\n\(outer)]"
-    default: return value.json
-    }
   }
 }

@@ -39,7 +39,7 @@ enum KubernetesCommands {
     guard let threshold = LogLevel(invocation[level]) else {
       throw CommandFailure("Invalid log level: \(invocation[level]). Choose trace, debug, info, warn or error")
     }
-    LogOutput.shared.add(DescriptorSink(to: .standardOutput, level: threshold, json: invocation[json]))
+    LogOutput.shared.add(QueuedSink(to: .standardOutput, level: threshold, json: invocation[json]))
     let logger = LogOutput.logger("kubernetes")
     Interrupts.ignoreHangups(logger)
     return logger

@@ -9,10 +9,6 @@ public actor DistributedLock: Exclusion {
   private let client: ConsulClient
   private let settings: ExclusionSettings
 
-  private struct Holding {
-    let session: SessionKeeper
-    let monitor: Task<Void, Never>
-  }
   private var holding: Holding?
 
   /// Flags that mark a key as a lock, to distinguish it from a semaphore.
@@ -26,11 +22,7 @@ public actor DistributedLock: Exclusion {
 
   public func acquire() async throws -> Bool {
     guard holding == nil else { throw ClientError.lockState("Lock already held") }
-    var terms = Sessions.Settings()
-    terms.name = settings.sessionName
-    terms.ttl = settings.sessionTTL
-    let session = try await SessionKeeper(
-      client: client, settings: terms, options: settings.options, pause: settings.pause)
+    let session = try await settings.keepSession(client, behavior: .release)
     do {
       if try await contend(session.id) {
         holding = Holding(session: session, monitor: monitor(session))
@@ -106,8 +98,6 @@ public actor DistributedLock: Exclusion {
   /// Watches the key until another session, or none, holds it.
   private nonisolated func monitor(_ session: SessionKeeper) -> Task<Void, Never> {
     Monitoring.start(session: session, settings: settings) { [client, key] query in
-      var query = query
-      query.requireConsistent = true
       let answer = try await client.kv.get(key, query)
       return (answer.value?.session == session.id, answer.metadata.index)
     }
@@ -145,6 +135,7 @@ enum Monitoring {
     settings: ExclusionSettings, check: (QueryOptions) async throws -> (isHeld: Bool, index: UInt64)
   ) async {
     var query = settings.options
+    query.requireConsistent = true
     query.waitTime = ExclusionSettings.queryWait
     var failures = 0
     while !Task.isCancelled {

@@ -11,10 +11,6 @@ public actor DistributedSemaphore: Exclusion {
   private let client: ConsulClient
   private let settings: ExclusionSettings
 
-  private struct Holding {
-    let session: SessionKeeper
-    let monitor: Task<Void, Never>
-  }
   private var holding: Holding?
 
   /// Flags that mark a key as part of a semaphore.
@@ -33,13 +29,8 @@ public actor DistributedSemaphore: Exclusion {
 
   public func acquire() async throws -> Bool {
     guard holding == nil else { throw ClientError.lockState("Semaphore already held") }
-    var terms = Sessions.Settings()
-    terms.name = settings.sessionName
-    terms.ttl = settings.sessionTTL
     // Contender keys are useless once their session has ended.
-    terms.behavior = .delete
-    let session = try await SessionKeeper(
-      client: client, settings: terms, options: settings.options, pause: settings.pause)
+    let session = try await settings.keepSession(client, behavior: .delete)
     do {
       if try await contend(session.id) {
         holding = Holding(session: session, monitor: monitor(session))
@@ -127,8 +118,6 @@ public actor DistributedSemaphore: Exclusion {
 
   private nonisolated func monitor(_ session: SessionKeeper) -> Task<Void, Never> {
     Monitoring.start(session: session, settings: settings) { [client, prefix, key, limit] query in
-      var query = query
-      query.requireConsistent = true
       let answer = try await client.kv.list(prefix: prefix + "/", query)
       let pair = answer.value.first { $0.key == key }
       let state = try SemaphoreState(pair, limit: limit).withoutAbsent(in: answer.value)

@@ -50,6 +50,21 @@ public struct ExclusionSettings: Sendable {
   static let delayPause = Duration.seconds(5)
 
   public init() {}
+
+  /// Creates the session of a contender.
+  func keepSession(_ client: ConsulClient, behavior: Sessions.Behavior) async throws -> SessionKeeper {
+    var terms = Sessions.Settings()
+    terms.name = sessionName
+    terms.ttl = sessionTTL
+    terms.behavior = behavior
+    return try await SessionKeeper(client: client, settings: terms, options: options, pause: pause)
+  }
+}
+
+/// A lock or slot that is held.
+struct Holding {
+  let session: SessionKeeper
+  let monitor: Task<Void, Never>
 }
 
 /// The deadline of `acquire`.

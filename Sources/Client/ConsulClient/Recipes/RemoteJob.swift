@@ -71,8 +71,7 @@ public struct RemoteJob: Sendable, Equatable {
     public func ack(_ node: String) -> String { "\(folder)\(node)/ack" }
     public func exit(_ node: String) -> String { "\(folder)\(node)/exit" }
     public func output(_ node: String, _ number: Int) -> String {
-      let digits = String(number, radix: 16)
-      return "\(folder)\(node)/out/" + String(repeating: "0", count: max(0, 5 - digits.count)) + digits
+      "\(folder)\(node)/out/" + String(number, radix: 16).leftPadded(to: 5)
     }
   }
 

@@ -139,13 +139,12 @@ extension String {
   var hclQuoted: String {
     var text = "\""
     for scalar in unicodeScalars {
-      let digits = String(scalar.value, radix: 16)
       switch scalar {
       case "\"", "\\": text += "\\\(scalar)"
       case "{" where text.utf8.last == UInt8(ascii: "$"): text += "\\x7b"
       case " "..."~": text.unicodeScalars.append(scalar)
       case _ where scalar.properties.isAlphabetic: text.unicodeScalars.append(scalar)
-      default: text += "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
+      default: text += "\\U" + String(scalar.value, radix: 16).leftPadded(to: 8)
       }
     }
     return text + "\""

@@ -110,17 +110,3 @@ package enum CompoundMessage {
     }
   }
 }
-
-extension Array where Element == UInt8 {
-  /// `withUnsafeBytes` for closures with a typed error.
-  func withBytes<R>(_ body: (UnsafeRawBufferPointer) throws(GossipError) -> R) throws(GossipError) -> R {
-    let result: Result<R, GossipError> = withUnsafeBytes { bytes in
-      do throws(GossipError) {
-        return .success(try body(bytes))
-      } catch {
-        return .failure(error)
-      }
-    }
-    return try result.get()
-  }
-}

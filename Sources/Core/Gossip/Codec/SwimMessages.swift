@@ -315,19 +315,9 @@ package struct ProtocolVersions: Sendable, Hashable {
   static let streamPing: UInt8 = 3
   static let nack: UInt8 = 4
   static let checksum: UInt8 = 5
+}
 
-  init(
-    minimum: UInt8, maximum: UInt8, current: UInt8, delegateMinimum: UInt8, delegateMaximum: UInt8,
-    delegateCurrent: UInt8
-  ) {
-    self.minimum = minimum
-    self.maximum = maximum
-    self.current = current
-    self.delegateMinimum = delegateMinimum
-    self.delegateMaximum = delegateMaximum
-    self.delegateCurrent = delegateCurrent
-  }
-
+extension ProtocolVersions {
   /// Missing bytes are 0.
   init(bytes: [UInt8]) {
     let all = bytes.prefix(6) + [UInt8](repeating: 0, count: max(0, 6 - bytes.count))

@@ -89,13 +89,7 @@ package final class LeaderProposals: Sendable {
   /// - Returns: false if a check-and-set did not match.
   /// - Throws: `ServerError`, also for a command that the state machine rejects.
   package func commit(_ command: Command) async throws(ServerError) -> Bool {
-    if Task.isCancelled { throw .noLeader }
-    let call = CancellableCall<CommandResult>()
-    let result = try await call.result { completion in
-      self.propose(command, completion)
-      return nil
-    }
-    return try result.success(prefix: "")
+    try await result { propose(command, $0) }.success(prefix: "")
   }
 
   /// The same for one of several changes. A command that has to wait for outdated servers does not block the others: it counts
@@ -107,6 +101,19 @@ package final class LeaderProposals: Sendable {
         return completion(.success(.done))
       }
       completion(result.map { $0.result as? CommandResult ?? .done }.mapError { ServerError($0) })
+    }
+  }
+
+  /// The same for tasks that wait for each change.
+  package func commitOrDefer(_ command: Command) async throws(ServerError) -> CommandResult {
+    try await result { proposeOrDefer(command, $0) }
+  }
+
+  private func result(of start: (@escaping Completion) -> Void) async throws(ServerError) -> CommandResult {
+    if Task.isCancelled { throw .noLeader }
+    return try await CancellableCall<CommandResult>().result { completion in
+      start(completion)
+      return nil
     }
   }
 

@@ -27,20 +27,16 @@ package struct CommandTable: Sendable {
   /// - Throws: an error that `isOfAnotherRelease` for a command that other servers may know, which a server must neither skip nor
   ///   apply in part; any other for a command that is invalid on every server.
   package func decode(_ bytes: [UInt8], depthLimit: Int = Nesting.applied) throws(CommandError) -> Command {
-    let result = bytes.withUnsafeBytes { buffer in
-      Result { () throws(CommandError) in try decode(buffer, depthLimit: depthLimit) }
-    }
-    return try result.get()
+    try bytes.withBytes { (buffer) throws(CommandError) in try decode(buffer, depthLimit: depthLimit) }
   }
 
   private func decodeEnvelope(_ bytes: UnsafeRawBufferPointer, depthLimit: Int) throws(CommandError) -> Command {
     var body = CommandBody(type: CommandEnvelope.type, bytes: bytes, depthLimit: depthLimit)
     let envelope: CommandEnvelope = try body.decode()
     if let field = body.unknownField { throw .unknownField(field) }
-    let result = envelope.command.bytes.withUnsafeBytes { inner in
-      Result { () throws(CommandError) in try decode(inner, depthLimit: depthLimit, isEnveloped: true) }
-    }
-    var command = try result.get().in(envelope.scope)
+    var command = try envelope.command.bytes.withBytes { (inner) throws(CommandError) in
+      try decode(inner, depthLimit: depthLimit, isEnveloped: true)
+    }.in(envelope.scope)
     command.wasEnveloped = true
     return command
   }

@@ -66,6 +66,13 @@ package final class SecondaryDatacenter: Sendable {
     return backend.query(query, options, on: loop, completion)
   }
 
+  /// The same for tasks.
+  package func answer<Query: ReadQuery>(
+    to query: Query, _ options: QueryOptions, on loop: any EventLoop
+  ) async throws(ServerError) -> Answer<Query.Reply> {
+    try await CancellableCall<Answer<Query.Reply>>().result { self.query(query, options, on: loop, $0) }
+  }
+
   /// Writes in the primary, with the replication token.
   package func write<Request: WriteRequest>(
     _ request: Request, on loop: any EventLoop,

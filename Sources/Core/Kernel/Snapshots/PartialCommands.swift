@@ -25,14 +25,12 @@ extension StateSnapshot {
   /// The incomplete commands in the state, by operation number.
   package var partialCommands: [UInt64: PartialCommand] {
     (tables.unread[SnapshotRecord.chunking] ?? []).reduce(into: [:]) { all, record in
-      let read = record.withUnsafeBytes { bytes in
-        Result { () throws(MessagePackError) in
-          var reader = MessagePackReader(bytes)
-          return try PartialCommandRecord.read(&reader)
-        }
+      let read = try? record.withBytes { (bytes) throws(MessagePackError) in
+        var reader = MessagePackReader(bytes)
+        return try PartialCommandRecord.read(&reader)
       }
       // An unreadable record is kept in snapshots but not used.
-      if case .success(let some) = read { all.merge(some) { _, new in new } }
+      if let read { all.merge(read) { _, new in new } }
     }
   }
 }

@@ -56,20 +56,15 @@ package struct SnapshotDecoder: ~Copyable {
   private mutating func decode(isEnd: Bool) throws(SnapshotError) {
     let pending = buffer
     buffer = []
-    let result: Result<Int, SnapshotError> = pending.withUnsafeBytes { bytes in
-      do throws(SnapshotError) {
-        var place = 0
-        while place < bytes.count {
-          let rest = UnsafeRawBufferPointer(rebasing: bytes[place...])
-          guard let count = try decodeNext(rest, at: offset + place, isEnd: isEnd) else { break }
-          place += count
-        }
-        return .success(place)
-      } catch {
-        return .failure(error)
+    let done = try pending.withBytes { (bytes) throws(SnapshotError) -> Int in
+      var place = 0
+      while place < bytes.count {
+        let rest = UnsafeRawBufferPointer(rebasing: bytes[place...])
+        guard let count = try decodeNext(rest, at: offset + place, isEnd: isEnd) else { break }
+        place += count
       }
+      return place
     }
-    let done = try result.get()
     buffer = Array(pending[done...])
     offset += done
     wantedCount = max(1, buffer.count * 2)

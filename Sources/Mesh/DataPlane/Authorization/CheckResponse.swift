@@ -87,7 +87,7 @@ struct CheckResponse {
     try message.forEachField { field in
       switch field.number {
       case 1: pair.name = try field.string()
-      case 2, 3: pair.value = String(wireBytes: try field.slice())
+      case 2, 3: pair.value = String(wire: try field.slice())
       default: try field.skip()
       }
     }

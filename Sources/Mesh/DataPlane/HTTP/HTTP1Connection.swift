@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 
 /// What the server and the client side of HTTP/1 have in common. Nothing is forwarded from a read that turns out to be malformed

@@ -97,7 +97,7 @@ struct HTTP1HeadBuilder {
     }
     let value = rawValue.filter { $0 != 13 }
     guard value.allSatisfy(\.isFieldValueByte) else { throw HTTP1Error("the value of \(name) has a control character") }
-    fields.append((name, String(wireBytes: value)))
+    fields.append((name, String(wire: value)))
     return value.count < rawValue.count ? "a value has a carriage return" : nil
   }
 
@@ -117,7 +117,7 @@ struct HTTP1HeadBuilder {
   }
 
   private static func text(_ bytes: Bytes) -> String {
-    guard isPrintableASCII(bytes) else { return String(wireBytes: bytes) }
+    guard isPrintableASCII(bytes) else { return String(wire: bytes) }
     return String(decoding: UnsafeRawBufferPointer(rebasing: bytes), as: UTF8.self)
   }
 

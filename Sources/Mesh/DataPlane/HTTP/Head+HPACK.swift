@@ -1,3 +1,4 @@
+import Model
 import NIOHPACK
 
 extension Head {
@@ -10,7 +11,7 @@ extension Head {
     for (name, text, _) in block {
       guard text.isFieldValue else { return nil }
       size += name.utf8.count + text.utf8.count
-      let value = text.mayHaveRawBytes ? String(wireBytes: text.utf8) : text
+      let value = text.mayHaveRawBytes ? String(wire: text.utf8) : text
       if name.utf8.first == UInt8(ascii: ":") {
         switch name {
         case ":status": status = Int(value) ?? 0

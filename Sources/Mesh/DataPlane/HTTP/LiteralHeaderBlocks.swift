@@ -1,4 +1,5 @@
 import ProconsulHTTPServer
+import Model
 import NIOCore
 import NIOHPACK
 

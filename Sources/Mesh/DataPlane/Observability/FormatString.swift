@@ -39,7 +39,7 @@ struct FormatString {
       pieces.append { info, _ in
         guard let text = string(info) else { return .null }
         guard let maxLength else { return .string(text) }
-        return .string(String(wireBytes: text.wireBytes.prefix(maxLength)))
+        return .string(String(wire: text.wireBytes.prefix(maxLength)))
       }
     } else {
       unknownOperators.append(name)

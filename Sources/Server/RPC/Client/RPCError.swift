@@ -1,6 +1,8 @@
 package import Basics
 import Model
+import NIOCore
 import ProconsulKernel
+import ProconsulRPCFraming
 
 /// Why an RPC failed.
 package enum RPCError: Error, Sendable, Equatable, CustomStringConvertible {
@@ -43,5 +45,15 @@ extension ServerError {
       case .malformed: .rejected(error.description)
       case .connecting, .broken, .timeout, .shutDown: .interrupted(error.description)
       }
+  }
+}
+
+extension Result where Success == ByteBuffer, Failure == RPCError {
+  /// The reply in the body of a response.
+  func decoded<Reply: FieldValue>(as type: Reply.Type) -> Result<Reply, RPCError> {
+    flatMap { body in
+      Result<Reply, MessagePackError> { () throws(MessagePackError) in try Reply(decoding: body) }
+        .mapError { RPCError.malformed("\($0)") }
+    }
   }
 }

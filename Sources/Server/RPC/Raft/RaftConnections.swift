@@ -115,7 +115,7 @@ package final class RaftConnections: RaftTransport {
     content: (any SnapshotContent)? = nil,
     completion: @escaping @Sendable (Result<RaftResponse, PeerFailure>) -> Void
   ) -> OutgoingRaftRequest {
-    OutgoingRaftRequest(request, from: from, to: id, content: content) { [weak self] result in
+    OutgoingRaftRequest(request: request, from: from, to: id, content: content) { [weak self] result in
       self?.state.withLock { state in
         if case .failure(.unreachable) = result {
           state.addresses.missed(id, at: address)
@@ -224,17 +224,6 @@ struct OutgoingRaftRequest: Sendable {
   /// Sent after the request.
   var content: (any SnapshotContent)?
   var completion: @Sendable (Result<RaftResponse, PeerFailure>) -> Void
-
-  init(
-    _ request: RaftRequest, from: RaftHeader, to: ServerID, content: (any SnapshotContent)? = nil,
-    _ completion: @escaping @Sendable (Result<RaftResponse, PeerFailure>) -> Void
-  ) {
-    self.request = request
-    self.from = from
-    self.to = to
-    self.content = content
-    self.completion = completion
-  }
 
   /// Multiplies the timeout: large snapshots take longer.
   var timeoutFactor: Int64 {

@@ -23,10 +23,8 @@ struct RaftStreamReader {
 
   /// The next value, once it is complete.
   mutating func value() throws(MessageFramingError) -> ByteBuffer? {
-    let length = received.withUnsafeReadableBytes { bytes in
-      Result { () throws(MessageFramingError) in try scanner.scan(bytes) }
-    }
-    guard let length = try length.get() else { return nil }
+    let length = try received.withUnsafeReadableBytes { (bytes) throws(MessageFramingError) in try scanner.scan(bytes) }
+    guard let length else { return nil }
     scanner = MessagePackScanner(bytesMax: Self.valueBytesMax)
     return received.readSlice(length: length)
   }

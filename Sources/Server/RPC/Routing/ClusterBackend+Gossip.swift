@@ -188,12 +188,7 @@ extension ClusterBackend {
         return nil
       },
       remote: { [client] address, done in
-        client.call(requirements.method, argument, to: address, on: loop) { result in
-          done(
-            result.flatMap { body in
-              Result { () throws(MessagePackError) in try Reply(decoding: body) }.mapError { .malformed("\($0)") }
-            })
-        }
+        client.call(requirements.method, argument, to: address, on: loop) { done($0.decoded(as: Reply.self)) }
       })
   }
 }

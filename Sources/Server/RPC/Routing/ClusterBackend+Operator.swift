@@ -93,12 +93,7 @@ extension ClusterBackend {
         var request = DCSpecificRequest()
         request.datacenter = options.datacenter
         request.options = RPCQueryOptions(options)
-        return client.call(method, argument(request), to: address, on: loop) { result in
-          done(
-            result.flatMap { body in
-              Result { () throws(MessagePackError) in try Reply(decoding: body) }.mapError { .malformed("\($0)") }
-            })
-        }
+        return client.call(method, argument(request), to: address, on: loop) { done($0.decoded(as: Reply.self)) }
       })
   }
 }

@@ -58,7 +58,7 @@ package final class ClusterBootstrap: Sendable {
     guard let next = others.first else { return begin(configuration) }
     let argument = RPCArgument(DCSpecificRequest(), in: server.datacenter)
     _ = client.call("Status.Peers", argument, to: next.rpcAddress, on: loop) { [self] result in
-      switch result.flatMap({ Self.peers($0) }) {
+      switch result.decoded(as: [String].self) {
       case .success(let peers) where peers.isEmpty: ask(others.dropFirst(), configuration)
       case .success:
         logger.info(
@@ -75,10 +75,6 @@ package final class ClusterBootstrap: Sendable {
         loop.scheduleTask(in: pause) { self.ask(others, configuration, attempt: attempt + 1) }
       }
     }
-  }
-
-  private static func peers(_ body: ByteBuffer) -> Result<[String], RPCError> {
-    Result { () throws(MessagePackError) in try [String](decoding: body) }.mapError { .malformed("\($0)") }
   }
 
   private func begin(_ configuration: RaftConfiguration) {

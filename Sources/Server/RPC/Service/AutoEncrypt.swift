@@ -51,27 +51,17 @@ extension RPCMethodTable {
               "the agent is in datacenter '\(request.datacenter)', but this server is in '\(server.datacenter)'; "
                 + "correct the agent's datacenter setting or its join addresses")))
       }
-      AutoEncryptCall(backend, settings, on: loop, completion).start(request)
+      AutoEncryptCall(backend: backend, settings: settings, loop: loop, completion: completion).start(request)
     }
   }
 }
 
 /// Issues a certificate to a new agent, together with the CAs that it needs.
 private struct AutoEncryptCall: Sendable {
-  private let backend: ClusterBackend
-  private let settings: AutoEncryptSettings
-  private let loop: any EventLoop
-  private let completion: @Sendable (Result<AutoEncryptReply, ServerError>) -> Void
-
-  init(
-    _ backend: ClusterBackend, _ settings: AutoEncryptSettings, on loop: any EventLoop,
-    _ completion: @escaping @Sendable (Result<AutoEncryptReply, ServerError>) -> Void
-  ) {
-    self.backend = backend
-    self.settings = settings
-    self.loop = loop
-    self.completion = completion
-  }
+  let backend: ClusterBackend
+  let settings: AutoEncryptSettings
+  let loop: any EventLoop
+  let completion: @Sendable (Result<AutoEncryptReply, ServerError>) -> Void
 
   func start(_ request: CASignRequest) {
     do throws(ServerError) {

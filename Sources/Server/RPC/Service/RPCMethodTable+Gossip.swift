@@ -53,13 +53,7 @@ extension RPCMethodTable {
     _ name: String, isRead: Bool = true, _ answer: @escaping @Sendable (Arguments, AnyServerCall) -> Void
   ) {
     register(name) { [backend, server] body, loop, completion in
-      var request: Arguments
-      do throws(MessagePackError) {
-        request = try Arguments(decoding: body)
-      } catch {
-        completion(.failure(.undecodable(error)))
-        return nil
-      }
+      guard var request = Arguments.decode(body, orFail: completion) else { return nil }
       let requirements = RouteRequirements(anyServer: name, datacenter: request.datacenter, isRead: isRead)
       let forwarded = backend.forwarded(&request, body)
       return backend.route(requirements, forwarded, on: loop, completion) { [request] completion in

@@ -9,13 +9,7 @@ extension RPCMethodTable {
   /// Executes prepared queries, including their failover to other datacenters.
   mutating func registerExecution() {
     register(PreparedQueryExecute.method) { [backend, server] body, loop, completion in
-      var request: ReadArguments<PreparedQueryExecute>
-      do throws(MessagePackError) {
-        request = try ReadArguments<PreparedQueryExecute>(decoding: body)
-      } catch {
-        completion(.failure(.undecodable(error)))
-        return nil
-      }
+      guard var request = ReadArguments<PreparedQueryExecute>.decode(body, orFail: completion) else { return nil }
       let forwarded = backend.forwarded(&request, body)
       let options = request.options.queryOptions(in: .default, datacenter: request.datacenter)
       return backend.route(RouteRequirements(PreparedQueryExecute.method, options), forwarded, on: loop, completion) {

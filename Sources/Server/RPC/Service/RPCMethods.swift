@@ -252,13 +252,7 @@ struct RPCMethodTable {
     _ answer: @escaping @Sendable (Arguments, any EventLoop, @escaping RPCAnswer<Reply>) -> Void
   ) {
     register(name) { body, loop, completion in
-      let request: Arguments
-      do throws(MessagePackError) {
-        request = try Arguments(decoding: body)
-      } catch {
-        completion(.failure(.undecodable(error)))
-        return nil
-      }
+      guard let request = Arguments.decode(body, orFail: completion) else { return nil }
       answer(request, loop) { result in
         let result = result.map { ByteBuffer.messagePack($0) }.mapError { RPCFailure($0) }
         if loop.inEventLoop { completion(result) } else { loop.execute { completion(result) } }
@@ -276,13 +270,7 @@ struct RPCMethodTable {
     _ answer: @escaping @Sendable (ServerNode, Arguments) throws(ServerError) -> Reply
   ) {
     register(name) { [backend, server] body, loop, completion in
-      var request: Arguments
-      do throws(MessagePackError) {
-        request = try Arguments(decoding: body)
-      } catch {
-        completion(.failure(.undecodable(error)))
-        return nil
-      }
+      guard var request = Arguments.decode(body, orFail: completion) else { return nil }
       let options = request.options.queryOptions(in: .default, datacenter: request.datacenter)
       let forwarded = backend.forwarded(&request, body)
       return backend.route(RouteRequirements(aboutServers: name, options), forwarded, on: loop, completion) {
@@ -297,6 +285,18 @@ struct RPCMethodTable {
         }
         return nil
       }
+    }
+  }
+}
+
+extension FieldValue {
+  /// The arguments of a call; nil if they do not decode, which completes the call with an error.
+  static func decode(_ body: ByteBuffer, orFail completion: RPCMethods.Completion) -> Self? {
+    do throws(MessagePackError) {
+      return try Self(decoding: body)
+    } catch {
+      completion(.failure(.undecodable(error)))
+      return nil
     }
   }
 }

@@ -172,10 +172,7 @@ final class SnapshotHandler: ChannelInboundHandler {
     let written = channel.eventLoop.hopping(spooled)
     ArchiveWork.run {
       let result = Result { () throws(SpoolFile.Failure) in
-        let outcome = piece.withUnsafeReadableBytes { bytes in
-          Result { () throws(SpoolFile.Failure) in try file.write(bytes) }
-        }
-        try outcome.get()
+        try piece.withUnsafeReadableBytes { (bytes) throws(SpoolFile.Failure) in try file.write(bytes) }
       }
       written(result)
     }

@@ -130,10 +130,7 @@ package struct SubscribeService: Sendable {
 
 extension ProtobufMessage {
   init(_ message: ByteBuffer) throws(ProtobufError) {
-    let result = message.withUnsafeReadableBytes { bytes in
-      Result { () throws(ProtobufError) in try Self(protobuf: bytes) }
-    }
-    self = try result.get()
+    self = try message.withUnsafeReadableBytes { (bytes) throws(ProtobufError) in try Self(protobuf: bytes) }
   }
 }
 

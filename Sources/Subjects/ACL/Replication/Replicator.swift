@@ -2,7 +2,7 @@ import Basics
 import Logging
 import Model
 import NIOCore
-package import ProconsulKernel
+import ProconsulKernel
 import ProconsulStore
 import Synchronization
 
@@ -10,15 +10,12 @@ import Synchronization
 ///
 /// Each kind has its own blocking query. After a change, the differences are fetched and committed in batches.
 package final class Replicator: LeaderTask {
-  package typealias Propose =
-    @Sendable (Command, @escaping @Sendable (Result<CommandResult, ServerError>) -> Void) -> Void
-
   private let secondary: SecondaryDatacenter
   private let scope: Scope
   private let current: @Sendable () -> StateSnapshot
   private let loop: any EventLoop
   private let logger: Logger
-  private let propose: Propose
+  private let proposals: LeaderProposals
   private let progress: Mutex<ACLReplicationStatus>
   private let tasks = Mutex<[ReplicationRounds]>([])
 
@@ -30,7 +27,7 @@ package final class Replicator: LeaderTask {
     current = leader.current
     loop = leader.loop
     logger = leader.logger
-    propose = leader.proposals.proposeOrDefer
+    proposals = leader.proposals
     var status = ACLReplicationStatus()
     status.enabled = true
     status.sourceDatacenter = secondary.primary.name
@@ -130,19 +127,10 @@ package final class Replicator: LeaderTask {
     var options = QueryOptions(in: scope)
     options.token = secondary.replicationToken.revealed
     options.minIndex = index
-    let call = CancellableCall<Answer<Query.Reply>>()
-    return try await call.result { [options] completion in
-      self.secondary.query(query, options, on: self.loop, completion)
-    }
+    return try await secondary.answer(to: query, options, on: loop)
   }
 
   private func log(_ command: AccessControlCommand) async throws(ServerError) {
-    if Task.isCancelled { throw .noLeader }
-    let call = CancellableCall<CommandResult>()
-    let result = try await call.result { completion in
-      self.propose(Command(command), completion)
-      return nil
-    }
-    _ = try result.success(prefix: "")
+    _ = try await proposals.commitOrDefer(Command(command)).success(prefix: "")
   }
 }

@@ -30,7 +30,7 @@ struct ClaimMapping: Sendable {
         attributes.missingValues.insert(entry.value)
         continue
       }
-      guard let text = value.claimText else {
+      guard let text = value.scalarText else {
         throw .claim("error converting claim '\(entry.key)' to string from unknown type \(value.goTypeName)")
       }
       attributes.values[entry.value] = text
@@ -38,7 +38,7 @@ struct ClaimMapping: Sendable {
     for entry in lists {
       guard let value = Self.claim(entry.key, in: claims.members) else { continue }
       let elements = value.array ?? [value]
-      let texts = elements.compactMap(\.claimText)
+      let texts = elements.compactMap(\.scalarText)
       guard texts.count == elements.count else {
         throw .claim("\(entry.key.goQuoted) list claim could not be converted to string list")
       }
@@ -69,16 +69,6 @@ struct ClaimMapping: Sendable {
 
 extension Dynamic {
   fileprivate var nonNull: Dynamic? { if case .null = self { nil } else { self } }
-
-  /// Scalars as text, as in JSON.
-  var claimText: String? {
-    switch self {
-    case .string(let text): text
-    case .bool(let flag): flag ? "true" : "false"
-    case .int, .uint, .double: json
-    case .null, .array, .object: nil
-    }
-  }
 
   var goTypeName: String {
     switch self {

@@ -21,7 +21,7 @@ struct SettingsReader {
 
   mutating func string(_ name: String) -> String {
     guard let value = take(name) else { return "" }
-    if let text = value.scalarText { return text }
+    if let text = value.settingText { return text }
     mismatch(name, "text")
     return ""
   }
@@ -31,7 +31,7 @@ struct SettingsReader {
     guard let value = take(name) else { return [] }
     var list: [String] = []
     for element in value.array ?? [value] {
-      if let text = element.scalarText { list.append(text) } else { mismatch(name, "text") }
+      if let text = element.settingText { list.append(text) } else { mismatch(name, "text") }
     }
     return list
   }
@@ -44,7 +44,7 @@ struct SettingsReader {
     }
     var map = StringMap()
     for (key, value) in members {
-      if let text = value.scalarText { map[key] = text } else { mismatch("\(name)[\(key)]", "text") }
+      if let text = value.settingText { map[key] = text } else { mismatch("\(name)[\(key)]", "text") }
     }
     return map
   }
@@ -112,12 +112,5 @@ struct SettingsReader {
 }
 
 extension Dynamic {
-  fileprivate var scalarText: String? {
-    switch self {
-    case .string(let text): text
-    case .bool(let flag): flag ? "1" : "0"
-    case .int, .uint, .double: json
-    case .null, .array, .object: nil
-    }
-  }
+  fileprivate var settingText: String? { bool.map { $0 ? "1" : "0" } ?? scalarText }
 }

@@ -43,9 +43,7 @@ package enum ConfigEntrySubject: Subject {
     leader.add(
       ConfigEntryReplicator(
         secondary, datacenter: leader.datacenter, needsToken: needsToken, current: leader.current, loop: leader.loop,
-        logger: leader.logger,
-        isSupported: { [proposals = leader.proposals] in proposals.obstacle(to: $0) == nil },
-        propose: leader.proposals.proposeOrDefer))
+        logger: leader.logger, proposals: leader.proposals))
   }
 
   private static let entrySection = SnapshotSection(

@@ -157,14 +157,6 @@ extension Dynamic {
     }
   }
 
-  fileprivate var scalarText: String? {
-    switch self {
-    case .string(let text): text
-    case .bool, .int, .uint, .double: json
-    case .null, .array, .object: nil
-    }
-  }
-
   /// JSON numbers may have a fraction.
   fileprivate var wholeNumber: Int? { realNumber.flatMap { Int(exactly: $0) } }
 }

@@ -16,9 +16,7 @@ struct PrimaryLink: Sendable {
     options.token = secondary.replicationToken.revealed
     options.minIndex = index
     options.maxTime = BlockingTime.waitMax
-    return try await CancellableCall<Answer<CARoots>>().result { [options] completion in
-      secondary.query(ConnectCARoots(), options, on: loop, completion)
-    }
+    return try await secondary.answer(to: ConnectCARoots(), options, on: loop)
   }
 
   /// Has the primary sign the CSR of an intermediate.

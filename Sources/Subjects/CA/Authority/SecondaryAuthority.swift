@@ -28,7 +28,7 @@ struct SecondaryAuthority: Sendable {
     var isNew = false
     do {
       let local = before.caRoots.value.first { $0.value.id == active.id }?.value
-      signing = try await provider.signingChain(under: local ?? active).map { SigningRoot(active, $0) }
+      signing = try await provider.signingChain(under: local ?? active).map { SigningRoot(root: active, chain: $0) }
       if signing?.chain.isDue(at: WallClock.now().unixSeconds, under: active) ?? true {
         signing = try await certified(provider, under: active)
         isNew = true
@@ -40,7 +40,7 @@ struct SecondaryAuthority: Sendable {
     if let stored = state.caConfiguration { configuration = Self.configuration(stored, primary) }
     // A root is trusted immediately, even before this datacenter has an intermediate under it.
     if signing == nil, let old = before.activeCARoot {
-      signing = SigningRoot(old, try SigningChain(recordedIn: old))
+      signing = SigningRoot(root: old, chain: try SigningChain(recordedIn: old))
       configuration = state.caConfiguration ?? configuration
     }
     if let signing {
@@ -85,7 +85,7 @@ struct SecondaryAuthority: Sendable {
     change.logger.info(
       "the primary datacenter signed a new intermediate certificate",
       metadata: ["primary": "\(link.name)", "root": "\(root.id)"])
-    return SigningRoot(root, chain)
+    return SigningRoot(root: root, chain: chain)
   }
 
   private func roots(_ primary: CARoots, _ signing: SigningRoot, leafLifetime: GoDuration) -> [CARoot] {
@@ -99,11 +99,6 @@ struct SecondaryAuthority: Sendable {
 struct SigningRoot: Sendable {
   let root: CARoot
   let chain: SigningChain
-
-  init(_ root: CARoot, _ chain: SigningChain) {
-    self.root = root
-    self.chain = chain
-  }
 
   /// The trusted roots, sorted by id: the primary's, and old ones whose certificates may still be valid.
   func roots(primary: [CARoot], local: [CARoot], leafLifetime: GoDuration, now: Timestamp) -> [CARoot] {

@@ -148,9 +148,8 @@ struct Exporter {
     let hash = hasher.finalize()
     guard resources.updateValue(hash, forKey: resource) != .some(hash) else { return step }
     nonce &+= 1
-    let digits = String(nonce, radix: 16)
     step.response = PeerMessage.Response(
-      nonce: String(repeating: "0", count: 8 - digits.count) + digits, typeURL: type.url, id: type.onlyID ?? id,
+      nonce: String(nonce, radix: 16).leftPadded(to: 8), typeURL: type.url, id: type.onlyID ?? id,
       resource: .init(typeURL: type.url, content: EncodedMessage(bytes: bytes)),
       operation: PeerMessage.Response.upsert, namespace: scope.isDefaultNamespace ? "" : scope.namespace)
     return step

@@ -44,9 +44,3 @@ public enum JSONError: Error, Equatable, CustomStringConvertible {
     }
   }
 }
-
-extension String {
-  func leftPadded(to width: Int, with pad: Character = "0") -> String {
-    count >= width ? self : String(repeating: pad, count: width - count) + self
-  }
-}

@@ -21,10 +21,7 @@ public struct ProtobufFields: Sendable, Equatable {
   }
 
   public init(_ bytes: [UInt8]) throws(ProtobufError) {
-    let result = bytes.withUnsafeBytes { bytes in
-      Result { () throws(ProtobufError) in try ProtobufFields(bytes) }
-    }
-    self = try result.get()
+    self = try bytes.withBytes { (bytes) throws(ProtobufError) in try ProtobufFields(bytes) }
   }
 
   /// The encoded message.
@@ -52,13 +49,10 @@ public struct ProtobufFields: Sendable, Equatable {
     _ number: UInt32, _ take: (inout ProtobufReader) throws(ProtobufError) -> Value
   ) throws(ProtobufError) -> Value? {
     guard let field = fields.last(where: { $0.number == number }) else { return nil }
-    let result = field.bytes.withUnsafeBytes { bytes in
-      Result { () throws(ProtobufError) -> Value? in
-        var reader = ProtobufReader(bytes)
-        return try reader.next() ? take(&reader) : nil
-      }
+    return try field.bytes.withBytes { (bytes) throws(ProtobufError) -> Value? in
+      var reader = ProtobufReader(bytes)
+      return try reader.next() ? take(&reader) : nil
     }
-    return try result.get()
   }
 
   // MARK: Changing

@@ -21,10 +21,7 @@ extension ProtobufMessage {
   }
 
   public init(protobuf bytes: [UInt8]) throws(ProtobufError) {
-    let result = bytes.withUnsafeBytes { bytes in
-      Result { () throws(ProtobufError) in try Self(protobuf: bytes) }
-    }
-    self = try result.get()
+    self = try bytes.withBytes { (bytes) throws(ProtobufError) in try Self(protobuf: bytes) }
   }
 
   public func writeElement(_ number: UInt32, _ writer: inout ProtobufWriter) { write(number, &writer) }
@@ -38,10 +35,9 @@ extension ProtobufMessage {
   }
 
   package mutating func merge(_ reader: inout ProtobufReader) throws(ProtobufError) {
-    let result = withUnsafeMutablePointer(to: &self) { place in
-      Result { () throws(ProtobufError) in try Self.layout.read(UnsafeMutableRawPointer(place), &reader) }
+    try withUnsafeMutablePointer(to: &self) { (place) throws(ProtobufError) in
+      try Self.layout.read(UnsafeMutableRawPointer(place), &reader)
     }
-    try result.get()
   }
 
   public func write(_ number: UInt32, _ writer: inout ProtobufWriter) {

@@ -132,15 +132,10 @@ extension Record {
 
   /// Decodes one MessagePack value that fills `bytes`.
   public init(messagePack bytes: some Collection<UInt8>) throws(MessagePackError) {
-    let result: Result<Self, MessagePackError> = Array(bytes).withUnsafeBytes { buffer in
-      do throws(MessagePackError) {
-        var reader = MessagePackReader(buffer)
-        return .success(try Self(from: &reader))
-      } catch {
-        return .failure(error)
-      }
+    self = try Array(bytes).withBytes { (buffer) throws(MessagePackError) -> Self in
+      var reader = MessagePackReader(buffer)
+      return try Self(from: &reader)
     }
-    self = try result.get()
   }
 }
 

@@ -106,27 +106,18 @@ extension Dynamic: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, Expr
 extension Dynamic {
   /// Reads JSON text that holds one value.
   public init(json bytes: [UInt8], _ limits: TextLimits = .answer) throws(JSONError) {
-    let result: Result<Dynamic, JSONError> = bytes.withUnsafeBytes { Self.parse($0, limits) }
-    self = try result.get()
+    self = try bytes.withBytes { (text) throws(JSONError) in try Dynamic(json: text, limits) }
   }
 
   public init(json text: UnsafeRawBufferPointer, _ limits: TextLimits = .answer) throws(JSONError) {
-    self = try Self.parse(text, limits).get()
+    var parser = JSONParser(text, limits)
+    self = try parser.document()
   }
 
   /// Parses the first value of a request and ignores the rest, like a streaming decoder.
   public init(firstJSON text: UnsafeRawBufferPointer) throws(JSONError) {
     var parser = JSONParser(text, .request)
     self = try parser.first()
-  }
-
-  private static func parse(_ text: UnsafeRawBufferPointer, _ limits: TextLimits) -> Result<Dynamic, JSONError> {
-    do throws(JSONError) {
-      var parser = JSONParser(text, limits)
-      return .success(try parser.document())
-    } catch {
-      return .failure(error)
-    }
   }
 
   /// The members of an object, else nil.
@@ -156,6 +147,15 @@ extension Dynamic {
     var writer = JSONWriter()
     encodeJSON(&writer, [])
     return String(decoding: writer.finish(), as: UTF8.self)
+  }
+
+  /// A string without its quotes, or a boolean or number as in JSON; nil for other values.
+  package var scalarText: String? {
+    switch self {
+    case .string(let text): text
+    case .bool, .int, .uint, .double: json
+    case .null, .array, .object: nil
+    }
   }
 
   /// What JSON decoders call the type.

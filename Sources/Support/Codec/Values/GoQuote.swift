@@ -32,10 +32,7 @@ extension Unicode.Scalar {
   }
 
   fileprivate var goEscape: String {
-    func digits(_ count: Int) -> String {
-      let text = String(value, radix: 16)
-      return String(repeating: "0", count: max(count - text.utf8.count, 0)) + text
-    }
+    func digits(_ count: Int) -> String { String(value, radix: 16).leftPadded(to: count) }
     if value < 0x80 { return "\\x" + digits(2) }
     return value < 0x10000 ? "\\u" + digits(4) : "\\U" + digits(8)
   }

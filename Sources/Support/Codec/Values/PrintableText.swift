@@ -53,10 +53,7 @@ extension Unicode.Scalar {
     case "\t": return "\\t"
     default:
       return UTF16.encode(self).map { units in
-        units.map { unit in
-          let digits = String(unit, radix: 16)
-          return "\\u" + String(repeating: "0", count: 4 - digits.utf8.count) + digits
-        }.joined()
+        units.map { "\\u" + String($0, radix: 16).leftPadded(to: 4) }.joined()
       } ?? ""
     }
   }

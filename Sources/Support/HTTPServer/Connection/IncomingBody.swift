@@ -54,15 +54,10 @@ final class IncomingBody {
   }
 
   private func takeChunks(from input: inout ByteBuffer?) throws(RequestError) -> ReadResult {
-    let result = input?.withUnsafeReadableBytes { bytes -> Result<Int, RequestError> in
-      do throws(RequestError) {
-        return .success(try decoder.feed(bytes) { collected.writeBytes($0) })
-      } catch {
-        return .failure(error)
-      }
+    let used = try input?.withUnsafeReadableBytes { (bytes) throws(RequestError) -> Int in
+      try decoder.feed(bytes) { collected.writeBytes($0) }
     }
-    let used = try result?.get() ?? 0
-    input?.moveReaderIndex(forwardBy: used)
+    input?.moveReaderIndex(forwardBy: used ?? 0)
     if collected.readableBytes > limit { return .failed(.tooLarge(size: collected.readableBytes)) }
     return decoder.isDone ? .complete(collected) : .incomplete
   }
@@ -101,10 +96,10 @@ final class DiscardedBody {
   /// Whether the end of the body was reached.
   func discard(_ input: inout ByteBuffer?) throws(RequestError) -> Bool {
     if isChunked {
-      let result = input?.withUnsafeReadableBytes { bytes -> Result<Int, RequestError> in
-        do throws(RequestError) { return .success(try decoder.feed(bytes) { _ in }) } catch { return .failure(error) }
+      let used = try input?.withUnsafeReadableBytes { (bytes) throws(RequestError) -> Int in
+        try decoder.feed(bytes) { _ in }
       }
-      input?.moveReaderIndex(forwardBy: try result?.get() ?? 0)
+      input?.moveReaderIndex(forwardBy: used ?? 0)
       return decoder.isDone
     }
     let here = min(left, input?.readableBytes ?? 0)

@@ -6,7 +6,7 @@ import Synchronization
 /// Where log records go.
 package protocol LogSink: AnyObject, Sendable {
   /// Called for every record at or above `level`, on the thread that logs, which may be Raft's: it must never
-  /// block. See `SinkQueue`.
+  /// block. See `QueuedSink`.
   func write(_ record: LogRecord)
   var level: LogLevel { get }
 }

@@ -1,3 +1,4 @@
+import Model
 import NIOCore
 import Testing
 
@@ -110,7 +111,7 @@ import Testing
       [0xe9], [0xc3, 0xa9, 0xc3], [0xf4, 0x8f, 0xbf, 0xbf], [0xf4, 0x80, 0x80, 0x80], [0xed, 0xa0, 0x80, 65],
     ] as [[UInt8]])
   func `Any bytes survive as a string`(bytes: [UInt8]) {
-    #expect(String(wireBytes: bytes).wireBytes == bytes)
+    #expect(String(wire: bytes).wireBytes == bytes)
   }
 
   @Test func `An invalid response gets 502`() throws {

@@ -79,7 +79,7 @@ enum ProxyCommand {
       let (settings, source) = try await explaining(failure) {
         try await prepare(invocation, connection.client)
       }
-      LogOutput.shared.add(DescriptorSink(to: .standardOutput, level: threshold, json: invocation[json]))
+      LogOutput.shared.add(QueuedSink(to: .standardOutput, level: threshold, json: invocation[json]))
       let proxy = MeshProxy(settings, fetchKeySet: fetchKeySet, logger: source.logger)
       try await explaining("==> Error running proxy") {
         try await connection.loggingOutAfter {

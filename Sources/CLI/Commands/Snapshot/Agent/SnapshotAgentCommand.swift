@@ -162,9 +162,9 @@ enum SnapshotAgentCommand {
     guard let level = LogLevel(log.level) else {
       throw CommandFailure("Invalid log level: \(log.level). Choose trace, debug, info, warn or error")
     }
-    LogOutput.shared.add(DescriptorSink(to: .standardOutput, level: level, json: false))
+    LogOutput.shared.add(QueuedSink(to: .standardOutput, level: level, json: false))
     if log.usesSyslog {
-      guard let sink = SyslogSink(facility: log.facility, level: level, json: false) else {
+      guard let sink = QueuedSink(facility: log.facility, level: level, json: false) else {
         throw CommandFailure("Invalid syslog facility: \(log.facility)")
       }
       LogOutput.shared.add(sink)

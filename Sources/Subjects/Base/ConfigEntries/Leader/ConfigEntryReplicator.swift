@@ -13,23 +13,19 @@ final class ConfigEntryReplicator: LeaderTask {
   private let current: @Sendable () -> StateSnapshot
   /// Whether requests without a token see nothing (default policy `deny`).
   private let needsToken: Bool
-  /// Whether all servers of this datacenter support a feature.
-  private let isSupported: @Sendable (LogFeature) -> Bool
-  private let propose: Replicator.Propose
+  private let proposals: LeaderProposals
   private let rounds: ReplicationRounds
 
   init(
     _ secondary: SecondaryDatacenter, datacenter: String, needsToken: Bool,
     current: @escaping @Sendable () -> StateSnapshot, loop: any EventLoop,
-    logger: Logger, isSupported: @escaping @Sendable (LogFeature) -> Bool = { _ in true },
-    propose: @escaping Replicator.Propose
+    logger: Logger, proposals: LeaderProposals
   ) {
     primary = PrimaryEntries(secondary, on: loop)
     self.datacenter = datacenter
     self.needsToken = needsToken
     self.current = current
-    self.isSupported = isSupported
-    self.propose = propose
+    self.proposals = proposals
     rounds = ReplicationRounds(
       secondary, of: "config-entries", in: current().scope, failure: "failed to replicate config entries",
       logger: logger)
@@ -56,7 +52,7 @@ final class ConfigEntryReplicator: LeaderTask {
     var plan = ConfigEntryReplicationPlan(
       local: ConfigEntryListAll(ConfigEntryReplicationPlan.kinds).evaluate(current()).value, primary: listed.entries,
       datacenter: datacenter)
-    if !isSupported(.intentions) {
+    if proposals.obstacle(to: .intentions) != nil {
       for change in plan.takeLegacyIntentions() { try await log(change) }
     }
     try await apply(plan.changes)
@@ -90,31 +86,27 @@ final class ConfigEntryReplicator: LeaderTask {
   private func applyTogether(_ changes: [ConfigEntryRequest]) async throws(ServerError) -> Bool {
     let state = current()
     let concernsOtherNamespaces = state.tables.hasNamespaces && changes.first?.entry.kind == .proxyDefaults
-    guard changes.count > 1 || concernsOtherNamespaces, isSupported(ConfigEntryBatch.feature) else { return false }
+    guard changes.count > 1 || concernsOtherNamespaces, proposals.obstacle(to: ConfigEntryBatch.feature) == nil else {
+      return false
+    }
     let batch = ConfigEntryBatch(
       changes.map { ConfigEntryBatch.Operation($0, in: state.scope) }, datacenter: datacenter,
       author: CommandAuthor(.replication))
-    guard batch.exceededLimit == nil, case .number = try await log(batch.command) else { return false }
+    guard batch.exceededLimit == nil, case .number = try await proposals.commitOrDefer(batch.command) else {
+      return false
+    }
     return true
   }
 
   private func log(_ change: ConfigEntryRequest) async throws(ServerError) {
     var change = change
     change.token = CommandAuthor(.replication).logged
-    _ = try await log(Command(change)).success(prefix: "")
+    _ = try await proposals.commitOrDefer(Command(change)).success(prefix: "")
   }
 
   private func log(_ change: IntentionRequest) async throws(ServerError) {
     var change = change
     change.token = CommandAuthor(.replication).logged
-    _ = try await log(Command(change)).success(prefix: "")
-  }
-
-  private func log(_ command: Command) async throws(ServerError) -> CommandResult {
-    if Task.isCancelled { throw .noLeader }
-    return try await CancellableCall<CommandResult>().result { completion in
-      self.propose(command, completion)
-      return nil
-    }
+    _ = try await proposals.commitOrDefer(Command(change)).success(prefix: "")
   }
 }

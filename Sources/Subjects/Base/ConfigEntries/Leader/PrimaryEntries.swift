@@ -76,9 +76,7 @@ final class PrimaryEntries: Sendable {
   private func read<Query: ReadQuery>(
     _ query: Query, _ options: QueryOptions
   ) async throws(ServerError) -> Answer<Query.Reply> {
-    let answer = try await CancellableCall<Answer<Query.Reply>>().result { completion in
-      self.secondary.query(query, options, on: self.loop, completion)
-    }
+    let answer = try await secondary.answer(to: query, options, on: loop)
     // Filtered entries would look deleted.
     if answer.isFiltered {
       throw .permissionDenied("the replication token may not read all config entries of the primary datacenter")

@@ -90,7 +90,7 @@ import Testing
       authority, trustDomain: "c.consul", lifetime: .seconds(1000), serial: 2,
       now: now + LeafSigningRequest.clockSkew)
     let root = try CARoot(pem: authority.certificate.pem, clusterID: "c")
-    return SigningRoot(root, try SigningChain(certificate, under: root))
+    return SigningRoot(root: root, chain: try SigningChain(certificate, under: root))
   }
 
   @Test func anIntermediateCertificateIsRenewedAfterHalfOfItsLife() throws {

@@ -41,11 +41,11 @@ func oldFilesAreDeleted(kept: Int, removed: [String]) {
 @Test func sinkWritesAndRotates() throws {
   let folder = FileManager.default.temporaryDirectory.appendingPathComponent("log-\(UUID())")
   defer { try? FileManager.default.removeItem(at: folder) }
-  let sink = try FileSink(
+  let sink = try QueuedSink(
     path: folder.path + "/agent.log", rotation: LogRotation(sizeLimit: 60, keptFiles: 1), level: .info, json: false)
   for number in 0..<6 {
     sink.write(LogRecord(level: .info, name: "agent", message: "line \(number)", fields: [], time: 1))
-    sink.queue.flush()
+    sink.flush()
   }
   let files = try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
   #expect(files.count == 2 && files.last == "agent.log")
@@ -58,10 +58,10 @@ func oldFilesAreDeleted(kept: Int, removed: [String]) {
   let folder = FileManager.default.temporaryDirectory.appendingPathComponent("log-\(UUID())")
   defer { try? FileManager.default.removeItem(at: folder) }
   for number in 0..<3 {
-    let sink = try FileSink(
+    let sink = try QueuedSink(
       path: folder.path + "/", rotation: LogRotation(sizeLimit: 60), level: .info, json: false)
     sink.write(LogRecord(level: .info, name: "agent", message: "line \(number)", fields: [], time: 1))
-    sink.queue.flush()
+    sink.flush()
   }
   // The second line made the file larger than it may be.
   let files = try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
@@ -74,22 +74,22 @@ func oldFilesAreDeleted(kept: Int, removed: [String]) {
   let folder = FileManager.default.temporaryDirectory.appendingPathComponent("log-\(UUID())")
   defer { try? FileManager.default.removeItem(at: folder) }
   let path = folder.path + "/consul.log"
-  let sink = try FileSink(path: path, rotation: LogRotation(sizeLimit: 60), level: .info, json: false)
+  let sink = try QueuedSink(path: path, rotation: LogRotation(sizeLimit: 60), level: .info, json: false)
   try FileManager.default.moveItem(atPath: path, toPath: folder.path + "/moved")
   for number in 0..<3 {
     sink.write(LogRecord(level: .info, name: "agent", message: "line \(number)", fields: [], time: 1))
-    sink.queue.flush()
+    sink.flush()
   }
   #expect(try String(contentsOfFile: path, encoding: .utf8).contains("line 2"))
 }
 
 @Test func sinkThatCannotWriteSaysSo() {
   #expect(throws: LogFileError.self) {
-    try FileSink(path: "/proc/none/agent.log", rotation: LogRotation(), level: .info, json: false)
+    try QueuedSink(path: "/proc/none/agent.log", rotation: LogRotation(), level: .info, json: false)
   }
 }
 
 @Test func syslogFacilitiesAreParsed() {
-  #expect(SyslogSink(facility: "local0", level: .info, json: false) != nil)
-  #expect(SyslogSink(facility: "LOCAL9", level: .info, json: false) == nil)
+  #expect(QueuedSink(facility: "local0", level: .info, json: false) != nil)
+  #expect(QueuedSink(facility: "LOCAL9", level: .info, json: false) == nil)
 }

@@ -1,11 +1,11 @@
 import Basics
-import ProconsulCodec
+package import ProconsulCodec
 import ProconsulSystem
 import Synchronization
 
 /// Decouples logging threads from a destination that can block: an unread pipe, a disk, syslog. Lines that do not fit
 /// are dropped and counted, and the count is logged once the destination recovers.
-final class SinkQueue: Sendable {
+package final class QueuedSink: AdjustableLogSink {
   private struct State {
     var waitingBytes = 0
     /// Lines that were dropped since the last one that was accepted.
@@ -21,13 +21,27 @@ final class SinkQueue: Sendable {
 
   private let writer = WorkerThread(name: "log")
   private let state = Mutex(State())
+  private let current: Mutex<LogLevel>
   private let json: Bool
-  private let write: @Sendable (_ line: String, LogRecord) -> Void
+  private let output: @Sendable (_ line: String, LogRecord) -> Void
 
-  /// - Parameter write: called on one thread at a time, in order.
-  init(json: Bool, write: @escaping @Sendable (_ line: String, LogRecord) -> Void) {
+  /// - Parameter output: called on one thread at a time, in order.
+  init(level: LogLevel, json: Bool, output: @escaping @Sendable (_ line: String, LogRecord) -> Void) {
+    current = Mutex(level)
     self.json = json
-    self.write = write
+    self.output = output
+  }
+
+  package var level: LogLevel {
+    get { current.withLock { $0 } }
+    set { current.withLock { $0 = newValue } }
+  }
+
+  package func write(_ record: LogRecord) { add(record) }
+
+  /// Writes a line that is not a record, in order with the records.
+  package func writeText(_ text: String) {
+    add(LogRecord(level: .info, name: "", message: "", fields: [], time: WallClock.nanoseconds), as: text)
   }
 
   /// - Parameter text: written instead of the record's own line.
@@ -48,7 +62,7 @@ final class SinkQueue: Sendable {
     writer.run { [self] in
       defer { Self.pending.withLockAndNotify { $0 -= 1 } }
       reportDropped(missed)
-      write(line, record)
+      output(line, record)
       let missedSince = state.withLock { state in
         state.waitingBytes -= size
         guard state.waitingBytes == 0 else { return 0 }
@@ -64,7 +78,7 @@ final class SinkQueue: Sendable {
     let record = LogRecord(
       level: .warn, name: "agent", message: "dropped log lines, because this destination did not take them in time",
       fields: [("count", String(count))], time: WallClock.nanoseconds)
-    write(json ? record.json : record.line, record)
+    output(json ? record.json : record.line, record)
   }
 
   /// Blocks until everything that was added is written.
@@ -74,6 +88,6 @@ final class SinkQueue: Sendable {
 extension LogOutput {
   /// Waits until all lines are written, but not for a destination that hangs. Call it before the process ends.
   package static func flush() {
-    SinkQueue.pending.wait(until: MonotonicClock.now() + 2_000_000_000) { $0 == 0 ? () : nil }
+    QueuedSink.pending.wait(until: MonotonicClock.now() + 2_000_000_000) { $0 == 0 ? () : nil }
   }
 }

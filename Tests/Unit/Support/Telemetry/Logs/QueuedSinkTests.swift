@@ -6,7 +6,7 @@ import Testing
 
 @testable import ProconsulTelemetry
 
-@Suite(.exclusive) struct SinkQueueTests {
+@Suite(.exclusive) struct QueuedSinkTests {
   private func record(_ message: String, value: String = "") -> LogRecord {
     LogRecord(level: .info, name: "agent", message: message, fields: [("name", value)], time: 1)
   }
@@ -14,7 +14,7 @@ import Testing
   @Test func `A destination that hangs holds up nobody, and learns how many lines it missed`() {
     let gate = DispatchSemaphore(value: 0)
     let written = Mutex<[LogRecord]>([])
-    let queue = SinkQueue(json: false) { _, record in
+    let queue = QueuedSink(level: .info, json: false) { _, record in
       if record.message == "0" { gate.wait() }
       written.withLock { $0.append(record) }
     }
