@@ -26,7 +26,10 @@ struct GracePeriod: Record {
 
   /// - Parameter isWaiting: whether the state has an old format although all servers support the newest.
   mutating func update(isWaiting: Bool, now: Int64, lastSeen: Int64) {
-    guard isWaiting else { return self = GracePeriod() }
+    guard isWaiting else {
+      self = GracePeriod()
+      return
+    }
     // The clock may have been set back.
     since = since == 0 ? now : min(since, now)
     format = DataFormat.newest.number

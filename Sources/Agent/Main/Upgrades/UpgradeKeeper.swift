@@ -74,7 +74,11 @@ struct UpgradeKeeper {
         failure.withLock { $0 = "\(error)" }
       }
     }
-    guard let failure = failure.withLock({ $0 }) else { return (stamped, storedPeriod) = (format, period) }
+    guard let failure = failure.withLock({ $0 }) else {
+      stamped = format
+      storedPeriod = period
+      return
+    }
     nextWrite = .now + .seconds(Self.retryPause)
     logger.warning("cannot record the data format in the data directory", metadata: ["error": "\(failure)"])
   }
