@@ -62,11 +62,6 @@ package struct AliasTarget: Sendable, Hashable {
   package var node: String
   /// The service on that node, or "" for the health of the node itself.
   package var serviceID: String
-
-  package init(node: String, serviceID: String) {
-    self.node = node
-    self.serviceID = serviceID
-  }
 }
 
 /// The known state of an alias's target.

@@ -9,11 +9,6 @@ package struct ArchiveChoice: Sendable, Equatable {
     package var id: ArchiveID
     /// Nil if the archive cannot be read.
     package var position: ArchivePosition?
-
-    package init(id: ArchiveID, position: ArchivePosition?) {
-      self.id = id
-      self.position = position
-    }
   }
 
   /// Why no archive can be called the newest. The numbers are places in the list of candidates.

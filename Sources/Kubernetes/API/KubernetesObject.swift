@@ -44,13 +44,6 @@ extension Dynamic {
     Dictionary((self[key]?.object?.members ?? []).map { ($0.key, $0.value.string ?? "") }) { _, last in last }
   }
 
-  /// Nil removes the member.
-  mutating func set(_ key: String, _ value: Dynamic?) {
-    var members = object ?? DynamicObject()
-    members[key] = value
-    self = .object(members)
-  }
-
   init(texts: [String: String]) {
     self = .object(DynamicObject(texts.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) }))
   }

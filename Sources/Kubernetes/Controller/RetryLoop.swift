@@ -50,24 +50,3 @@ struct RetryLoop {
     }
   }
 }
-
-struct TimeoutExpired: Error, CustomStringConvertible {
-  let limit: Duration
-
-  var description: String { "no answer within \(limit)" }
-}
-
-func withTimeout<Value: Sendable>(
-  _ limit: Duration, _ work: @escaping @Sendable () async throws -> Value
-) async throws -> Value {
-  try await withThrowingTaskGroup(of: Value?.self) { tasks in
-    defer { tasks.cancelAll() }
-    tasks.addTask { try await work() }
-    tasks.addTask {
-      try await Task.sleep(for: limit)
-      return nil
-    }
-    guard let value = try await tasks.next() ?? nil else { throw TimeoutExpired(limit: limit) }
-    return value
-  }
-}

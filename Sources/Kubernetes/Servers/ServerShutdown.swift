@@ -1,3 +1,4 @@
+import Basics
 import ConsulClient
 import Logging
 import Model

@@ -1,3 +1,4 @@
+import Model
 import ProconsulKernel
 import ProconsulRaft
 
@@ -80,35 +81,7 @@ struct ChunkedCommands {
 
   /// Decodes `{1: operation, 2: number, 3: count, 4: extensions of the whole command}` (protocol buffers).
   static func place(_ bytes: [UInt8]) -> Place? {
-    var rest = bytes[...]
-    var place = Place()
-    while !rest.isEmpty {
-      guard let key = varint(&rest) else { return nil }
-      switch key & 7 {
-      case 0:
-        guard let value = varint(&rest) else { return nil }
-        switch key >> 3 {
-        case 1: place.operation = value
-        case 2: place.number = value
-        case 3: place.count = value
-        default: break
-        }
-      case 2:
-        guard let length = varint(&rest), length <= UInt64(rest.count) else { return nil }
-        rest = rest.dropFirst(Int(length))
-      default: return nil
-      }
-    }
-    return place
-  }
-
-  private static func varint(_ bytes: inout ArraySlice<UInt8>) -> UInt64? {
-    var value: UInt64 = 0
-    for shift in stride(from: UInt64(0), to: 64, by: 7) {
-      guard let byte = bytes.popFirst() else { return nil }
-      value |= UInt64(byte & 0x7F) << shift
-      if byte < 0x80 { return value }
-    }
-    return nil
+    guard let fields = try? ProtobufFields(bytes) else { return nil }
+    return try? Place(operation: fields.number(1), number: fields.number(2), count: fields.number(3))
   }
 }

@@ -224,7 +224,7 @@ extension ServerNode: Backend {
     let contact = raft.leaderContact
     var answer = answer
     answer.knownLeader = contact.isKnown
-    answer.lastContactMilliseconds = contact.age.map { UInt64(clamping: $0.milliseconds) } ?? 0
+    answer.lastContactMilliseconds = contact.age.map { UInt64($0.wholeMilliseconds) } ?? 0
     return answer
   }
 
@@ -419,13 +419,6 @@ extension AuthorizerResolver {
   /// `done` runs on `loop`.
   fileprivate func find(_ token: String, on loop: any EventLoop, _ done: @escaping @Sendable () -> Void) {
     find(token) { loop.execute(done) }
-  }
-}
-
-extension Duration {
-  fileprivate var milliseconds: Int64 {
-    let (seconds, attoseconds) = components
-    return seconds.multipliedReportingOverflow(by: 1000).partialValue &+ attoseconds / 1_000_000_000_000_000
   }
 }
 

@@ -5,8 +5,8 @@ package struct Backoff: Sendable {
   private let limit: UInt64
 
   package init(from first: Duration, upTo limit: Duration) {
-    self.first = Self.nanoseconds(first)
-    self.limit = Self.nanoseconds(limit)
+    self.first = first.clampedNanoseconds
+    self.limit = limit.clampedNanoseconds
   }
 
   /// The delay in nanoseconds, for pure cores that count in them.
@@ -25,7 +25,4 @@ package struct Backoff: Sendable {
     delay(after: failures) * Double.random(in: jitter)
   }
 
-  private static func nanoseconds(_ duration: Duration) -> UInt64 {
-    UInt64(clamping: duration.attoseconds / 1_000_000_000)
-  }
 }

@@ -35,7 +35,8 @@ public struct WebAddress: Sendable, Equatable {
     guard let parts = HostAndPort(authority) else { return nil }
     if parts.port == nil, let bare = HostAndPort.split(authority), IPAddress(bare.host) != nil {
       // An IPv6 address needs no brackets if a port follows.
-      (host, portText) = (bare.host, String(bare.port))
+      host = bare.host
+      portText = String(bare.port)
     } else {
       // RFC 6874 writes the `%` before a zone as `%25`.
       host = authority.first == "[" ? parts.host.replacing("%25", with: "%", maxReplacements: 1) : parts.host

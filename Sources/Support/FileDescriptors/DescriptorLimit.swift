@@ -7,11 +7,6 @@ package struct DescriptorLimit: Sendable, Equatable {
   /// The highest soft limit the process may set.
   package var hard: UInt64
 
-  package init(soft: UInt64, hard: UInt64) {
-    self.soft = soft
-    self.hard = hard
-  }
-
   /// More than any agent needs. Containers may have a hard limit of a billion, and some programs close, or allocate memory for,
   /// every possible descriptor.
   static let useful: UInt64 = 1 << 20

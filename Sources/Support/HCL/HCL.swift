@@ -94,17 +94,10 @@ package struct HCLObject: Sendable, Equatable {
 package struct HCLEntry: Sendable, Equatable {
   package var key: String
   /// The quoted or bare words between the key and the opening brace of a block.
-  package var labels: [String]
+  package var labels: [String] = []
   package var value: HCLValue
   /// The position of the key.
   package var position: HCLPosition
-
-  package init(key: String, labels: [String] = [], value: HCLValue, position: HCLPosition) {
-    self.key = key
-    self.labels = labels
-    self.value = value
-    self.position = position
-  }
 }
 
 /// A value and its position.

@@ -91,7 +91,7 @@ private struct TreeBuilder: JSONBuilder {
     case .tooDeep(let limit): HCLError(.tooDeep(limit: limit), at: position, language: .json)
     case .outOfRange(let number): HCLError(.malformedNumber(number), at: position, language: .json)
     // With this parser's limits, the last two do not occur.
-    case .unexpectedEnd, .tooManyValues, .trailingData:
+    case .unexpectedEnd, .tooManyValues:
       HCLError(.unexpectedEnd, at: place(at: text.count), language: .json)
     }
   }

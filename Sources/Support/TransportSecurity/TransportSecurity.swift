@@ -327,10 +327,4 @@ extension TransportSecurity {
     return configuration
   }
 
-  /// The client configuration for health checks that use the agent's certificate (internal RPC).
-  public var checkConfiguration: TLSConfiguration {
-    var configuration = clientConfiguration(.internalRPC)
-    configuration.certificateVerification = .fullVerification
-    return configuration
-  }
 }

@@ -29,8 +29,6 @@ package struct CalendarTime {
   /// The month, counted from 1 like the day.
   package var month: Int { Int(fields.tm_mon) + 1 }
   package var day: Int { Int(fields.tm_mday) }
-  /// The day of the week, where 0 is Sunday.
-  package var weekday: Int { Int(fields.tm_wday) }
   package var hour: Int { Int(fields.tm_hour) }
   package var minute: Int { Int(fields.tm_min) }
   package var second: Int { Int(fields.tm_sec) }

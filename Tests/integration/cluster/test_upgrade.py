@@ -124,7 +124,7 @@ def test_an_upgrade_under_load_can_go_back_until_the_format_rises(binary, former
         shutil.rmtree(servers[2].data_dir / "raft")
         servers[2].start()
         wait_until("diagnose names the server", lambda: finding(client).startswith("critical"))
-        assert servers[2].get("/v1/agent/self")["Stats"]["raft"]["applied_index"] == "0"
+        assert not any(b"load/" in path.read_bytes() for path in (servers[2].data_dir / "raft").rglob("*") if path.is_file())
 
     with Agent(former, "127.89.9.1", mode="server") as old:
         assert "another release" in old.cli("snapshot", "restore", str(tmp_path / "after.snap"), check=False).stderr

@@ -128,34 +128,6 @@ enum HealthMessages {
 
   /// `HealthCheckResponse { ServingStatus status = 1 }`; unknown fields are skipped. Nil for an invalid message.
   static func status(in message: ArraySlice<UInt8>) -> ServingStatus? {
-    var rest = message
-    var status = ServingStatus.unknown
-    while !rest.isEmpty {
-      guard let key = varint(&rest) else { return nil }
-      switch key & 7 {
-      case 0:
-        guard let value = varint(&rest) else { return nil }
-        if key >> 3 == 1 { status = ServingStatus(value) }
-      case 1, 5:
-        let size = key & 7 == 1 ? 8 : 4
-        guard rest.count >= size else { return nil }
-        rest = rest.dropFirst(size)
-      case 2:
-        guard let length = varint(&rest), length <= UInt64(rest.count) else { return nil }
-        rest = rest.dropFirst(Int(length))
-      default: return nil
-      }
-    }
-    return status
-  }
-
-  private static func varint(_ bytes: inout ArraySlice<UInt8>) -> UInt64? {
-    var value: UInt64 = 0
-    for shift in stride(from: 0, through: 63, by: 7) {
-      guard let byte = bytes.popFirst() else { return nil }
-      value |= UInt64(byte & 0x7f) << UInt64(shift)
-      if byte < 0x80 { return value }
-    }
-    return nil
+    (try? ProtobufFields(Array(message)).number(1)).map { ServingStatus($0) }
   }
 }

@@ -15,14 +15,6 @@ package struct NetworkInterface: Sendable, Equatable {
   /// The number by which the system knows the interface.
   package var index = 0
 
-  package init(name: String, address: IPAddress, network: CIDR, flags: [String], isDefault: Bool) {
-    self.name = name
-    self.address = address
-    self.network = network
-    self.flags = flags
-    self.isDefault = isDefault
-  }
-
   /// The interfaces of this host, in the order of their numbers. Linux lists all IPv4 addresses before the first IPv6 address.
   package static func ofThisHost() -> [NetworkInterface] {
     let defaultName = InterfaceAddress.defaultInterface

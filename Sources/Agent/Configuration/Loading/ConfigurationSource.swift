@@ -25,12 +25,6 @@ package struct ConfigurationSource: Sendable, Equatable {
   package var format: ConfigurationFormat
   package var bytes: [UInt8]
 
-  package init(name: String, format: ConfigurationFormat, bytes: [UInt8]) {
-    self.name = name
-    self.format = format
-    self.bytes = bytes
-  }
-
   private func parse() throws(ConfigurationError) -> (document: HCLObject, warnings: [String]) {
     let (text, warnings) = try text()
     do throws(HCLError) {

@@ -15,10 +15,6 @@ package struct ConfigurationChanges: Sendable, Equatable {
     ignored = changed.filter { $0.reload == nil }.map(\.path)
   }
 
-  /// Whether this option, or any option in this block, takes effect.
-  package func applies(to path: String) -> Bool {
-    applied.contains { $0 == path || $0.hasPrefix(path + ".") }
-  }
 }
 
 extension RuntimeConfiguration {

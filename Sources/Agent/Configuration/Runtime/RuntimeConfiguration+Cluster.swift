@@ -86,10 +86,10 @@ extension RuntimeConfiguration {
 
     init(_ reader: inout SettingReader) {
       protocolVersion = reader.int("raft_protocol")
-      let multiplier = Int64(clamping: reader.int("performance.raft_multiplier"))
-      electionTimeout = reader.duration("consul.raft.election_timeout").scaled(by: multiplier)
-      heartbeatTimeout = reader.duration("consul.raft.heartbeat_timeout").scaled(by: multiplier)
-      leaderLeaseTimeout = reader.duration("consul.raft.leader_lease_timeout").scaled(by: multiplier)
+      let multiplier = reader.int("performance.raft_multiplier")
+      electionTimeout = reader.duration("consul.raft.election_timeout") * multiplier
+      heartbeatTimeout = reader.duration("consul.raft.heartbeat_timeout") * multiplier
+      leaderLeaseTimeout = reader.duration("consul.raft.leader_lease_timeout") * multiplier
       snapshotThreshold = reader.int("raft_snapshot_threshold")
       snapshotInterval = reader.duration("raft_snapshot_interval")
       trailingLogs = reader.int("raft_trailing_logs")
@@ -203,13 +203,5 @@ extension RuntimeConfiguration {
       if services.count > 1024 { reader.problem("last_good_answers.services: list at most 1024") }
       if services.contains("") { reader.problem("last_good_answers.services: a name is empty") }
     }
-  }
-}
-
-extension GoDuration {
-  /// The product, or the maximum duration on overflow.
-  func scaled(by factor: Int64) -> GoDuration {
-    let (product, overflow) = nanoseconds.multipliedReportingOverflow(by: factor)
-    return GoDuration(nanoseconds: overflow ? .max : product)
   }
 }

@@ -15,8 +15,8 @@ enum CertificateAuthoritySettings {
     guard leaf <= .hours(8760) else {
       throw .invalid("leaf_cert_ttl is too long: the maximum is \(GoDuration.hours(8760))")
     }
-    guard intermediate >= leaf.scaled(by: 3) else {
-      throw .invalid("intermediate_cert_ttl must cover three times leaf_cert_ttl: raise it to \(leaf.scaled(by: 3))")
+    guard intermediate >= leaf * 3 else {
+      throw .invalid("intermediate_cert_ttl must cover three times leaf_cert_ttl: raise it to \(leaf * 3)")
     }
     if let root = try duration(connect, "RootCertTTL"), root <= intermediate {
       throw .invalid("the root must outlive its intermediates: raise root_cert_ttl above \(intermediate)")

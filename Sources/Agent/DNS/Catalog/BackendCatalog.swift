@@ -1,3 +1,4 @@
+import Basics
 import Model
 package import NIOCore
 import ProconsulBaseSubjects
@@ -177,7 +178,7 @@ package final class BackendCatalog: DNSCatalog {
     _ transform: @escaping @Sendable (Query.Reply) -> CatalogAnswer
   ) {
     let read = readOptions(datacenter, options, isStale: options.allowStale || options.useCache)
-    let maxStale = options.maxStale.milliseconds
+    let maxStale = options.maxStale.wholeMilliseconds
     backend.query(query, read, on: loop) { result in
       switch result {
       case .success(let answer) where read.consistency == .stale && answer.lastContactMilliseconds > maxStale:
@@ -235,14 +236,6 @@ extension PreparedQueryAnswer {
       instances: found.instancesForResponse, service: found.query.service.service,
       ttl: ttl.isEmpty ? nil : GoDuration(ttl).map { .nanoseconds($0.nanoseconds) },
       place: place)
-  }
-}
-
-extension Duration {
-  fileprivate var milliseconds: UInt64 {
-    let seconds = UInt64(clamping: components.seconds)
-    let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1000)
-    return overflow ? .max : whole &+ UInt64(clamping: components.attoseconds / 1_000_000_000_000_000)
   }
 }
 

@@ -47,15 +47,8 @@ package struct ServiceLookup: Hashable, Sendable {
   package var name: String
   /// Only instances with this tag, compared case-insensitively.
   package var tag: String?
-  package var kind: Kind
-  package var place: CatalogPlace
-
-  package init(name: String, tag: String? = nil, kind: Kind = .typical, place: CatalogPlace = .local) {
-    self.name = name
-    self.tag = tag
-    self.kind = kind
-    self.place = place
-  }
+  package var kind = Kind.typical
+  package var place = CatalogPlace.local
 
   /// Hashes only the name, because the lookups of one query nearly always have different names.
   package func hash(into hasher: inout Hasher) { hasher.combine(name) }
@@ -64,17 +57,12 @@ package struct ServiceLookup: Hashable, Sendable {
 /// The catalog to query.
 package struct CatalogPlace: Hashable, Sendable {
   /// "" for the agent's own datacenter.
-  package var datacenter: String
+  package var datacenter = ""
   /// The peer from which the entries were imported; "" for none.
-  package var peer: String
+  package var peer = ""
   /// The sameness group to look in; "" for none. Its first member with healthy instances provides the result.
   package var group = ""
   package var scope = Scope.default
-
-  package init(datacenter: String = "", peer: String = "") {
-    self.datacenter = datacenter
-    self.peer = peer
-  }
 
   package static let local = CatalogPlace()
 }
@@ -128,12 +116,5 @@ package struct PreparedQueryAnswer: Sendable {
   package var service: String
   package var ttl: Duration?
   /// Where the instances were found; after a failover, another datacenter.
-  package var place: CatalogPlace
-
-  package init(instances: [ServiceInstance], service: String, ttl: Duration? = nil, place: CatalogPlace = .local) {
-    self.instances = instances
-    self.service = service
-    self.ttl = ttl
-    self.place = place
-  }
+  package var place = CatalogPlace.local
 }

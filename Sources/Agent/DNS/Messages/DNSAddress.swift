@@ -30,6 +30,20 @@ package enum DNSAddress: Hashable, Sendable {
     self = upper == 0 && lower >> 32 == 0xFFFF ? .v4(UInt32(truncatingIfNeeded: lower)) : .v6(upper, lower)
   }
 
+  /// - Parameter bytes: 4 or 16, in network order. A mapped address stays IPv6, as it does in an AAAA record.
+  init(bytes: some Collection<UInt8>) {
+    func number(_ part: some Sequence<UInt8>) -> UInt64 { part.reduce(0) { $0 << 8 | UInt64($1) } }
+    self = bytes.count == 4 ? .v4(UInt32(number(bytes))) : .v6(number(bytes.prefix(8)), number(bytes.dropFirst(8)))
+  }
+
+  /// In network order.
+  var bytes: [UInt8] {
+    switch self {
+    case .v4(let value): withUnsafeBytes(of: value.bigEndian) { Array($0) }
+    case .v6(let upper, let lower): withUnsafeBytes(of: (upper.bigEndian, lower.bigEndian)) { Array($0) }
+    }
+  }
+
   /// Runs for each address of an answer, with less than half the instructions of `Platform.parseIPv4`.
   private static func parseV4(_ bytes: UnsafeBufferPointer<UInt8>) -> UInt32? {
     var address: UInt32 = 0
@@ -104,24 +118,6 @@ package enum DNSAddress: Hashable, Sendable {
 }
 
 extension DNSAddress: CustomStringConvertible {
-  /// Dotted decimal, or the format of RFC 5952 (longest run of zero groups shortened, lower case).
-  package var description: String {
-    switch self {
-    case .v4(let value):
-      let shifts: [UInt32] = [24, 16, 8, 0]
-      return shifts.map { String(UInt8(truncatingIfNeeded: value >> $0)) }.joined(separator: ".")
-    case .v6(let upper, let lower):
-      let groups = [upper, lower].flatMap { half in (0..<4).map { UInt16(truncatingIfNeeded: half >> (48 - 16 * $0)) } }
-      var longest = 0..<0
-      var start = 0
-      while start < 8 {
-        let end = groups[start...].firstIndex { $0 != 0 } ?? 8
-        if end - start > max(longest.count, 1) { longest = start..<end }
-        start = max(end, start + 1)
-      }
-      let text = { (range: ArraySlice<UInt16>) in range.map { String($0, radix: 16) }.joined(separator: ":") }
-      guard !longest.isEmpty else { return text(groups[...]) }
-      return text(groups[..<longest.lowerBound]) + "::" + text(groups[longest.upperBound...])
-    }
-  }
+  /// Dotted decimal, or the format of RFC 5952.
+  package var description: String { bytes.withUnsafeBytes { Platform.format(address: $0) } }
 }

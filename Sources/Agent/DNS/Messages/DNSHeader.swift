@@ -94,22 +94,10 @@ package struct DNSHeader: Hashable, Sendable {
 
   package var id: UInt16
   package var flags: DNSFlags
-  package var questionCount: UInt16
-  package var answerCount: UInt16
-  package var authorityCount: UInt16
-  package var additionalCount: UInt16
-
-  package init(
-    id: UInt16, flags: DNSFlags, questionCount: UInt16 = 0, answerCount: UInt16 = 0, authorityCount: UInt16 = 0,
-    additionalCount: UInt16 = 0
-  ) {
-    self.id = id
-    self.flags = flags
-    self.questionCount = questionCount
-    self.answerCount = answerCount
-    self.authorityCount = authorityCount
-    self.additionalCount = additionalCount
-  }
+  package var questionCount: UInt16 = 0
+  package var answerCount: UInt16 = 0
+  package var authorityCount: UInt16 = 0
+  package var additionalCount: UInt16 = 0
 }
 
 /// Why a message or the text of a name is invalid.

@@ -38,40 +38,16 @@ package struct DNSClientSubnet: Hashable, Sendable {
     let prefix = option[2]
     let octets = option[4...]
     guard octets.count == (Int(prefix) + 7) / 8 else { return nil }
-    switch option[1] {
-    case 1:
-      guard prefix <= 32 else { return nil }
-      let value = (0..<4).reduce(UInt32(0)) { $0 << 8 | UInt32($1 < octets.count ? octets[4 + $1] : 0) }
-      address = .v4(value)
-    case 2:
-      guard prefix <= 128 else { return nil }
-      let halves = [0, 8].map { half in
-        (half..<half + 8).reduce(UInt64(0)) { $0 << 8 | UInt64($1 < octets.count ? octets[4 + $1] : 0) }
-      }
-      address = .v6(halves[0], halves[1])
-    default:
-      return nil
-    }
+    let size = option[1] == 1 ? 4 : 16
+    guard (1...2).contains(option[1]), octets.count <= size else { return nil }
+    address = DNSAddress(bytes: Array(octets) + repeatElement(0, count: size - octets.count))
     sourcePrefix = prefix
   }
 
   /// The option's data for a response; `scope` is the prefix length for which the response is valid (0: all clients).
   func option(scope: UInt8) -> [UInt8] {
-    var bytes: [UInt8] = []
-    switch address {
-    case .v4(let value):
-      bytes = [0, 1, sourcePrefix, scope]
-      for shift in [24, 16, 8, 0] { bytes.append(UInt8(truncatingIfNeeded: value >> UInt32(shift))) }
-    case .v6(let upper, let lower):
-      bytes = [0, 2, sourcePrefix, scope]
-      for half in [upper, lower] {
-        for shift in stride(from: 56, through: 0, by: -8) {
-          bytes.append(UInt8(truncatingIfNeeded: half >> UInt64(shift)))
-        }
-      }
-    }
-    bytes.removeLast(bytes.count - 4 - min(bytes.count - 4, (Int(sourcePrefix) + 7) / 8))
-    return bytes
+    let head: [UInt8] = [0, address.recordType == .a ? 1 : 2, sourcePrefix, scope]
+    return head + address.bytes.prefix((Int(sourcePrefix) + 7) / 8)
   }
 }
 

@@ -43,19 +43,6 @@ package struct DNSAuthority: Hashable, Sendable {
   package var expire: UInt32
   /// How long a negative response may be cached (RFC 2308).
   package var minimumTTL: UInt32
-
-  package init(
-    nameServer: DNSName, mailbox: DNSName, serial: UInt32, refresh: UInt32, retry: UInt32, expire: UInt32,
-    minimumTTL: UInt32
-  ) {
-    self.nameServer = nameServer
-    self.mailbox = mailbox
-    self.serial = serial
-    self.refresh = refresh
-    self.retry = retry
-    self.expire = expire
-    self.minimumTTL = minimumTTL
-  }
 }
 
 extension DNSMessageReader {

@@ -164,7 +164,7 @@ struct RecursorAddress: Hashable, Sendable, CustomStringConvertible {
     host = parts.host
   }
 
-  var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+  var description: String { HostAndPort.join(host, Int(port)) }
 }
 
 extension DNSSettings {

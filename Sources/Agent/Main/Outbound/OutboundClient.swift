@@ -127,16 +127,7 @@ package final class OutboundClient: ProviderTransport {
   private static func finish<Value: Sendable>(
     by deadline: ContinuousClock.Instant, _ work: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
-    try await withThrowingTaskGroup(of: Value.self) { tasks in
-      defer { tasks.cancelAll() }
-      tasks.addTask(operation: work)
-      tasks.addTask {
-        try await Task.sleep(until: deadline)
-        throw ConnectionFailure.timedOut
-      }
-      guard let value = try await tasks.next() else { throw CancellationError() }
-      return value
-    }
+    try await withTimeout(deadline - .now, throwing: ConnectionFailure.timedOut, work)
   }
 }
 

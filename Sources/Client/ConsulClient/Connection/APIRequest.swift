@@ -153,12 +153,3 @@ public struct Answer<Value: Sendable>: Sendable {
     Answer<Other>(value: try transform(value), metadata: metadata)
   }
 }
-
-extension Duration {
-  /// Rounded down, at least 0.
-  package var wholeMilliseconds: Int64 {
-    let (seconds, attoseconds) = components
-    let (product, overflow) = seconds.multipliedReportingOverflow(by: 1000)
-    return overflow ? .max : max(0, product &+ attoseconds / 1_000_000_000_000_000)
-  }
-}

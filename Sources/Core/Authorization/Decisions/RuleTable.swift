@@ -1,3 +1,4 @@
+import Basics
 import Model
 
 /// The rules for one type of named resource: a lookup finds the exact rule, or else the longest prefix. Names are compared as
@@ -102,13 +103,7 @@ struct RuleTable: Sendable {
 
   /// The first entry whose name is greater than `name`.
   private func firstAbove(_ name: UnsafeRawBufferPointer, _ bytes: UnsafeBufferPointer<UInt8>) -> Int {
-    var low = 0
-    var high = entries.count
-    while low < high {
-      let middle = (low &+ high) / 2
-      if Self.isAbove(entries[middle], name, bytes) { high = middle } else { low = middle &+ 1 }
-    }
-    return low
+    entries.partitionPoint { Self.isAbove($0, name, bytes) }
   }
 
   private static func isAbove(

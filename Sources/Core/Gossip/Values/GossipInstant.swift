@@ -27,10 +27,6 @@ package struct GossipInstant: Sendable, Hashable, Comparable {
 }
 
 extension GoDuration {
-  static func * (duration: GoDuration, factor: Int) -> GoDuration {
-    let (product, overflow) = duration.nanoseconds.multipliedReportingOverflow(by: Int64(factor))
-    return GoDuration(nanoseconds: overflow ? .max : product)
-  }
 
   static func + (a: GoDuration, b: GoDuration) -> GoDuration {
     let (sum, overflow) = a.nanoseconds.addingReportingOverflow(b.nanoseconds)

@@ -122,10 +122,3 @@ extension RPCQueryMeta {
     accessIndex = answer.accessIndex
   }
 }
-
-extension UInt64 {
-  fileprivate func multipliedClamping(_ factor: UInt64) -> UInt64 {
-    let (product, overflow) = multipliedReportingOverflow(by: factor)
-    return overflow ? .max : product
-  }
-}

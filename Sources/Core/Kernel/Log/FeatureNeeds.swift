@@ -3,16 +3,11 @@ import Model
 /// What servers must support before a command may be logged.
 package struct FeatureNeeds: Sendable, Hashable {
   /// The servers of this datacenter apply the command.
-  package var local: [LogFeature]
+  package var local: [LogFeature] = []
   /// The servers of the secondary datacenters replicate its result.
-  package var replicated: [LogFeature]
+  package var replicated: [LogFeature] = []
   /// Whether the result is outside the default namespace, which is the only one that Consul replicates.
   package var isInNamespace = false
-
-  package init(local: [LogFeature] = [], replicated: [LogFeature] = []) {
-    self.local = local
-    self.replicated = replicated
-  }
 }
 
 extension Command {

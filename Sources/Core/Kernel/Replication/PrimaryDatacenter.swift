@@ -48,9 +48,4 @@ package struct ForwardingContext: Sendable {
   package var state: StateSnapshot
   /// The token of the query; empty for the anonymous one, and for writes.
   package var token = ""
-
-  package init(allowsLocalTokens: Bool, state: StateSnapshot) {
-    self.allowsLocalTokens = allowsLocalTokens
-    self.state = state
-  }
 }

@@ -1,17 +1,11 @@
 /// Term and vote, which must survive restarts (the paper, figure 2, "persistent state").
 package struct HardState: Sendable, Equatable {
-  package var term: Term
+  package var term: Term = 0
   /// Id of the candidate that received this term's vote. An address would not do: another candidate may take it over and win
   /// the same term. (Earlier releases stored the address; it matches no id, so that vote counts as used.)
   package var votedFor: ServerID?
   /// Set from the moment that the server finds something missing on its disk, until it has caught up.
   package var loss: StorageLoss?
-
-  package init(term: Term = 0, votedFor: ServerID? = nil, loss: StorageLoss? = nil) {
-    self.term = term
-    self.votedFor = votedFor
-    self.loss = loss
-  }
 
   // Markers stored instead of a candidate:
 

@@ -41,18 +41,6 @@ package struct WallTime: Sendable, Hashable {
   package static let unset = WallTime(seconds: -62_135_596_800, nanoseconds: 0)
 }
 
-extension Duration {
-  /// Whole nanoseconds, clamped to 0 … `UInt64.max`.
-  var clampedNanoseconds: UInt64 {
-    let (seconds, attoseconds) = components
-    guard seconds >= 0, attoseconds >= 0 else { return 0 }
-    let (whole, overflow) = UInt64(seconds).multipliedReportingOverflow(by: 1_000_000_000)
-    guard !overflow else { return .max }
-    let (sum, carry) = whole.addingReportingOverflow(UInt64(attoseconds / 1_000_000_000))
-    return carry ? .max : sum
-  }
-}
-
 extension SeededRandom {
   /// Uniform in `base ..< 2 × base`: what the protocol calls a random timeout.
   mutating func timeout(_ base: UInt64) -> UInt64 {

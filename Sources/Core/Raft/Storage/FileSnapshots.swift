@@ -1,3 +1,4 @@
+import ProconsulCodec
 import Synchronization
 
 /// Snapshots on disk: a directory each, with `meta` and `state.bin`. A directory gets its final name only when both files are
@@ -69,7 +70,7 @@ package final class FileSnapshots: SnapshotStorage {
     let bytes = try onDisk { () throws(DiskError) in
       try disk.open(path, .read).read(SnapshotMetadata.encodedBytesMax, at: 0)
     }
-    return try bytes.withUnsafeBytesTyped { bytes throws(StorageError) in
+    return try bytes.withBytes { bytes throws(StorageError) in
       try SnapshotMetadata(decoding: bytes, name: name, path: path)
     }
   }

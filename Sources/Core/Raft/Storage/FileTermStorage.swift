@@ -1,3 +1,4 @@
+import ProconsulCodec
 import ProconsulTelemetry
 import Synchronization
 
@@ -50,7 +51,7 @@ package final class FileTermStorage: TermStorage {
     }
     // A process that crashed after the rename may not have made it durable.
     try onDisk { () throws(DiskError) in try disk.synchronizeDirectory(directory) }
-    return try bytes.withUnsafeBytesTyped { bytes throws(StorageError) in
+    return try bytes.withBytes { bytes throws(StorageError) in
       let state = try Self.decode(bytes, path: path)
       if bytes.littleEndian(at: 8, as: UInt32.self) == Self.version { lowest = Self.version }
       return state

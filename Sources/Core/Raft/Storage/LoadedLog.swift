@@ -1,3 +1,4 @@
+import ProconsulCodec
 import ProconsulPlantedBugs
 
 /// Recovers the log from its directory at startup: reads every segment, checks that together they form a log without gaps, and
@@ -47,7 +48,7 @@ struct LoadedLog {
       table.segments.append(segment)
       let position = table.segments.count - 1
       var lastBatchOffset: Int?
-      let end = try bytes.withUnsafeBytesTyped { bytes throws(StorageError) in
+      let end = try bytes.withBytes { bytes throws(StorageError) in
         let end = try replay(bytes, path: path) { lastBatchOffset = $0 }
         return try compareWithMark(end, bytes, segment, lastSequence: sequences.last ?? 0)
       }
@@ -256,17 +257,5 @@ struct LoadedLog {
       try disk.remove(directory + "/" + LogSegment.temporaryName)
       try disk.synchronizeDirectory(directory)
     }
-  }
-}
-
-extension [UInt8] {
-  /// `withUnsafeBytes` for closures with a typed error.
-  func withUnsafeBytesTyped<T>(
-    _ body: (UnsafeRawBufferPointer) throws(StorageError) -> T
-  ) throws(StorageError) -> T {
-    let result = withUnsafeBytes { bytes in
-      Result { () throws(StorageError) in try body(bytes) }
-    }
-    return try result.get()
   }
 }

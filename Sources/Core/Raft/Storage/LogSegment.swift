@@ -1,3 +1,5 @@
+import ProconsulCodec
+
 // A segment: a file of fixed size, filled with zeros before its first use. Writing records never changes its size or
 // allocation, so one fdatasync makes them durable.
 //
@@ -86,7 +88,7 @@ enum LogSegment {
   static func header(of file: any DiskFile, path: String, sequence: UInt64) throws(StorageError) -> Header {
     let size = try onDisk { () throws(DiskError) in try file.size() }
     let start = try onDisk { () throws(DiskError) in try file.read(headerBytes, at: 0) }
-    let header = try start.withUnsafeBytesTyped { bytes throws(StorageError) in try Header(decoding: bytes, file: path)
+    let header = try start.withBytes { bytes throws(StorageError) in try Header(decoding: bytes, file: path)
     }
     guard header.sequence == sequence else {
       throw .corrupt(file: path, offset: 16, reason: "the file belongs to segment \(header.sequence)")

@@ -24,13 +24,6 @@ package struct SnapshotPosition: Sendable, Equatable {
   /// The configuration in force at `index`, and where it was appended.
   package var configuration: RaftConfiguration
   package var configurationIndex: LogIndex
-
-  package init(index: LogIndex, term: Term, configuration: RaftConfiguration, configurationIndex: LogIndex) {
-    self.index = index
-    self.term = term
-    self.configuration = configuration
-    self.configurationIndex = configurationIndex
-  }
 }
 
 package struct SnapshotMetadata: Sendable, Equatable {

@@ -80,12 +80,3 @@ extension EnvoyMessage {
     chain.set("filters", .array(filters.filters))
   }
 }
-
-extension Dynamic {
-  /// Sets a field of a message; nil removes it.
-  mutating func set(_ field: String, _ value: Dynamic?) {
-    var members = object ?? DynamicObject()
-    members[field] = value
-    self = .object(members)
-  }
-}

@@ -181,13 +181,6 @@ final class OutboundRaftConnection: ChannelInboundHandler, Sendable {
   }
 }
 
-extension Int64 {
-  fileprivate func multipliedClamping(_ factor: Int64) -> Int64 {
-    let (product, overflow) = multipliedReportingOverflow(by: factor)
-    return overflow ? .max / 2 : product
-  }
-}
-
 /// Sends the content of a snapshot from disk, as fast as the connection accepts it.
 private enum SnapshotSender {
   private static let pieceBytes = 256 << 10

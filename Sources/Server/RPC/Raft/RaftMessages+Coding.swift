@@ -63,7 +63,7 @@ extension RaftRequest {
     return writer.bytes
   }
 
-  /// - Throws: `MessagePackError` for an invalid request, `ConfigurationDecodingError` for a snapshot with an invalid
+  /// - Throws: `MessagePackError` for an invalid request, or for a snapshot with an invalid
   ///   configuration.
   static func decode(_ type: RaftRequestType, _ body: ByteBuffer) throws -> (request: RaftRequest, from: RaftHeader) {
     switch type {

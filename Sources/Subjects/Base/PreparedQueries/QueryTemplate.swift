@@ -26,12 +26,12 @@ final class QueryTemplate: Sendable {
     pattern = try Self.pattern(query.template.regexp, isStored: true)
     var texts: [(place: TemplateField, text: Interpolation)] = []
     for place in TemplateField.all(of: query.service) {
-      let source = place.read(query.service)
+      let source = query.service[keyPath: place.path]
       let text: Interpolation
       do throws(Interpolation.Problem) {
         text = try Interpolation(source)
       } catch {
-        throw .template("cannot parse '\(source)' in Service.\(place): \(error)")
+        throw .template("cannot parse '\(source)' in Service.\(place.name): \(error)")
       }
       // Includes strings without expressions if they contain `$`, because `$$` is an escape.
       if !text.isPlain || source.contains("$") { texts.append((place, text)) }
@@ -72,11 +72,11 @@ final class QueryTemplate: Sendable {
       do throws(Interpolation.Problem) {
         rendered = try text.text(names)
       } catch {
-        throw .template("cannot evaluate '\(place.read(query.service))' in Service.\(place): \(error)")
+        throw .template("cannot evaluate '\(query.service[keyPath: place.path])' in Service.\(place.name): \(error)")
       }
       size += rendered.utf8.count
       guard size <= Self.sizeMax else { throw .template("the rendered strings exceed \(Self.sizeMax) bytes") }
-      place.write(rendered, to: &result.service)
+      result.service[keyPath: place.path] = rendered
     }
     if query.template.removeEmptyTags { result.service.tags.removeAll(where: \.isEmpty) }
     return result
@@ -84,90 +84,53 @@ final class QueryTemplate: Sendable {
 }
 
 /// A string field in the service part of a query.
-enum TemplateField: Sendable, CustomStringConvertible {
-  case service, samenessGroup, near, peer, namespace, partition
-  case datacenter(Int)
-  case targetPeer(Int)
-  case targetDatacenter(Int)
-  case targetNamespace(Int)
-  case targetPartition(Int)
-  case ignoredCheck(Int)
-  case tag(Int)
-  case nodeMeta(String)
-  case serviceMeta(String)
+private struct TemplateField: Sendable {
+  let name: String
+  let path: any WritableKeyPath<ServiceQuery, String> & Sendable
 
   static func all(of service: ServiceQuery) -> [TemplateField] {
-    var all: [TemplateField] = [.service, .samenessGroup]
-    all += service.failover.datacenters.indices.map { .datacenter($0) }
-    for index in service.failover.targets.indices {
-      all += [.targetPeer(index), .targetDatacenter(index), .targetNamespace(index), .targetPartition(index)]
+    var all: [TemplateField] = []
+    func add(_ name: String, _ path: any WritableKeyPath<ServiceQuery, String> & Sendable) {
+      all.append(TemplateField(name: name, path: path))
     }
-    all += service.ignoreCheckIDs.indices.map { .ignoredCheck($0) }
-    all.append(.near)
-    all += service.tags.indices.map { .tag($0) }
-    all += service.nodeMeta.keys.map { .nodeMeta($0) }
-    all += service.serviceMeta.keys.map { .serviceMeta($0) }
-    all += [.peer, .namespace, .partition]
+    add("Service", \.service)
+    add("SamenessGroup", \.samenessGroup)
+    for index in service.failover.datacenters.indices {
+      add("Failover.Datacenters[\(index)]", \.failover.datacenters[index])
+    }
+    for index in service.failover.targets.indices {
+      add("Failover.Targets[\(index)].Peer", \.failover.targets[index].peer)
+      add("Failover.Targets[\(index)].Datacenter", \.failover.targets[index].datacenter)
+      add("Failover.Targets[\(index)].Namespace", \.failover.targets[index].namespace)
+      add("Failover.Targets[\(index)].Partition", \.failover.targets[index].partition)
+    }
+    for index in service.ignoreCheckIDs.indices { add("IgnoreCheckIDs[\(index)]", \.ignoreCheckIDs[index]) }
+    add("Near", \.near)
+    for index in service.tags.indices { add("Tags[\(index)]", \.tags[index]) }
+    for key in service.nodeMeta.keys { add("NodeMeta[\(key)]", \.nodeMeta[text: key]) }
+    for key in service.serviceMeta.keys { add("ServiceMeta[\(key)]", \.serviceMeta[text: key]) }
+    add("Peer", \.peer)
+    add("Namespace", \.namespaceName)
+    add("Partition", \.partitionName)
     return all
   }
+}
 
-  func read(_ service: ServiceQuery) -> String {
-    switch self {
-    case .service: service.service
-    case .samenessGroup: service.samenessGroup
-    case .near: service.near
-    case .peer: service.peer
-    case .namespace: service.scope.namespace
-    case .partition: service.scope.partition
-    case .targetNamespace(let index): service.failover.targets[index].namespace
-    case .targetPartition(let index): service.failover.targets[index].partition
-    case .datacenter(let index): service.failover.datacenters[index]
-    case .targetPeer(let index): service.failover.targets[index].peer
-    case .targetDatacenter(let index): service.failover.targets[index].datacenter
-    case .ignoredCheck(let index): service.ignoreCheckIDs[index]
-    case .tag(let index): service.tags[index]
-    case .nodeMeta(let key): service.nodeMeta[key] ?? ""
-    case .serviceMeta(let key): service.serviceMeta[key] ?? ""
-    }
+extension StringMap {
+  fileprivate subscript(text key: String) -> String {
+    get { self[key] ?? "" }
+    set { self[key] = newValue }
+  }
+}
+
+extension ServiceQuery {
+  fileprivate var namespaceName: String {
+    get { scope.namespace }
+    set { scope = scope.with(namespace: newValue) }
   }
 
-  func write(_ text: String, to service: inout ServiceQuery) {
-    switch self {
-    case .service: service.service = text
-    case .samenessGroup: service.samenessGroup = text
-    case .near: service.near = text
-    case .peer: service.peer = text
-    case .namespace: service.scope = service.scope.with(namespace: text)
-    case .partition: service.scope = service.scope.with(partition: text)
-    case .targetNamespace(let index): service.failover.targets[index].namespace = text
-    case .targetPartition(let index): service.failover.targets[index].partition = text
-    case .datacenter(let index): service.failover.datacenters[index] = text
-    case .targetPeer(let index): service.failover.targets[index].peer = text
-    case .targetDatacenter(let index): service.failover.targets[index].datacenter = text
-    case .ignoredCheck(let index): service.ignoreCheckIDs[index] = text
-    case .tag(let index): service.tags[index] = text
-    case .nodeMeta(let key): service.nodeMeta[key] = text
-    case .serviceMeta(let key): service.serviceMeta[key] = text
-    }
-  }
-
-  var description: String {
-    switch self {
-    case .service: "Service"
-    case .samenessGroup: "SamenessGroup"
-    case .near: "Near"
-    case .peer: "Peer"
-    case .namespace: "Namespace"
-    case .partition: "Partition"
-    case .targetNamespace(let index): "Failover.Targets[\(index)].Namespace"
-    case .targetPartition(let index): "Failover.Targets[\(index)].Partition"
-    case .datacenter(let index): "Failover.Datacenters[\(index)]"
-    case .targetPeer(let index): "Failover.Targets[\(index)].Peer"
-    case .targetDatacenter(let index): "Failover.Targets[\(index)].Datacenter"
-    case .ignoredCheck(let index): "IgnoreCheckIDs[\(index)]"
-    case .tag(let index): "Tags[\(index)]"
-    case .nodeMeta(let key): "NodeMeta[\(key)]"
-    case .serviceMeta(let key): "ServiceMeta[\(key)]"
-    }
+  fileprivate var partitionName: String {
+    get { scope.partition }
+    set { scope = scope.with(partition: newValue) }
   }
 }

@@ -7,7 +7,6 @@ public enum JSONError: Error, Equatable, CustomStringConvertible {
   case tooManyValues(limit: Int)
   /// Beyond the range of a 64-bit floating-point number.
   case outOfRange(number: String)
-  case trailingData(offset: Int)
 
   public var description: String {
     switch self {
@@ -16,7 +15,6 @@ public enum JSONError: Error, Equatable, CustomStringConvertible {
     case .tooDeep(let limit): "exceeded max depth (\(limit))"
     case .tooManyValues(let limit): "exceeded max number of values (\(limit))"
     case .outOfRange(let number): "json: cannot unmarshal number \(number) into Go value of type float64"
-    case .trailingData: "invalid data after top-level value"
     }
   }
 
@@ -25,7 +23,7 @@ public enum JSONError: Error, Equatable, CustomStringConvertible {
     guard text.dropLast().contains(UInt8(ascii: "\n")) else { return description }
     let offset: Int
     switch self {
-    case .invalidCharacter(_, _, let place), .trailingData(let place): offset = place
+    case .invalidCharacter(_, _, let place): offset = place
     case .unexpectedEnd: offset = text.count - 1
     case .tooDeep, .tooManyValues, .outOfRange: return description
     }

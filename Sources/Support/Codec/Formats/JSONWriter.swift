@@ -102,8 +102,6 @@ public struct JSONWriter: ~Copyable {
     append(text)
   }
 
-  public mutating func newline() { append(UInt8(ascii: "\n")) }
-
   /// Bytes as a base64 string.
   public mutating func base64(_ bytes: UnsafeRawBufferPointer) {
     separate()
@@ -320,56 +318,4 @@ private func plainDecimal(_ mantissa: String, _ exponent: Int) -> String {
     text = digits.prefix(point) + "." + digits.dropFirst(point)
   }
   return negative ? "-" + text : text
-}
-
-/// Reformats compact JSON for `?pretty`: line breaks, four spaces per level, and a final newline.
-public func prettyJSON(_ compact: UnsafeRawBufferPointer, indent: String = "    ") -> [UInt8] {
-  var out: [UInt8] = []
-  out.reserveCapacity(compact.count * 2)
-  var depth = 0
-  var inString = false
-  var escaped = false
-  let pad = Array(indent.utf8)
-  func breakLine() {
-    out.append(0x0A)
-    for _ in 0..<depth { out.append(contentsOf: pad) }
-  }
-  for (index, byte) in compact.enumerated() {
-    if inString {
-      out.append(byte)
-      if escaped {
-        escaped = false
-      } else if byte == UInt8(ascii: "\\") {
-        escaped = true
-      } else if byte == UInt8(ascii: "\"") {
-        inString = false
-      }
-      continue
-    }
-    switch byte {
-    case UInt8(ascii: "\""):
-      inString = true
-      out.append(byte)
-    case UInt8(ascii: "{"), UInt8(ascii: "["):
-      out.append(byte)
-      let closing = byte + 2
-      if index + 1 < compact.count, compact[index + 1] == closing { continue }
-      depth += 1
-      breakLine()
-    case UInt8(ascii: "}"), UInt8(ascii: "]"):
-      if index > 0, compact[index - 1] == byte - 2 {
-        out.append(byte)
-        continue
-      }
-      depth -= 1
-      breakLine()
-      out.append(byte)
-    case UInt8(ascii: ","):
-      out.append(byte)
-      breakLine()
-    case UInt8(ascii: ":"): out.append(contentsOf: [byte, 0x20])
-    default: out.append(byte)
-    }
-  }
-  return out
 }

@@ -1,3 +1,5 @@
+import Basics
+
 /// A set of code points.
 struct CharacterClass: Sendable, Equatable {
   static let lastCodePoint: UInt32 = 0x10FFFF
@@ -23,13 +25,8 @@ struct CharacterClass: Sendable, Equatable {
   }
 
   func contains(_ code: UInt32) -> Bool {
-    var low = 0
-    var high = ranges.count
-    while low < high {
-      let middle = (low + high) / 2
-      if ranges[middle].upperBound < code { low = middle + 1 } else { high = middle }
-    }
-    return low < ranges.count && ranges[low].lowerBound <= code
+    let place = ranges.partitionPoint { $0.upperBound >= code }
+    return place < ranges.count && ranges[place].lowerBound <= code
   }
 
   var inverted: CharacterClass {

@@ -57,22 +57,10 @@ public struct ProtobufFields: Sendable, Equatable {
 
   // MARK: Changing
 
+  /// Replaces a string field. Fields stay sorted by number.
   public mutating func set(_ number: UInt32, _ text: String) {
-    replace(number) { if !text.isEmpty { $0.string(number, text) } }
-  }
-
-  public mutating func set(_ number: UInt32, _ value: UInt64) {
-    replace(number) { if value != 0 { $0.varint(number, value) } }
-  }
-
-  public mutating func set(_ number: UInt32, _ message: ProtobufFields?) {
-    replace(number) { if let message { $0.encoded(number, message.bytes) } }
-  }
-
-  /// Replaces a field by the output of `write`, which may be empty. Fields stay sorted by number.
-  private mutating func replace(_ number: UInt32, _ write: (inout ProtobufWriter) -> Void) {
     var writer = ProtobufWriter()
-    write(&writer)
+    if !text.isEmpty { writer.string(number, text) }
     fields.removeAll { $0.number == number }
     if writer.bytes.isEmpty { return }
     let place = fields.firstIndex { $0.number > number } ?? fields.endIndex

@@ -158,6 +158,13 @@ extension Dynamic {
     }
   }
 
+  /// Sets a member of an object; nil removes it.
+  package mutating func set(_ key: String, _ value: Dynamic?) {
+    var members = object ?? DynamicObject()
+    members[key] = value
+    self = .object(members)
+  }
+
   /// What JSON decoders call the type.
   package var jsonTypeName: String {
     switch self {

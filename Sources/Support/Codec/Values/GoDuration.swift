@@ -1,3 +1,5 @@
+import Basics
+
 /// A duration in nanoseconds, with Go's string format (`1h2m3.5s`), which Consul uses in files and responses.
 public struct GoDuration: Sendable, Hashable, Comparable {
   public var nanoseconds: Int64
@@ -64,9 +66,12 @@ public struct GoDuration: Sendable, Hashable, Comparable {
 extension GoDuration {
   /// Converts a duration, clamped to 64 bits of nanoseconds.
   public init(_ duration: Duration) {
-    let (seconds, attoseconds) = duration.components
-    let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-    self.init(nanoseconds: overflow ? (seconds < 0 ? .min : .max) : whole &+ attoseconds / 1_000_000_000)
+    self.init(nanoseconds: Int64(clamping: duration.attoseconds / 1_000_000_000))
+  }
+
+  /// For a factor that is not negative. The product is clamped.
+  package static func * (duration: GoDuration, factor: Int) -> GoDuration {
+    GoDuration(nanoseconds: duration.nanoseconds.multipliedClamping(Int64(factor)))
   }
 }
 

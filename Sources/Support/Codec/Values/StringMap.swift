@@ -1,3 +1,5 @@
+import Basics
+
 /// A small string map sorted by the bytes of its keys, for metadata and tagged addresses. At typical sizes it takes a
 /// third of the memory of a dictionary, and it is already in JSON's order.
 public struct StringMap: Sendable, Hashable, Sequence {
@@ -65,13 +67,7 @@ public struct StringMap: Sendable, Hashable, Sequence {
 
   /// The first index whose key is not below `key`.
   private func place(of key: String) -> Int {
-    var low = 0
-    var high = entries.count
-    while low < high {
-      let middle = (low + high) / 2
-      if bytewiseLess(entries[middle].key, key) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    entries.partitionPoint { !bytewiseLess($0.key, key) }
   }
 
   /// An unset map equals an empty one.

@@ -133,7 +133,6 @@ import Testing
     let changes = ConfigurationChanges(from: old, to: new)
     #expect(changes.applied == ["node_meta", "log_level", "dns_config.node_ttl", "dns_config.service_ttl", "check"])
     #expect(changes.ignored == ["datacenter"])
-    #expect(changes.applies(to: "dns_config") && !changes.applies(to: "limits"))
     #expect(ConfigurationChanges(from: old, to: old).isEmpty)
   }
 

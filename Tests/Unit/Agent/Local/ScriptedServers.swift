@@ -1,7 +1,8 @@
 import Model
 import ProconsulBackendTestSupport
-import ProconsulBaseSubjects
 import ProconsulKernel
+
+@testable import ProconsulBaseSubjects
 
 /// What the servers know of one node.
 struct NodeContent {

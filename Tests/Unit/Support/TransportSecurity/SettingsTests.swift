@@ -92,7 +92,6 @@ struct SettingsTests {
     try security.update(settings)
     #expect(security.clientConfiguration(.internalRPC).certificateVerification == .fullVerification)
     #expect(security.clientConfiguration(.internalRPC).certificateChain.count == 1)
-    #expect(security.checkConfiguration.certificateVerification == .fullVerification)
     #expect(security.serverHostname(datacenter: "east") == "server.east.consul")
   }
 

@@ -241,10 +241,5 @@ extension NodeService {
 package struct AddressOwners: Sendable, Equatable {
   package var node: Row<Node>?
   /// Only set if no node has the address.
-  package var services: [Row<NodeService>]
-
-  package init(node: Row<Node>? = nil, services: [Row<NodeService>] = []) {
-    self.node = node
-    self.services = services
-  }
+  package var services: [Row<NodeService>] = []
 }

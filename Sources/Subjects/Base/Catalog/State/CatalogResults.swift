@@ -32,11 +32,6 @@ package final class ServiceSummary: Sendable, Equatable {
 package struct NodeServices: Sendable {
   package var node: Row<Node>
   package var services: [Row<NodeService>]
-
-  package init(node: Row<Node>, services: [Row<NodeService>]) {
-    self.node = node
-    self.services = services
-  }
 }
 
 /// A node with all its services and checks.
@@ -44,12 +39,6 @@ package struct NodeDetails: Sendable {
   package var node: Row<Node>
   package var services: [Row<NodeService>]
   package var checks: [Row<HealthCheck>]
-
-  package init(node: Row<Node>, services: [Row<NodeService>], checks: [Row<HealthCheck>]) {
-    self.node = node
-    self.services = services
-    self.checks = checks
-  }
 }
 
 /// Counts of catalog and KV objects.

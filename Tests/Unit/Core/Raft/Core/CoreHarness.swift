@@ -1,3 +1,5 @@
+import Basics
+
 @testable import ProconsulRaft
 
 /// Drives one core, with shorthands for common steps.

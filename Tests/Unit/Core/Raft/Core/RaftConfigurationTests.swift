@@ -1,4 +1,5 @@
 import Basics
+import ProconsulCodec
 import ProconsulTestSeed
 import Testing
 
@@ -41,13 +42,13 @@ import Testing
   @Test func rejectsInvalidInput() {
     let whole = three.encoded()
     for length in whole.indices {
-      #expect(throws: ConfigurationDecodingError.self) { try RaftConfiguration(decoding: Array(whole.prefix(length))) }
+      #expect(throws: MessagePackError.self) { try RaftConfiguration(decoding: Array(whole.prefix(length))) }
     }
-    #expect(throws: ConfigurationDecodingError.self) { try RaftConfiguration(decoding: whole + [0]) }
+    #expect(throws: MessagePackError.self) { try RaftConfiguration(decoding: whole + [0]) }
     let nested = [0x81, 0xa1, 0x58] + [UInt8](repeating: 0x91, count: 5000)
-    #expect(throws: ConfigurationDecodingError.self) { try RaftConfiguration(decoding: nested) }
+    #expect(throws: MessagePackError.self) { try RaftConfiguration(decoding: nested) }
     let huge: [UInt8] = [0x81, 0xa7] + Array("Servers".utf8) + [0xdd, 0xff, 0xff, 0xff, 0xff]
-    #expect(throws: ConfigurationDecodingError.self) { try RaftConfiguration(decoding: huge) }
+    #expect(throws: MessagePackError.self) { try RaftConfiguration(decoding: huge) }
   }
 
   @Test func noInputCrashesTheDecoder() {

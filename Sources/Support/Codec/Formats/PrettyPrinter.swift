@@ -1,28 +1,30 @@
 import ProconsulSystem
 
-/// Indents compact JSON like Go's encoder: four spaces per level, `": "` after names, empty arrays and objects on one
-/// line, and a final newline.
-struct PrettyPrinter: ~Copyable {
+/// Indents compact JSON like Go's encoder: `": "` after names, empty arrays and objects on one line, and a final
+/// newline.
+package struct PrettyPrinter: ~Copyable {
   private var base: UnsafeMutablePointer<UInt8>
-  private(set) var count = 0
-  private var capacity: Int
+  package private(set) var count = 0
+  private var capacity = 1024
+  private let indent: (byte: UInt8, count: Int)
   /// The nesting depth at the end of the last chunk.
   private var depth = 0
 
-  init(capacity: Int = 1024) {
-    self.capacity = capacity
+  /// - Parameter indent: spaces or tabs, for each level.
+  package init(indent: String = "    ") {
+    self.indent = (indent.utf8.first ?? 0x20, indent.utf8.count)
     base = .allocate(capacity: capacity)
   }
 
   deinit { base.deallocate() }
 
   /// The last output.
-  var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: count) }
+  package var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: count) }
 
   /// - Parameters:
   ///   - isFirst: false if this chunk continues the previous one, after an element.
   ///   - isLast: false if more chunks follow.
-  mutating func format(_ json: UnsafeRawBufferPointer, isFirst: Bool = true, isLast: Bool = true) {
+  package mutating func format(_ json: UnsafeRawBufferPointer, isFirst: Bool = true, isLast: Bool = true) {
     count = 0
     if isFirst { depth = 0 }
     var index = 0
@@ -78,10 +80,10 @@ struct PrettyPrinter: ~Copyable {
   }
 
   private mutating func lineBreak(_ depth: Int) {
-    let pad = max(depth, 0) &* 4
+    let pad = max(depth, 0) &* indent.count
     reserve(pad &+ 1)
     base[count] = 0x0A
-    (base + count + 1).initialize(repeating: 0x20, count: pad)
+    (base + count + 1).initialize(repeating: indent.byte, count: pad)
     count &+= pad &+ 1
   }
 
@@ -112,4 +114,11 @@ struct PrettyPrinter: ~Copyable {
     base.deallocate()
     base = larger
   }
+}
+
+/// Indents compact JSON, without a final newline.
+package func prettyJSON(_ compact: UnsafeRawBufferPointer, indent: String = "    ") -> [UInt8] {
+  var printer = PrettyPrinter(indent: indent)
+  printer.format(compact, isLast: false)
+  return Array(printer.bytes)
 }
