@@ -121,6 +121,7 @@ final class CommandApplier: StateMachine {
   }
 
   var isDamaged: Bool { compared?.isSuspended ?? false }
+  var hasFormatNumber: Bool { store.current.tables.format > .unnumbered }
 
   func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws {
     try compared?.keep(store.current, replacedBy: snapshot)

@@ -21,7 +21,10 @@ final class RecordingMachine: SimulatedMachine {
   /// The last command in a snapshot of a wrong state.
   private static let wrongValue = Array("wrong".utf8)
 
-  init(observer: (any MachineObserver)? = nil, damage: SimulatedDamage? = nil) {
+  let hasFormatNumber: Bool
+
+  init(observer: (any MachineObserver)? = nil, damage: SimulatedDamage? = nil, hasFormatNumber: Bool = false) {
+    self.hasFormatNumber = hasFormatNumber
     self.observer = observer
     self.damage = damage
   }

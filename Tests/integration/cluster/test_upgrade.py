@@ -125,6 +125,8 @@ def test_an_upgrade_under_load_can_go_back_until_the_format_rises(binary, former
         servers[2].start()
         wait_until("diagnose names the server", lambda: finding(client).startswith("critical"))
         assert not any(b"load/" in path.read_bytes() for path in (servers[2].data_dir / "raft").rglob("*") if path.is_file())
+        upgrade(datacenter, servers[2], binary)
+        wait_until("the server has caught up", lambda: servers[2].ask(f"/v1/kv/{writer.acknowledged[-1]}?stale"))
 
     with Agent(former, "127.89.9.1", mode="server") as old:
         assert "another release" in old.cli("snapshot", "restore", str(tmp_path / "after.snap"), check=False).stderr

@@ -118,6 +118,8 @@ package struct VoteResponse: Sendable, Equatable {
 
 /// Header of a snapshot; `size` bytes of content follow.
 package struct InstallSnapshotRequest: Sendable, Equatable {
+  /// 1, or 2 if the state has a data format number. Consul and release 0.5 refuse version 2, which protects a server that has
+  /// just gone back to them, and that gossip still shows with its former release.
   package var snapshotVersion: Int
   package var term: Term
   package var lastLogIndex: LogIndex

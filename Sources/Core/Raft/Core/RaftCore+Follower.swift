@@ -141,7 +141,9 @@ extension RaftCore {
     func answer(_ success: Bool) {
       emit(.reply(token: token, .installSnapshot(InstallSnapshotResponse(term: term, success: success))))
     }
-    guard isCurrent(request.term), request.snapshotVersion == 1, request.size >= 0 else { return answer(false) }
+    guard isCurrent(request.term), (1...2).contains(request.snapshotVersion), request.size >= 0 else {
+      return answer(false)
+    }
     follow(from, term: request.term, now: now)
     guard request.lastLogIndex > 0, request.lastLogIndex < LogIndex.max / 2, request.lastLogTerm <= request.term,
       request.configurationIndex <= request.lastLogIndex

@@ -103,7 +103,7 @@ extension Replica {
         index: index, term: term, configuration: membership.committed,
         configurationIndex: membership.committedIndex)
       let isSame = index == latestSnapshot?.index && term == latestSnapshot?.term && !storage.snapshots.hasCondemned
-      emit(job: { [storage, post, same = isSame ? latestSnapshot : nil] in
+      emit(job: { [storage, machine, post, same = isSame ? latestSnapshot : nil] in
         do {
           if let same {
             try storage.snapshots.open(same).verify()
@@ -116,17 +116,18 @@ extension Replica {
           }
         }
         let start = MetricClock.now
-        post(.snapshotWritten(Self.write(writer, position: position, to: storage.snapshots)))
+        post(.snapshotWritten(Self.write(writer, of: machine, position: position, to: storage)))
         RaftMetrics.snapshotPersistence.record(since: start)
       })
     }
   }
 
   private static func write(
-    _ writer: any StateSnapshotWriter, position: SnapshotPosition, to storage: any SnapshotStorage
+    _ writer: any StateSnapshotWriter, of machine: any StateMachine, position: SnapshotPosition, to storage: RaftStorage
   ) -> Result<SnapshotMetadata, RaftError> {
     do {
-      let sink = try storage.create(position)
+      if machine.hasFormatNumber { try storage.lockOutEarlierReleases() }
+      let sink = try storage.snapshots.create(position)
       do {
         try writer.write(to: sink)
         let metadata = try sink.seal()
@@ -195,7 +196,8 @@ extension Replica {
     do throws(StorageError) {
       let reader = try openSnapshot(latest)
       let message = InstallSnapshotRequest(
-        term: request.term, lastLogIndex: latest.index, lastLogTerm: latest.term,
+        snapshotVersion: machine.hasFormatNumber ? 2 : 1, term: request.term, lastLogIndex: latest.index,
+        lastLogTerm: latest.term,
         configuration: latest.position.configuration, configurationIndex: latest.position.configurationIndex,
         size: Int64(clamping: latest.size))
       emit(.snapshot(message, reader, to: request.to, request.context))
@@ -217,6 +219,7 @@ extension Replica {
       "installing snapshot from leader", metadata: ["index": "\(position.index)", "bytes": "\(request.size)"])
     emit(job: { [storage, machine, post] in
       let sink = Self.store(content, size: request.size, position: position, in: storage.snapshots) {
+        if request.snapshotVersion > 1 { try storage.lockOutEarlierReleases() }
         if machine.isDamaged { try machine.keepDamagedState(replacedBy: position) }
       }
       post(.snapshotReceived(token: token, request, sink))
@@ -301,10 +304,11 @@ extension Replica {
     let position = SnapshotPosition(
       index: reserved.index, term: reserved.term, configuration: core.membership.latest,
       configurationIndex: core.membership.latestIndex)
-    emit(job: { [storage, post] in
+    emit(job: { [storage, machine, post] in
       let sink = Self.store(
         wanted.content, size: wanted.size, ending: wanted.ending(position.index), position: position,
-        in: storage.snapshots)
+        in: storage.snapshots
+      ) { if machine.hasFormatNumber { try storage.lockOutEarlierReleases() } }
       post(.restoreReceived(sink, position.term))
     })
   }

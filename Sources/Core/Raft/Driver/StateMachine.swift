@@ -13,9 +13,12 @@ package protocol StateMachine: AnyObject, Sendable {
   /// - Parameter prepared: the state already built from the same content, if any; `reader` need not be read then.
   func restore(from reader: any SnapshotReader, prepared: (any PreparedState)?) throws
 
-  /// Whether the state is known to differ from that of the other servers. Unlike the members above, this property and
-  /// `keepDamagedState` may be used on any thread at any time.
+  /// Whether the state is known to differ from that of the other servers. Unlike the members above, this and the
+  /// following ones may be used on any thread at any time.
   var isDamaged: Bool { get }
+
+  /// Whether the state has a data format number, so that releases without such numbers must not load its snapshots.
+  var hasFormatNumber: Bool { get }
 
   /// Stores a copy of a state that differs from the cluster's. If this throws, the state is not replaced.
   func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws
@@ -23,6 +26,7 @@ package protocol StateMachine: AnyObject, Sendable {
 
 extension StateMachine {
   package var isDamaged: Bool { false }
+  package var hasFormatNumber: Bool { false }
   package func keepDamagedState(replacedBy snapshot: SnapshotPosition) throws {}
 }
 

@@ -124,9 +124,12 @@ package final class FileTermStorage: TermStorage {
   }
 }
 
+extension RaftStorage {
+  /// Makes the releases that know no data format numbers refuse these files. It blocks, and has to precede the first snapshot
+  /// with a number: release 0.5 stops at the log entry that raises the number, but loads such a snapshot with a warning.
+  func lockOutEarlierReleases() throws(StorageError) { try (term as? FileTermStorage)?.lockOutEarlierReleases() }
+}
+
 extension RaftNode {
-  /// Makes the releases that know no data format numbers refuse this server's files. It blocks.
-  package func lockOutEarlierReleases() throws(StorageError) {
-    try (storage.term as? FileTermStorage)?.lockOutEarlierReleases()
-  }
+  package func lockOutEarlierReleases() throws(StorageError) { try storage.lockOutEarlierReleases() }
 }

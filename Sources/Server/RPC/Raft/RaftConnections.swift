@@ -138,6 +138,7 @@ package final class RaftConnections: RaftTransport {
       switch result {
       case .success(let adapted):
         var request = request
+        request.snapshotVersion = 1
         request.size = adapted.size
         deliver(request, adapted.content, from: from, to: to, completion: completion)
       case .failure(let failure): completion(.failure(failure))

@@ -48,6 +48,16 @@ import Testing
     #expect(node.leader?.id == "a")
   }
 
+  @Test(arguments: [(false, 1), (true, 3)] as [(Bool, UInt8)])
+  func aSnapshotWithAFormatNumberLocksOutEarlierReleases(hasFormatNumber: Bool, termVersion: UInt8) throws {
+    let directory = TemporaryDirectory()
+    let node = try start(.open(dataDirectory: directory.path), RecordingMachine(hasFormatNumber: hasFormatNumber))
+    defer { node.shutdown() }
+    _ = try node.propose("x").get()
+    _ = try node.wait { node.snapshot(completion: $0) }
+    #expect(FileManager.default.contents(atPath: directory.path + "/raft/term")?[8] == termVersion)
+  }
+
   @Test func leadershipIsReportedAfterEarlierEntriesWereApplied() throws {
     let directory = TemporaryDirectory()
     let first = try start(.open(dataDirectory: directory.path), RecordingMachine())
