@@ -52,8 +52,8 @@ struct Advice {
         "No agent answers on this machine. Start one, for example with \"consul agent -dev\", or name another with "
         + "-http-addr or CONSUL_HTTP_ADDR."
     }
-    return "No agent answers at the address from \(source). Check that the agent is running, and check its "
-      + "client_addr and ports."
+    return "No agent answers at the address from \(source). Check that address, that the agent is running, "
+      + "and its client_addr and ports."
   }
 
   private var unknownToken: String? {

@@ -159,7 +159,7 @@ package final class ServerNode: Sendable {
     let comparedState = ComparedState(settings.comparison, logger: settings.logger)
     self.comparedState = comparedState
     comparer = StateComparer(comparedState, settings.comparison, members: members, logger: settings.logger)
-    upgradeHost = ServerUpgradeHost(members: members, dataDirectory: settings.dataDirectory)
+    upgradeHost = ServerUpgradeHost(members: members, comparer: comparer, dataDirectory: settings.dataDirectory)
     let leaderTasks = LeaderTasks(
       settings: settings, store: store, secondary: secondary, proposals: proposals, loop: loop,
       holdsLease: { leadership.isLeading }, datacenters: FederatedDatacenters { members.datacenters },

@@ -59,7 +59,7 @@ extension AgentProblem.Cause {
     case .noServer:
       """
       Run this command on a server, which sees agents with another gossip key or CA. If the servers are down, start \
-      them. Otherwise check retry_join and ports.serf_lan.
+      them. Otherwise check retry_join and ports.serf_lan; the agent's log says why it cannot join.
       """
     case .otherCluster: "Restore a snapshot. If there is none, run `consul operator accept-cluster`."
     case .token where isEnrolled:

@@ -40,14 +40,19 @@ extension CatalogCheckup {
       if visible?.size != whole.size { isFiltered = true }
       problems += (visible?.findings ?? []).map { $0.in(partition) }
     }
+    return summary(of: problems, isFiltered: isFiltered, sizeExceeded: isTooLarge ? sizeMax : nil)
+  }
+
+  /// At least one finding.
+  package static func summary(of problems: [Finding], isFiltered: Bool, sizeExceeded: Int? = nil) -> [Finding] {
     var findings = checks.flatMap { check in abridged(problems.filter { $0.check == check }) }
     if isFiltered {
       let text = "The token may not read all nodes and services, so only those that it can read were examined."
       findings.append(
         Finding("catalog", .unknown, text, remedy: "Use a token with node:read and service:read for all."))
     }
-    if isTooLarge {
-      let text = "The catalog has more than \(sizeMax) nodes and instances, so not all of it was examined."
+    if let sizeExceeded {
+      let text = "The catalog has more than \(sizeExceeded) nodes and instances, so not all of it was examined."
       findings.append(
         Finding("catalog", .unknown, text, remedy: "Run `consul catalog doctor`, which has no such limit."))
     }

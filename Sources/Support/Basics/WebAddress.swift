@@ -46,7 +46,9 @@ public struct WebAddress: Sendable, Equatable {
 
   public var isSecure: Bool { scheme == "https" }
   /// 0 if it is invalid.
-  public var port: Int { portText.isEmpty ? (isSecure ? 443 : 80) : Int(UInt16(portText) ?? 0) }
+  public var port: Int {
+    portText.isEmpty ? (isSecure ? 443 : 80) : portText.first == "+" ? 0 : Int(UInt16(portText) ?? 0)
+  }
   package var path: String { String(target.prefix { $0 != "?" }) }
   package var query: String { String(target.drop { $0 != "?" }.dropFirst()) }
   package var text: String { "\(scheme)://\(user.map { $0 + "@" } ?? "")\(authority)\(target)" }

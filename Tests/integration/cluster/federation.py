@@ -168,7 +168,7 @@ class Federation:
         response = self.primary.request(method, path, body)
         if response.status == 200:
             return response.json()
-        assert OUTDATED in response.text and "runs 1.8" in response.text, f"{what}: {response.status} {response.text}"
+        assert OUTDATED in response.text and "runs Consul 1.8" in response.text, f"{what}: {response.status} {response.text}"
         self.refused.append(what)
         return None
 

@@ -27,9 +27,9 @@ def stamp(agent):
     return int(path.read_text()) if path.exists() else None
 
 
-def finding(agent):
+def finding(agent, check="upgrade"):
     findings = (agent.ask("/v1/operator/diagnose") or {}).get("Findings", [])
-    return "".join(f"{it['Status']} {it['Finding']}" for it in findings if it["Check"] == "upgrade")
+    return "".join(f"{it['Status']} {it['Finding']}" for it in findings if it["Check"] == check)
 
 
 def refusal(agent):
@@ -96,7 +96,9 @@ def test_an_upgrade_under_load_can_go_back_until_the_format_rises(binary, former
         def finish():
             return client.cli("operator", "upgrade", "finish", check=False)
 
-        roll([client, *servers[:2]], binary)
+        roll([client], binary)
+        wait_until("the agent examines the catalog for its older leader", lambda: finding(client, "catalog").startswith("passing"))
+        roll(servers[:2], binary)
         wait_until("diagnose names the last server", lambda: "server-3 runs Proconsul 0.5.0" in finding(client))
         assert finish().returncode == 1
         roll(servers[2:], binary)
@@ -108,6 +110,11 @@ def test_an_upgrade_under_load_can_go_back_until_the_format_rises(binary, former
         roll(agents, binary)
         assert [stamp(agent) for agent in agents] == [None] * 4
         saved = set(writer.acknowledged)
+        # Gossip has not noticed yet that the server is down.
+        [follower, *_] = [server for server in servers if not server.get("/v1/status/leader").startswith(f"{server.ip}:")]
+        follower.kill()
+        assert finish().returncode == 1
+        datacenter.wait_until_serving(follower.start())
         wait_until("the format rises", lambda: finish().returncode == 0)
         wait_until("all directories are stamped", lambda: all(map(stamp, agents)))
         writer.wait_for_more()

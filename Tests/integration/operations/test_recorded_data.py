@@ -65,7 +65,7 @@ def test_a_directory_gives_the_recorded_answers_before_and_after_its_format_rise
 def test_the_format_rises_a_day_after_the_upgrade_even_across_a_restart(binary):
     opened = Opened(binary, "ead93a57")
     with opened.agent as agent:
-        wait_until("diagnose names the time", lambda: "You can go back until" in opened.finding())
+        wait_until("diagnose names the time", lambda: "You can go back to the previous one until" in opened.finding())
         promise = opened.finding()
         opened.advance(23 * HOUR)
         agent.restart()

@@ -313,7 +313,7 @@ package final class Agent: Sendable {
   }
 
   /// Resolves the tokens of requests.
-  private func requestAuthorizer(_ configuration: RuntimeConfiguration) -> any AuthorizerResolver {
+  func requestAuthorizer(_ configuration: RuntimeConfiguration) -> any AuthorizerResolver {
     if let access = server?.access { return access }
     guard let access else { return OpenResolver() }
     return configuration.acl.dryRun ? DryRun.resolver(access, logger: LogOutput.logger("agent")) : access

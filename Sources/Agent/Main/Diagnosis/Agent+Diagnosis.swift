@@ -4,6 +4,7 @@ import Model
 package import NIOCore
 import NIOPosix
 import ProconsulAgentConfiguration
+import ProconsulAuthorization
 import ProconsulBaseSubjects
 import ProconsulCA
 import ProconsulEnrollment
@@ -39,6 +40,13 @@ extension Agent {
       }
       let label = members.member(named: nodeName)?.label ?? nodeName
       problems += await ofThisAgent.map { AgentProblem($0.cause, agent: label, server: $0.server, detail: $0.detail) }
+      if members.servers.contains(where: { $0.status == .alive && $0.software.format < .firstNumbered }),
+        !(reports.compactMap(\.vitals) + [own]).flatMap(\.findings).contains(where: {
+          CatalogCheckup.checks.contains($0.check)
+        })
+      {
+        own.findings += await examineCatalog(token: token, on: loop)
+      }
       reports.append(.init(name: nodeName, address: members.server(id: nodeID)?.rpcAddress ?? "", vitals: own))
       let serverStats = reports.compactMap(\.vitals)
       async let replicas = ReplicaReader(backend: cluster.backend, token: token, loop: loop)
@@ -103,6 +111,19 @@ extension Agent {
       for other in others { group.addTask { await self.examine(other, token: token, on: loop) } }
       return await group.reduce(into: []) { $0.append($1) }
     }
+  }
+
+  /// For a leader that does not examine its catalog, such as Consul's. Empty if that fails, or would not cover all namespaces.
+  private func examineCatalog(token: String, on loop: any EventLoop) async -> [Finding] {
+    let reader = ReplicaReader(backend: cluster.backend, token: token, loop: loop)
+    guard !configuration.hasTenancy, let nodes = try? await reader.query(NodeDetailsList(), in: "").get().value,
+      let rights = try? requestAuthorizer(configuration).authorizer(for: token)
+    else { return [] }
+    let agents = members.members().filter { rights.allows(.nodeRead($0.name)) }
+    let checkup = CatalogCheckup(
+      nodes, members: agents.map { ($0.name, $0.status == .alive, $0.tags["id"], $0.tags["role"]) })
+    let isFiltered = !rights.allows(.nodeReadAll) || !rights.allows(.serviceReadAll)
+    return CatalogCheckup.summary(of: checkup.findings, isFiltered: isFiltered)
   }
 
   private func peerings(in scope: Scope, token: String, on loop: any EventLoop) async -> [Peering] {

@@ -4,8 +4,8 @@ import ProconsulOperator
 import ProconsulServer
 
 extension Examination {
-  /// The leader retries every minute, and a large snapshot takes a few more. In seconds.
-  private static let raiseTimeMax: Int64 = 600
+  /// In seconds. The leader looks at the time once a second, and then saves a snapshot.
+  private static let raiseTimeMax: Int64 = 10
 
   /// Where an upgrade stands. Empty if no server announces a format, as in development mode.
   var upgradeFindings: [Finding] {
@@ -17,7 +17,7 @@ extension Examination {
       return [
         Finding(
           "upgrade", .critical, "The data format is \(format), but \(outdated.releases), which cannot use it.",
-          remedy: "Install the release of the other servers there. Until then, those servers receive no data.")
+          remedy: "Install the release of the other servers there, or stop those servers.")
       ]
     }
     let tooOld = ours.filter { !$0.software.isOursAndRecent }
@@ -33,25 +33,22 @@ extension Examination {
     guard format < target else {
       return [Finding("upgrade", .passing, "The data format is \(format), and no upgrade is under way.")]
     }
-    let rise = "the data format from \(format) to \(target)"
+    let rise = "the data format (\(format) to \(target))"
     let behind = progress.servers(below: target)
     guard behind.isEmpty, let due = progress.due else {
-      let text = "You can still go back. The leader raises \(rise) a day after all servers run the new release"
-      return [Finding("upgrade", .passing, text + (behind.isEmpty ? "." : ": \(behind.releases)."))]
+      let text =
+        "You can still go back to the previous release. The leader raises \(rise) once all servers have run the new release for a day."
+      return [Finding("upgrade", .passing, text + (behind.isEmpty ? "" : " So far, \(behind.releases)."))]
     }
     let time = Timestamp(unixSeconds: due)
+    let down = progress.servers.filter { $0.status != .alive }.map(\.name)
+    let wait = down.isEmpty ? nil : "It waits until you start or remove \(list(down))."
     guard now < Timestamp(unixSeconds: due + Self.raiseTimeMax) else {
-      return [
-        Finding(
-          "upgrade", .warning, "The leader should have raised \(rise) at \(time).",
-          remedy: "Run `consul operator upgrade finish`, which raises it or says what prevents that.")
-      ]
+      let remedy = wait ?? "Run `consul operator upgrade finish`, which raises it or says what prevents that."
+      return [Finding("upgrade", .warning, "The leader should have raised \(rise) at \(time).", remedy: remedy)]
     }
-    return [
-      Finding(
-        "upgrade", .passing,
-        "All servers run the new release. You can go back until \(time), when the leader raises \(rise). "
-          + "`consul operator upgrade finish` raises it now.")
-    ]
+    let text =
+      "All servers run the new release. You can go back to the previous one until \(time), when the leader raises \(rise). "
+    return [Finding("upgrade", .passing, text + (wait ?? "`consul operator upgrade finish` raises it now."))]
   }
 }

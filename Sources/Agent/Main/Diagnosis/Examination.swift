@@ -73,7 +73,7 @@ struct Examination {
     if measured.flatMap(\.vitals.findings).contains(where: { CatalogCheckup.checks.contains($0.check) }) { return [] }
     return [
       Finding(
-        "catalog", .unknown, "The catalog was not examined, because no leader has reported on it.",
+        "catalog", .unknown, "The catalog was not examined, because there is no leader, or it runs an earlier release.",
         remedy: "If there is a leader, run `consul catalog doctor`.")
     ]
   }

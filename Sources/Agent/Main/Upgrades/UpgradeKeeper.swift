@@ -21,6 +21,7 @@ struct UpgradeKeeper {
   private let stamp: FormatStamp
   private let periodPath: String
   private var stamped: DataFormat?
+  private var onDisk: DataFormat
   private var period: GracePeriod
   private var storedPeriod: GracePeriod?
   private var nextWrite = ContinuousClock.now
@@ -33,6 +34,7 @@ struct UpgradeKeeper {
     guard !folder.isEmpty else { return nil }
     self.agent = agent
     stamp = FormatStamp(dataDirectory: folder)
+    onDisk = (try? stamp.check()) ?? .unnumbered
     periodPath = "\(folder)/upgrade.json"
     period = GracePeriod(resuming: try? SmallFile.read(periodPath), lastSeen: agent.lastSeen?.time)
   }
@@ -58,7 +60,9 @@ struct UpgradeKeeper {
     period.update(
       isWaiting: format < .newest && progress.servers(below: .newest).isEmpty, now: WallClock.seconds,
       lastSeen: agent.lastSeen?.time ?? 0)
-    if agent.members.setOwnFormat(FormatClaim(format, due: period.end)) { agent.pools.announceCluster() }
+    // A restore under a leader that runs Consul lowers the state's format, but the directory stays closed to older releases.
+    let claim = FormatClaim(max(format, onDisk), due: period.end)
+    if agent.members.setOwnFormat(claim) { agent.pools.announceCluster() }
   }
 
   private mutating func store(_ format: DataFormat) async {
@@ -76,6 +80,7 @@ struct UpgradeKeeper {
     }
     guard let failure = failure.withLock({ $0 }) else {
       stamped = format
+      onDisk = max(onDisk, format)
       storedPeriod = period
       return
     }

@@ -16,12 +16,12 @@ enum UpgradeCommands {
       usage: "Usage: consul operator upgrade finish [options]",
       about: """
         Raises the datacenter's data format now. Otherwise the leader does so a day after all servers run the new
-        release. All servers have to be alive.
+        release. All servers have to be alive, and the agent that you ask has to run the new release, too.
 
         From then on, the previous release refuses the data, and going back means restoring the snapshot that the
         leader saves first.
         """,
-      clientFlags: ClientFlags.connection, flags: []
+      clientFlags: ClientFlags.connection + [ClientFlags.datacenter.any], flags: []
     ) { invocation in
       try invocation.requireArguments(atMost: 0)
       let request = APIRequest("PUT", "/v1/operator/upgrade/finish")
@@ -33,7 +33,7 @@ enum UpgradeCommands {
       }
       invocation.console.out("Raised the data format from \(done.formerFormat) to \(done.format).")
       if !done.snapshot.isEmpty {
-        invocation.console.out("The leader has saved the earlier state in \(done.snapshot).")
+        invocation.console.out("The earlier state is saved on \(done.server), in \(done.snapshot).")
       }
       return 0
     }

@@ -22,7 +22,7 @@ package struct LogFeature: Sendable, Hashable {
 
   /// The release that an outdated server has to be upgraded to.
   package func requirement(insteadOf software: ServerSoftware) -> String {
-    if software.own == nil, let consul { return consul.description }
-    return ReleaseNumber.oldestPeerName
+    if software.own == nil, let consul { return "Consul \(consul)" }
+    return "\(Release.product) \(Release.productVersion)"
   }
 }

@@ -53,5 +53,5 @@ package struct ServerSoftware: Sendable, Equatable, CustomStringConvertible {
 
   package var isOursAndRecent: Bool { own.map { $0 >= .oldestPeer } ?? false }
 
-  package var description: String { own.map { "\(Release.product) \($0)" } ?? consul.description }
+  package var description: String { own.map { "\(Release.product) \($0)" } ?? "Consul \(consul)" }
 }

@@ -294,7 +294,7 @@ final class MemberReconciler: Sendable {
         "a server cannot take part in consensus",
         metadata: [
           "reason": "\(reason)",
-          "remedy": "delete what this release does not support, or upgrade the server",
+          "remedy": "\(reason.remedy)",
         ])
     }
     return ids

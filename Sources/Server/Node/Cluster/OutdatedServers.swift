@@ -8,6 +8,7 @@ struct OutdatedServers: Error, Equatable, CustomStringConvertible {
   /// The releases that would do.
   private var needed: Set<String>
   var servers: [ServerMember]
+  private(set) var remedy = "delete what this release does not support, or upgrade the server"
   /// Where the servers are; nil for this datacenter.
   var place: String?
 
@@ -29,9 +30,10 @@ struct OutdatedServers: Error, Equatable, CustomStringConvertible {
     lack = "data format \(format)"
     needed = ["\(Release.product) \(Release.productVersion)"]
     servers = [server]
+    remedy = "upgrade the server"
   }
 
-  /// `an intention needs every server to run 1.9.0 or newer; server-2 runs 1.8.7`
+  /// `an intention needs every server to run Consul 1.9.0 or newer; server-2 runs Consul 1.8.7`
   var description: String {
     let subject = place.map { "every server of \($0)" } ?? "every server"
     return "\(lack) needs \(subject) to run \(needed.sorted().joined(separator: " or ")) or newer; \(servers.releases)"

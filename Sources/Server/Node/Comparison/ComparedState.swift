@@ -47,6 +47,7 @@ package final class ComparedState: Sendable {
         metadata: ["file": "\(error.path)", "reason": "\(error)"])
     }
     initial.hashes.build = settings.build
+    initial.hashes.newestFormat = DataFormat.newest.number
     initial.hashes.process = .random(in: 1 ... .max)
     suspended = Atomic(!initial.differingTables.isEmpty)
     state = Mutex(initial)

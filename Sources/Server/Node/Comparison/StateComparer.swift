@@ -50,6 +50,9 @@ package final class StateComparer: StateComparing {
   /// The tables in which the servers differed without a majority, when this server last compared them as the leader.
   package var disputedTables: [String] { state.withLock { $0.disputedTables } }
 
+  /// Nil until this server can reach others.
+  var ask: Ask? { state.withLock { $0.ask } }
+
   package func connect(_ ask: @escaping Ask) { state.withLock { $0.ask = ask } }
 
   func start(_ raft: RaftNode, on loop: any EventLoop) {

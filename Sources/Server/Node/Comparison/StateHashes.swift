@@ -12,6 +12,8 @@ package struct StateHashes: Record {
   /// The server's build. Releases may encode the same state differently, so only hashes from the same build are
   /// compared.
   var build = ""
+  /// The highest data format that the server reads; 0 for a release without format numbers.
+  var newestFormat: UInt64 = 0
   /// A random number that identifies the server's process. It changes at each start.
   var process: UInt64 = 0
   /// The log index of the last state that the server hashed; 0 if there is none.
@@ -25,6 +27,7 @@ package struct StateHashes: Record {
 
   package static let schema = Schema<StateHashes>("StateHashes") {
     $0.field("Build", \.build)
+    $0.field("NewestFormat", \.newestFormat)
     $0.field("Process", \.process)
     $0.field("Index", \.index)
     $0.field("Tables", \.tables)

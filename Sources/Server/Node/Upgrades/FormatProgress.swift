@@ -73,6 +73,6 @@ extension [ServerMember] {
     return filter { $0.status == .alive || ($0.status != .left && !alive.contains($0.id)) }
   }
 
-  /// `server-2 runs 1.8.7, server-3 runs Proconsul 0.5.0`
+  /// `server-2 runs Consul 1.8.7, server-3 runs Proconsul 0.5.0`
   package var releases: String { map { "\($0.name) runs \($0.software)" }.joined(separator: ", ") }
 }

@@ -1,3 +1,4 @@
+import Model
 import ProconsulKernel
 import ProconsulOperator
 import ProconsulRaft
@@ -7,21 +8,37 @@ import Synchronization
 /// Gives the `FormatRaiser` this server's members, Raft configuration and disk.
 final class ServerUpgradeHost: UpgradeHost {
   private let members: MemberTable
+  private let comparer: StateComparer
   private let dataDirectory: String?
   private let raft = Mutex<RaftNode?>(nil)
 
-  init(members: MemberTable, dataDirectory: String?) {
+  init(members: MemberTable, comparer: StateComparer, dataDirectory: String?) {
     self.members = members
+    self.comparer = comparer
     self.dataDirectory = dataDirectory
   }
 
   func start(_ node: RaftNode) { raft.withLock { $0 = node } }
   func stop() { raft.withLock { $0 = nil } }
 
+  var name: String { raft.withLock { $0 }.flatMap { members.server(id: $0.options.id) }?.name ?? "" }
+
   var obstacle: String? {
     // Only a server without peers can lead before `start`.
     let peers = raft.withLock { $0 }?.latestConfiguration.servers ?? []
     return FormatProgress(members.servers).obstacle(peers: peers.count > 1 ? peers : [])
+  }
+
+  func askServers() async -> String? {
+    if let obstacle { return obstacle }
+    let own = raft.withLock { $0 }?.options.id
+    for server in FormatProgress(members.servers).servers where own != nil && server.id != own {
+      guard let format = try? await comparer.ask?(server.rpcAddress).newestFormat else {
+        return "\(server.name) does not answer: start or remove it"
+      }
+      if DataFormat(format) < .newest { return "\(server.name) has gone back to an earlier release" }
+    }
+    return nil
   }
 
   func saveSnapshot(named name: String) async throws -> String {

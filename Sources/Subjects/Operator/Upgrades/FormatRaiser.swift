@@ -6,8 +6,14 @@ import Synchronization
 
 /// What raising the format needs from a server.
 package protocol UpgradeHost: Sendable {
-  /// Why the servers are not ready for the newest format; nil if they are.
+  /// This server's node name.
+  var name: String { get }
+
+  /// Why the servers are not ready for the newest format, according to gossip; nil if they are.
   var obstacle: String? { get }
+
+  /// Like `obstacle`, but also asks each server. Gossip takes seconds to notice that one has stopped or gone back.
+  func askServers() async -> String?
 
   /// Saves an archive of the current state on this server.
   ///
@@ -60,20 +66,23 @@ package final class FormatRaiser: LeaderTask {
       throw .featureUnavailable("the leader is saving a snapshot to raise the format: try again in a moment")
     }
     defer { state.withLock { $0.isRaising = false } }
-    try requireServers()
+    try await requireServers()
     do {
       outcome.snapshot = try await host?.saveSnapshot(named: "before-format-\(DataFormat.newest).snap") ?? ""
     } catch {
       throw .storage("the data format stays \(format), because the leader cannot save a snapshot: \(error)")
     }
+    outcome.server = host?.name ?? ""
     leader.logger.info("saved a snapshot before raising the data format", metadata: ["file": "\(outcome.snapshot)"])
     // A large snapshot takes long enough for a server to go back.
-    try requireServers()
+    try await requireServers()
     _ = try await leader.proposals.commit(Command(FormatRaise(to: .newest)))
     return outcome
   }
 
-  private func requireServers() throws(ServerError) {
-    if let obstacle = host?.obstacle { throw .invalid("the data format stays \(format), because \(obstacle)") }
+  private func requireServers() async throws(ServerError) {
+    if let obstacle = await host?.askServers() {
+      throw .invalid("the data format stays \(format), because \(obstacle)")
+    }
   }
 }

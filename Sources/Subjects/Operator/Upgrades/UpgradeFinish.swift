@@ -28,6 +28,8 @@ package struct FinishedUpgrade: Record {
   package var formerFormat: UInt64 = 0
   /// The path of the archive that the leader has saved, if any.
   package var snapshot = ""
+  /// The name of that leader.
+  package var server = ""
 
   package init() {}
 
@@ -35,5 +37,6 @@ package struct FinishedUpgrade: Record {
     $0.field("Format", \.format)
     $0.field("FormerFormat", \.formerFormat)
     $0.field("Snapshot", \.snapshot)
+    $0.field("Server", \.server)
   }
 }

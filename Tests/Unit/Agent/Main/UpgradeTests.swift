@@ -36,9 +36,9 @@ import Testing
     arguments: [
       (["cluster_format": "18"], ["cluster_format": "18"], "passing", "no upgrade is under way"),
       (["cluster_format": "17"], ["build": "1.21.4:proconsul-0.5.0"], "passing", "s1 runs Proconsul 0.5.0"),
-      (["cluster_format": "17"], ["build": "1.8.7:x"], "passing", "s1 runs 1.8.7"),
+      (["cluster_format": "17"], ["build": "1.8.7:x"], "passing", "s1 runs Consul 1.8.7"),
       (["cluster_format": "18"], ["build": "1.8.7:x"], "passing", "no upgrade is under way"),
-      (waiting, waiting, "passing", "go back until 1970-01-01T01:23:20Z"),
+      (waiting, waiting, "passing", "previous one until 1970-01-01T01:23:20Z"),
       (["cluster_format": "17", "cluster_format_due": "1"], [:], "warning", "should have raised"),
       (["cluster_format": "18"], ["build": "1.21.4:proconsul-0.5.0"], "critical", "cannot use it"),
       (["cluster_format": "17"], ["build": "1.21.4:proconsul-0.4.3"], "critical", "starts from Proconsul 0.5.0"),
@@ -54,5 +54,10 @@ import Testing
     }
     let findings = examination.upgradeFindings
     #expect(findings.map { "\($0.status)" } == [status] && findings.first?.text.contains(text) == true, "\(findings)")
+    guard second == Self.waiting else { return }
+    examination.members[1].status = .failed
+    #expect(examination.upgradeFindings.first?.text.hasSuffix("It waits until you start or remove s1.") == true)
+    examination.now = Timestamp(unixSeconds: 5030)
+    #expect(examination.upgradeFindings.map(\.status) == [.warning])
   }
 }

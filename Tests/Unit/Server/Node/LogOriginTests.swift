@@ -124,7 +124,7 @@ import Testing
     }
     #expect(try refusal(.register(Self.registration)) == nil)
     let mesh = Command.configEntry(ConfigEntryRequest(.upsert, ConfigEntry(MeshDefaults(name: "mesh"))))
-    #expect(try refusal(mesh)?.hasSuffix("s0 runs 1.8.7") == true)
+    #expect(try refusal(mesh)?.hasSuffix("s0 runs Consul 1.8.7") == true)
   }
 
   @Test func anUnchangedConfigEntryIsNotLoggedForFollowersOfConsul() async throws {

@@ -129,7 +129,8 @@ import Testing
     }
     #expect(
       table.outdatedServers(for: Self.intention { _ in })?.description
-        == "an intention needs every server to run 1.9.0 or newer; server-2 runs 1.8.7, server-3 runs 1.7.3")
+        == "an intention needs every server to run Consul 1.9.0 or newer; server-2 runs Consul 1.8.7, server-3 runs Consul 1.7.3"
+    )
   }
 
   @Test func aReleaseBeforeThePreviousOneKnowsNoMoreThanConsul() {
@@ -139,11 +140,12 @@ import Testing
       .compactMap { ServerMember(Self.server($0, $1)) }
     #expect(
       OutdatedServers([ours], among: servers)?.description
-        == "a queue needs every server to run Proconsul 0.5.0 or newer; s2 runs Proconsul 0.4.3, s3 runs 1.21.4")
+        == "a queue needs every server to run Proconsul \(Release.productVersion) or newer; s2 runs Proconsul 0.4.3, s3 runs Consul 1.21.4"
+    )
     #expect(
       OutdatedServers([both], among: servers)?.description
-        == "a topic needs every server to run 1.22.0 or Proconsul 0.5.0 or newer; "
-        + "s2 runs Proconsul 0.4.3, s3 runs 1.21.4")
+        == "a topic needs every server to run Consul 1.22.0 or Proconsul \(Release.productVersion) or newer; "
+        + "s2 runs Proconsul 0.4.3, s3 runs Consul 1.21.4")
     #expect(OutdatedServers([ours, both], among: Array(servers.prefix(1))) == nil)
   }
 
@@ -184,7 +186,7 @@ import Testing
     let reasons = incompatible.update([old], features: [.entry(.serviceIntentions)], format: .newest)
     #expect(
       reasons.map(\.description) == [
-        "a config entry of kind service-intentions needs every server to run 1.9.0 or newer; s4 runs 1.8.7"
+        "a config entry of kind service-intentions needs every server to run Consul 1.9.0 or newer; s4 runs Consul 1.8.7"
       ])
     #expect(incompatible.update([old], features: [.entry(.serviceIntentions)], format: .newest) == [])
     #expect(incompatible.ids == ["id-s4"])
@@ -267,8 +269,8 @@ import Testing
     table.put(.server("far.dc2", status: .failed, tags: ["dc": "dc2", "build": "1.8.7:x"]), in: .wan)
     #expect(
       table.outdatedServers(for: Self.entry(.mesh))?.description
-        == "a config entry of kind mesh needs every server of the secondary datacenters to run 1.10.0 or newer; "
-        + "far.dc2 runs 1.8.7")
+        == "a config entry of kind mesh needs every server of the secondary datacenters to run Consul 1.10.0 or newer; "
+        + "far.dc2 runs Consul 1.8.7")
     table.put(.server("far.dc2", status: .left, tags: ["dc": "dc2", "build": "1.8.7:x"]), in: .wan)
     #expect(table.outdatedServers(for: Self.entry(.mesh)) == nil)
     #expect(changes.withLock { $0 } == 2)
@@ -299,7 +301,7 @@ import Testing
     #expect(
       lines.lines == [
         "info a leader task is waiting for other servers "
-          + "reason=a config entry of kind mesh needs every server to run 1.10.0 or newer; s2 runs 1.8.7"
+          + "reason=a config entry of kind mesh needs every server to run Consul 1.10.0 or newer; s2 runs Consul 1.8.7"
       ])
     members.put(Self.server("s2", "1.10.0:x"))
     for _ in 1...2 { proposals.membersChanged() }

@@ -62,7 +62,8 @@ import Testing
   @Test func whatAnOlderServerDoesNotKnowIsRefusedUntilItIsReplaced() async throws {
     let cluster = try await Cluster()
     cluster.tell(3, runs: "1.8.7:abcdef01")
-    let reason = "a config entry of kind service-intentions needs every server to run 1.9.0 or newer; s3 runs 1.8.7"
+    let reason =
+      "a config entry of kind service-intentions needs every server to run Consul 1.9.0 or newer; s3 runs Consul 1.8.7"
     for server in cluster.servers {
       let problem = await Self.problem(Self.denial, at: server)
       #expect(problem.hasSuffix(reason), "\(problem)")
@@ -84,7 +85,7 @@ import Testing
     let archive = try await cluster.leader().archive()
     cluster.tell(3, runs: "1.8.7:abcdef01")
     // The archive has the entries in the order of their kinds.
-    let first = "a config entry of kind mesh needs every server to run 1.10.0 or newer; s3 runs 1.8.7"
+    let first = "a config entry of kind mesh needs every server to run Consul 1.10.0 or newer; s3 runs Consul 1.8.7"
     await #expect(throws: ServerError.rejected(first)) { try await cluster.leader().restore(archive) }
     await cluster.stop()
   }
@@ -229,7 +230,8 @@ import Testing
     let error = #expect(throws: OutdatedServers.self) { try Self.adapted(state, for: "1.8.7:x") }
     #expect(
       error?.description
-        == "a config entry of kind service-intentions needs every server to run 1.9.0 or newer; s4 runs 1.8.7")
+        == "a config entry of kind service-intentions needs every server to run Consul 1.9.0 or newer; s4 runs Consul 1.8.7"
+    )
     #expect(try Self.adapted(state, for: "1.9.0:x").count > 0)
   }
 }

@@ -105,7 +105,7 @@ extension LoneServer {
   @Test(
     arguments: [
       (.alive, Release.build, nil), (.left, previous, nil), (.alive, previous, "s1 runs Proconsul 0.5.0"),
-      (.failed, previous, "s1 runs Proconsul 0.5.0"), (.alive, "1.21.4:x", "s1 runs 1.21.4"),
+      (.failed, previous, "s1 runs Proconsul 0.5.0"), (.alive, "1.21.4:x", "s1 runs Consul 1.21.4"),
       (.failed, Release.build, "start or remove s1"),
     ] as [(ClusterMember.Status, String, String?)])
   func everyServerHasToBeAliveAndUpgraded(status: ClusterMember.Status, build: String, reason: String?) {
