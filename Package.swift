@@ -279,6 +279,7 @@ program(
 
 module("ProconsulTestIsolation", at: "Tests/Support/Isolation", [])
 module("ProconsulTestSeed", at: "Tests/Support/Seed", [])
+module("ProconsulSimulation", at: "Tests/Simulation/Network", ["ProconsulRaft"], options: [.hot])
 module("ProconsulBackendTestSupport", at: "Tests/Support/Backend", ["ProconsulKernel"])
 module("ProconsulSubjectTestSupport", at: "Tests/Support/Subjects", ["ProconsulSubjects"], options: [.hot])
 module(
@@ -286,9 +287,11 @@ module(
   ["ProconsulRPCFraming", .product(name: "Logging", package: "swift-log")], options: [.hot])
 module(
   "ProconsulServerTestSupport", at: "Tests/Support/Server",
-  ["ProconsulRPC", "ProconsulSubjectTestSupport", "ProconsulTestIsolation", "ProconsulTestSupport"])
+  [
+    "ProconsulRPC", "ProconsulSimulation", "ProconsulSubjectTestSupport", "ProconsulTestIsolation",
+    "ProconsulTestSupport",
+  ])
 module("ProconsulJWTTestSupport", at: "Tests/Support/JWT", ["Model", "ProconsulJWT"])
-module("ProconsulSimulation", at: "Tests/Simulation/Network", ["ProconsulRaft"], options: [.hot])
 module(
   "ProconsulSimulatedDatacenter", at: "Tests/Simulation/Datacenter",
   [

@@ -82,16 +82,7 @@ struct Environment: Sendable {
   }
 
   /// The environment of this process.
-  static func ofProcess() -> Environment {
-    var variables: [String: String] = [:]
-    for entry in CurrentProcess.environment {
-      let pair = String(wire: entry)
-      if let equals = pair.firstIndex(of: "=") {
-        variables[String(pair[..<equals])] = String(pair[pair.index(after: equals)...])
-      }
-    }
-    return Environment(variables)
-  }
+  static func ofProcess() -> Environment { Environment(CurrentProcess.variables { String(wire: $0) }) }
 
   subscript(name: String) -> String? {
     all[name]

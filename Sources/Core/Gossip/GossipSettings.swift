@@ -158,9 +158,4 @@ package struct GossipSettings: Sendable {
     leavePropagateDelay = .seconds(3)
     queueDepthMinimum = 4096
   }
-
-  init(name: String, advertised: NodeAddress) {
-    self.name = name
-    self.advertised = advertised
-  }
 }

@@ -79,13 +79,7 @@ package struct GRPCStatus: Error, Sendable, Equatable, CustomStringConvertible {
 package struct GRPCRequest: Sendable {
   /// `/package.Service/Method`.
   package var path: String
-  package var authority: String
+  package var authority = ""
   /// The caller's additional headers.
-  package var metadata: HPACKHeaders
-
-  package init(path: String, authority: String = "", metadata: HPACKHeaders = HPACKHeaders()) {
-    self.path = path
-    self.authority = authority
-    self.metadata = metadata
-  }
+  package var metadata = HPACKHeaders()
 }

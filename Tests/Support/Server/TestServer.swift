@@ -7,6 +7,7 @@ import NIOPosix
 @testable import ProconsulCA
 import ProconsulGRPC
 import ProconsulRaft
+import ProconsulSimulation
 import ProconsulSubjectTestSupport
 import ProconsulTestIsolation
 import TransportSecurity

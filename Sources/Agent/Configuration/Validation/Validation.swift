@@ -114,7 +114,9 @@ enum Validation {
       guard host.kind(directory) != .file else { throw .invalid("data_dir \"\(directory)\" is not a directory") }
     }
     guard !configuration.nodeName.isEmpty else { throw .invalid("node_name cannot be empty") }
-    if let warning = nodeNameWarning(configuration.nodeName) { warnings.append(warning) }
+    if let warning = configuration.nodeName.isEmpty ? nil : DNSLabel.warning("Node name", configuration.nodeName) {
+      warnings.append(warning)
+    }
     if let problem = MetadataRules.problem(StringMap(configuration.nodeMeta)) {
       throw .invalid("node_meta invalid: \(problem)")
     }
@@ -123,16 +125,6 @@ enum Validation {
         "network segments are not supported: remove segment and segments. Admin partitions also separate gossip")
     }
     try checkTenancy(configuration)
-  }
-
-  private static func nodeNameWarning(_ name: String) -> String? {
-    let valid = name.isEmpty || name.isName(allowing: "-")
-    if !valid {
-      return
-        "Node name \"\(name)\" is not a valid DNS label, so DNS lookups may miss it. Use only letters, digits and hyphens."
-    }
-    guard name.utf8.count > 63 else { return nil }
-    return "Node name \"\(name)\" is too long for a DNS label, so DNS lookups cannot find it. Shorten it to 63 bytes."
   }
 
   // MARK: Addresses

@@ -68,29 +68,11 @@ package enum DNSAddress: Hashable, Sendable {
     return dots == 3 && digits > 0 ? address << 8 | part : nil
   }
 
-  private static func hexadecimal(_ digits: some Sequence<UInt8>) -> UInt64? {
-    var value: UInt64 = 0
-    for byte in digits {
-      guard let digit = Hexadecimal.value(byte) else { return nil }
-      value = value << 4 | UInt64(digit)
-    }
-    return value
-  }
-
   /// Reads the label that ``hexadecimalLabel(into:)`` writes: 8 digits for IPv4, 32 for IPv6.
   package init?(hexadecimalLabel label: some Collection<UInt8>) {
-    switch label.count {
-    case 8:
-      guard let value = Self.hexadecimal(label) else { return nil }
-      self = .v4(UInt32(truncatingIfNeeded: value))
-    case 32:
-      guard let upper = Self.hexadecimal(label.prefix(16)), let lower = Self.hexadecimal(label.dropFirst(16)) else {
-        return nil
-      }
-      self = .v6(upper, lower)
-    default:
-      return nil
-    }
+    let digits = label.compactMap(Hexadecimal.value)
+    guard digits.count == label.count, digits.count == 8 || digits.count == 32 else { return nil }
+    self.init(bytes: stride(from: 0, to: digits.count, by: 2).map { digits[$0] << 4 | digits[$0 + 1] })
   }
 
   /// Calls `body` with the address as hexadecimal digits: `c0000201` for 192.0.2.1.

@@ -1,3 +1,4 @@
+import Basics
 import ProconsulSystem
 import Model
 import ProconsulBaseSubjects
@@ -61,8 +62,5 @@ extension ServiceInstance {
 }
 
 extension DNSAddress {
-  fileprivate var isLoopback: Bool {
-    let text = description
-    return text.hasPrefix("127.") || text == "::1"
-  }
+  fileprivate var isLoopback: Bool { IPAddress(bytes).isLoopback }
 }

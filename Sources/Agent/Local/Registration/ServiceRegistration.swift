@@ -33,7 +33,7 @@ package struct ServiceRegistration: Sendable, Equatable {
     connect.proxy = nil
     service.connect = Boxed(connect)
     checks = Self.registrations(of: checkTypes, service: service, token: token, node: node)
-    warnings = NameWarnings.warnings(for: service)
+    warnings = service.nameWarnings
     if managedProxy?.command.isEmpty == false {
       warnings.append(
         "The proxy of service \(service.id.goQuoted) is not started: connect.proxy.command is not supported")

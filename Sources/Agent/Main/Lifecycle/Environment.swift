@@ -6,14 +6,5 @@ enum Environment {
     CurrentProcess.variable(name)
   }
 
-  static var all: [String: String] {
-    var variables: [String: String] = [:]
-    for entry in CurrentProcess.environment {
-      let pair = String(decoding: entry, as: UTF8.self)
-      if let equals = pair.utf8.firstIndex(of: UInt8(ascii: "=")) {
-        variables[String(pair[..<equals])] = String(pair.utf8[equals...].dropFirst())
-      }
-    }
-    return variables
-  }
+  static var all: [String: String] { CurrentProcess.variables { String(decoding: $0, as: UTF8.self) } }
 }

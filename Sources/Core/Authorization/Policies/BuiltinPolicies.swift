@@ -4,21 +4,17 @@ import Model
 package enum BuiltinPolicies {
   package static let management = policy(
     id: ACLPolicy.managementID, name: "global-management",
-    description: MatchedPhrase.Stored.globalManagementPolicy, level: .write)
+    description: MatchedPhrase.Stored.globalManagementPolicy, rules: rules(.write))
 
   package static let readOnly = policy(
     id: ACLPolicy.readOnlyID, name: "builtin/global-read-only",
-    description: MatchedPhrase.Stored.globalReadOnlyPolicy, level: .read)
+    description: MatchedPhrase.Stored.globalReadOnlyPolicy, rules: rules(.read))
 
   package static let all = [management, readOnly]
 
   /// The policy that each new namespace gets for its administrators. They may edit or delete it.
   package static func namespaceManagement(id: String) -> ACLPolicy {
-    var policy = ACLPolicy()
-    policy.id = id
-    policy.name = "namespace-management"
-    policy.description = "Everything within this namespace"
-    policy.rules = """
+    let rules = """
       acl = "write"
       key_prefix "" { policy = "write" }
       node_prefix "" { policy = "read" }
@@ -29,17 +25,12 @@ package enum BuiltinPolicies {
       }
 
       """
-    policy.hash = policy.contentHash
-    return policy
+    return policy(id: id, name: "namespace-management", description: "Everything within this namespace", rules: rules)
   }
 
   /// The policy that each new partition gets for its administrators.
   package static func partitionManagement(id: String) -> ACLPolicy {
-    var policy = ACLPolicy()
-    policy.id = id
-    policy.name = "partition-management"
-    policy.description = "Everything within this partition"
-    policy.rules = """
+    let rules = """
       mesh    = "write"
       peering = "write"
       agent_prefix "" {
@@ -63,17 +54,20 @@ package enum BuiltinPolicies {
         }
       }
       """
-    policy.appliesNamespaceBlocks = true
-    policy.hash = policy.contentHash
-    return policy
+    return policy(
+      id: id, name: "partition-management", description: "Everything within this partition", rules: rules,
+      hasBlocks: true)
   }
 
-  private static func policy(id: String, name: String, description: String, level: AccessLevel) -> ACLPolicy {
+  private static func policy(id: String, name: String, description: String, rules: String, hasBlocks: Bool = false)
+    -> ACLPolicy
+  {
     var policy = ACLPolicy()
     policy.id = id
     policy.name = name
     policy.description = description
-    policy.rules = rules(level)
+    policy.rules = rules
+    policy.appliesNamespaceBlocks = hasBlocks
     policy.hash = policy.contentHash
     return policy
   }

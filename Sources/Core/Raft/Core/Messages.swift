@@ -191,14 +191,6 @@ extension RaftResponse {
       ? .success(self) : .failure(.unreachable("server \(responder) is at the address of \(asked)"))
   }
 
-  /// Whether the response names its sender (wire/raft.md, part A).
-  package var namesResponder: Bool {
-    switch self {
-    case .appendEntries, .requestVote, .requestPreVote, .survey, .fetch: true
-    case .installSnapshot, .timeoutNow, .error: false
-    }
-  }
-
   /// The response that rejects `request`.
   static func refusal(of request: RaftRequest, term: Term, lastLog: LogIndex) -> RaftResponse {
     switch request {

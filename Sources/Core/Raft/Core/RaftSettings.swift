@@ -30,13 +30,6 @@ package struct RaftSettings: Sendable, Equatable {
     self.preVote = preVote
   }
 
-  /// Timeouts for `performance.raft_multiplier` (1 … 10; 5 is the default of an agent).
-  package static func scaled(multiplier: Int) -> RaftSettings {
-    RaftSettings(
-      heartbeatTimeout: .seconds(1) * multiplier, electionTimeout: .seconds(1) * multiplier,
-      leaderLeaseTimeout: .milliseconds(500) * multiplier)
-  }
-
   /// Timeouts for `agent -dev`.
   package static let development = RaftSettings(
     heartbeatTimeout: .milliseconds(35), electionTimeout: .milliseconds(52), leaderLeaseTimeout: .milliseconds(20))

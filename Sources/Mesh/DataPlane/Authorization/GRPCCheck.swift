@@ -4,6 +4,7 @@ import NIOCore
 import NIOSSL
 import ProconsulMeshRules
 import ProconsulProxySpec
+import SwiftASN1
 
 /// Asks a `GrpcService`, with the method `Check` of `envoy.service.auth.v3.Authorization`. The field numbers are those of its
 /// `CheckRequest` and `AttributeContext`.
@@ -53,7 +54,8 @@ struct GRPCCheck: AuthorizationCheck {
       Self.writeAddress(connection.remoteAddress, to: &source)
       if let peer = connection.peer { source.string(4, peer.uri) }
       if includesCertificate, let der = try? connection.peerCertificate?.toDERBytes() {
-        source.string(5, PercentEncoding.encode(Self.pem(der).utf8))
+        let pem = PEMDocument(type: "CERTIFICATE", derBytes: der).pemString + "\n"
+        source.string(5, PercentEncoding.encode(pem.utf8))
       }
     }
     writer.message(2) { destination in
@@ -140,13 +142,4 @@ struct GRPCCheck: AuthorizationCheck {
     }
   }
 
-  private static func pem(_ der: [UInt8]) -> String {
-    var rest = Base64.encode(der)[...]
-    var text = "-----BEGIN CERTIFICATE-----\n"
-    while !rest.isEmpty {
-      text += rest.prefix(64) + "\n"
-      rest = rest.dropFirst(64)
-    }
-    return text + "-----END CERTIFICATE-----\n"
-  }
 }

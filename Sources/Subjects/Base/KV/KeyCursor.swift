@@ -4,17 +4,8 @@ package import ProconsulStore
 /// Which keys a token may read.
 package struct KeyVisibility: Sendable {
   let allows: @Sendable (_ key: String) -> Bool
+  /// True if all keys with a prefix may be read, false if none may; nil if it depends on the key.
   let allowsAll: @Sendable (_ prefix: String) -> Bool?
-
-  /// - Parameters:
-  ///   - allows: whether a key may be read.
-  ///   - allowsAll: true if all keys with a prefix may be read, false if none may; nil if it depends on the key.
-  package init(
-    allows: @escaping @Sendable (_ key: String) -> Bool, allowsAll: @escaping @Sendable (_ prefix: String) -> Bool?
-  ) {
-    self.allows = allows
-    self.allowsAll = allowsAll
-  }
 }
 
 /// Iterates over the keys with a prefix, in byte order, and can skip folders: all keys with a longer common prefix.

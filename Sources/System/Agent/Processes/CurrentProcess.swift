@@ -21,6 +21,14 @@ package enum CurrentProcess {
   /// The environment variables, each as `NAME=value`. They need not be valid UTF-8.
   package static var environment: [[UInt8]] { strings(at: environ) }
 
+  /// The environment by name.
+  package static func variables(decoding text: (ArraySlice<UInt8>) -> String) -> [String: String] {
+    environment.reduce(into: [:]) { all, entry in
+      guard let equals = entry.firstIndex(of: UInt8(ascii: "=")) else { return }
+      all[text(entry[..<equals])] = text(entry[(equals + 1)...])
+    }
+  }
+
   /// The name by which the program was started.
   package static var name: String? { words.first.map { String(decoding: $0, as: UTF8.self) } }
 

@@ -3,6 +3,7 @@ import Foundation
 import Model
 import NIOCore
 import ProconsulRaft
+import ProconsulSimulation
 import Testing
 
 @testable import ProconsulRPC
