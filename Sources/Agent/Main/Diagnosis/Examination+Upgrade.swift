@@ -29,6 +29,15 @@ extension Examination {
           remedy: "Install \(ReleaseNumber.oldestPeerName) on all agents first. The data format has not changed yet.")
       ]
     }
+    if let lost = progress.servers.compactMap(\.formatClaim?.lost).max(), lost > format {
+      return [
+        Finding(
+          "upgrade", .warning,
+          "The data format is \(format) again, as after a restore by Consul. The previous release still refuses the "
+            + "directories that had format \(lost).",
+          remedy: "Once no server runs Consul, run `consul operator upgrade finish`.")
+      ]
+    }
     let target = progress.target
     guard format < target else {
       return [Finding("upgrade", .passing, "The data format is \(format), and no upgrade is under way.")]

@@ -60,8 +60,7 @@ struct UpgradeKeeper {
     period.update(
       isWaiting: format < .newest && progress.servers(below: .newest).isEmpty, now: WallClock.seconds,
       lastSeen: agent.lastSeen?.time ?? 0)
-    // A restore under a leader that runs Consul lowers the state's format, but the directory stays closed to older releases.
-    let claim = FormatClaim(max(format, onDisk), due: period.end)
+    let claim = FormatClaim(format, due: period.end, lost: onDisk > format ? onDisk : nil)
     if agent.members.setOwnFormat(claim) { agent.pools.announceCluster() }
   }
 

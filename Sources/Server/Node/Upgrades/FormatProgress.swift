@@ -6,25 +6,31 @@ import ProconsulRaft
 package struct FormatClaim: Sendable, Equatable {
   private static let formatTag = "cluster_format"
   private static let dueTag = "cluster_format_due"
+  private static let lostTag = "cluster_format_lost"
 
   package var format: DataFormat
   /// A day after this server saw the last of the others being upgraded, in seconds since 1970. Nil unless an upgrade only waits
   /// for that time.
   package var due: Int64?
+  /// The format of the data directory, if that is higher. A restore under a leader that runs Consul lowers that of the state.
+  package var lost: DataFormat?
 
-  package init(_ format: DataFormat, due: Int64?) {
+  package init(_ format: DataFormat, due: Int64?, lost: DataFormat? = nil) {
     self.format = format
     self.due = due
+    self.lost = lost
   }
 
   init?(tags: [String: String]) {
     guard let format = tags[Self.formatTag].flatMap({ DataFormat($0) }) else { return nil }
-    self.init(format, due: tags[Self.dueTag].flatMap { UInt32($0) }.map { Int64($0) })
+    let due = tags[Self.dueTag].flatMap { UInt32($0) }.map { Int64($0) }
+    self.init(format, due: due, lost: tags[Self.lostTag].flatMap { DataFormat($0) })
   }
 
   func write(to tags: inout [String: String]) {
     tags[Self.formatTag] = format.description
     tags[Self.dueTag] = due.map { String($0) }
+    tags[Self.lostTag] = lost?.description
   }
 }
 

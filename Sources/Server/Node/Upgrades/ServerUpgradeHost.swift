@@ -1,8 +1,10 @@
+import Basics
 import Model
 import ProconsulKernel
 import ProconsulOperator
 import ProconsulRaft
 import ProconsulSnapshotArchive
+import ProconsulSystem
 import Synchronization
 
 /// Gives the `FormatRaiser` this server's members, Raft configuration and disk.
@@ -50,11 +52,16 @@ final class ServerUpgradeHost: UpgradeHost {
           continuation.resume(
             with: Result {
               let state = try result.get()
+              let path = "\(dataDirectory)/\(name)"
+              // The format may have risen before, and that snapshot may be the only way back.
+              if FileSystem.kind(of: path) == .regular {
+                try FileSystem.move(path, to: "\(path).until-\(WallClock.seconds)")
+              }
               try SnapshotArchiveWriter(
                 state, size: state.metadata.size, at: state.metadata.position, cluster: members.ownCluster?.id ?? ""
               ).save(as: name, in: dataDirectory, on: FileSystemDisk())
-              try ArchiveFolder.verify("\(dataDirectory)/\(name)")
-              return "\(dataDirectory)/\(name)"
+              try ArchiveFolder.verify(path)
+              return path
             })
         }
       }

@@ -38,6 +38,11 @@ import Testing
       (["cluster_format": "17"], ["build": "1.21.4:proconsul-0.5.0"], "passing", "s1 runs Proconsul 0.5.0"),
       (["cluster_format": "17"], ["build": "1.8.7:x"], "passing", "s1 runs Consul 1.8.7"),
       (["cluster_format": "18"], ["build": "1.8.7:x"], "passing", "no upgrade is under way"),
+      (["cluster_format": "17", "cluster_format_lost": "18"], [:], "warning", "17 again"),
+      (
+        ["cluster_format": "17", "cluster_format_lost": "18"], ["cluster_format": "18"], "passing",
+        "no upgrade is under way"
+      ),
       (waiting, waiting, "passing", "previous one until 1970-01-01T01:23:20Z"),
       (["cluster_format": "17", "cluster_format_due": "1"], [:], "warning", "should have raised"),
       (["cluster_format": "18"], ["build": "1.21.4:proconsul-0.5.0"], "critical", "cannot use it"),

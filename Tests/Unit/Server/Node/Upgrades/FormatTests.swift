@@ -49,7 +49,10 @@ extension LoneServer {
     #expect(await problem().contains("cannot save a snapshot") && server.format == .unnumbered)
 
     try FileManager.default.removeItem(atPath: path)
+    try "earlier".write(toFile: path, atomically: false, encoding: .utf8)
     let outcome = try await server.node.formatRaiser.raise()
+    let kept = try FileManager.default.contentsOfDirectory(atPath: folder).filter { $0.contains(".snap.until-") }
+    #expect(try kept.map { try String(contentsOfFile: "\(folder)/\($0)", encoding: .utf8) } == ["earlier"])
     #expect(outcome.snapshot == path && server.format == .newest)
     #expect(try await server.node.formatRaiser.raise().snapshot == "")
 
