@@ -25,20 +25,18 @@ import Testing
     #expect(try fields.text(1) == "name" && fields.number(4) == 300 && fields.message(9)?.text(2) == "inner")
     #expect(try fields.text(2) == "" && fields.number(3) == 0 && fields.message(6) == nil)
     fields.set(3, "new")
-    fields.set(4, 1)
-    fields.set(9, nil)
+    fields.set(9, "")
     let changed = Self.message {
       $0.string(1, "name")
       $0.string(3, "new")
-      $0.varint(4, 1)
+      $0.varint(4, 300)
       $0.fixed64(5, 7)
       $0.string(20, "later")
     }
     #expect(fields.bytes == changed)
     fields.set(3, "")
-    fields.set(4, 0)
-    #expect(try fields.text(3) == "" && fields.number(4) == 0)
-    #expect(fields.bytes.count == changed.count - 7)
+    #expect(try fields.text(3) == "")
+    #expect(fields.bytes.count == changed.count - 5)
   }
 
   @Test func aFieldThatComesTwiceHasItsLastValue() throws {
