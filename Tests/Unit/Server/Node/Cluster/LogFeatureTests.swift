@@ -51,7 +51,7 @@ import Testing
 
   @Test func aBuildTellsWhatAServerRuns() throws {
     let consul = try #require(ServerSoftware(build: "1.8.7:1a2b3c4d"))
-    #expect(consul.consul == ReleaseNumber(1, 8, 7) && consul.own == nil && consul.description == "1.8.7")
+    #expect(consul.consul == ReleaseNumber(1, 8, 7) && consul.own == nil && consul.description == "Consul 1.8.7")
     #expect(ServerSoftware(build: "1.9.0-beta1:x")?.consul == ReleaseNumber(1, 9))
     #expect(ServerSoftware(build: "1.21.4+ent")?.consul == ReleaseNumber(1, 21, 4))
     #expect(ServerSoftware(build: "1.21") == nil)
