@@ -82,6 +82,7 @@ def test_whenever_a_body_changes_the_index_rises_and_the_blocking_query_returns(
 
 
 @pytest.mark.duration(30)
+@pytest.mark.extended
 def test_a_quiet_agent_a_busy_agent_and_the_cache_give_the_same_answers(binary, seed, request):
     with Cluster(binary, "127.9", CONFIG, servers=1, clients=2, token=ROOT_TOKEN) as cluster:
         server, quiet, busy = cluster.agents

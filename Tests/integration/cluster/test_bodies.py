@@ -142,6 +142,7 @@ def agreed_state(cluster):
 
 
 @pytest.mark.duration(60)
+@pytest.mark.extended
 def test_servers_survive_random_bodies_and_agree_before_and_after_a_crash(binary, seed):
     with Cluster(binary, config={"connect": {"enabled": True}}) as cluster:
         with concurrent.futures.ThreadPoolExecutor() as pool:

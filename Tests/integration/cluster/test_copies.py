@@ -91,6 +91,7 @@ def test_a_copy_of_a_raft_log_never_takes_over_after_one_meeting(binary):
         assert f"delete {copy.data_dir / 'is-a-copy'}" in last_words(copy)
 
 
+@pytest.mark.extended
 def test_an_original_that_was_frozen_takes_its_place_back(binary):
     with Cluster(binary, "127.86", QUICK, servers=1, clients=1) as cluster:
         server, original = cluster.agents

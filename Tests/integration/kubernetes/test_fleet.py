@@ -21,8 +21,6 @@ from .workloads import (
     within,
 )
 
-pytestmark = pytest.mark.extended
-
 UPSTREAMS = {"connect-service-upstreams": "billing:9000,api.svc.admin.port:9001,ledger:9002"}
 
 

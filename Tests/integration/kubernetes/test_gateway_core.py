@@ -22,7 +22,7 @@ from .gateways import (
 )
 from .workloads import within
 
-pytestmark = [pytest.mark.extended, pytest.mark.shared("the Gateway API's checks")]
+pytestmark = pytest.mark.shared("the Gateway API's checks")
 
 FOREIGN = {"name": "web", "namespace": "team"}
 

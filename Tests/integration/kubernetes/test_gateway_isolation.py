@@ -28,7 +28,7 @@ from .gateways import (
 )
 from .workloads import PREFIX, allow, alone, loose_definition, pod, resource, within
 
-pytestmark = [pytest.mark.extended, pytest.mark.shared("the Gateway API's checks")]
+pytestmark = pytest.mark.shared("the Gateway API's checks")
 
 NODE = "10.88.0.1"
 

@@ -3,13 +3,10 @@ import json
 import ssl
 import urllib.request
 
-import pytest
 from harness import wait_until, wait_until_passes
 
 from .cluster import PATIENCE, Servers
 from .workloads import PREFIX, account, allow, alone, pod, resource, within
-
-pytestmark = pytest.mark.extended
 
 PRIMARY = """
 global:

@@ -15,8 +15,6 @@ from .cluster import PATIENCE, Servers
 from .traffic import call, traffic_without_failure
 from .workloads import PREFIX, account, allow, alone, pod, resource, service
 
-pytestmark = pytest.mark.extended
-
 PROBES = {
     "readinessProbe": {"httpGet": {"path": "/healthy?from=kubelet", "port": 8080}, "periodSeconds": 1, "timeoutSeconds": 5},
     "livenessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 2, "timeoutSeconds": 5},

@@ -16,8 +16,6 @@ from .gateways import (
 )
 from .workloads import GATEWAY_API, allow, loose_definition, pod, resource, service
 
-pytestmark = pytest.mark.extended
-
 VALUES = """
 global:
   name: consul

@@ -60,6 +60,7 @@ def test_filters_accept_and_match_what_re2_does(binary, seed):
     pytest.param(lambda pattern: compiled(f"(?s){pattern}") if compiled(pattern) else None, id="a dot matches a line break"),
     pytest.param(lambda pattern: compiled(pattern) or compiled("$^a"), id="accepts every pattern"),
 ])
+@pytest.mark.extended
 def test_the_comparison_with_re2_notices_a_wrong_engine(binary, liar):
     with Agent(binary) as agent:
         assert differences(agent, 0, 1000, liar)

@@ -36,6 +36,7 @@ def random_entries(chooser):
 
 
 @pytest.mark.duration(30)
+@pytest.mark.extended
 def test_proxies_do_what_the_preview_says_and_again_what_they_did_after_a_rollback(binary, tmp_path, kind, seed):
     chooser = random.Random(seed)
     calls = list(itertools.product(CALLERS, BACKENDS))

@@ -169,6 +169,7 @@ def installed(binary, tmp_path_factory):
 
 
 @pytest.mark.parametrize("wrapper", [[], WITHOUT_PROC], ids=["with proc", "without proc"])
+@pytest.mark.extended
 def test_the_one_file_reports_its_stacks_on_request_and_when_it_crashes(installed, tmp_path, wrapper):
     log = tmp_path / "log"
     with log.open("w") as output, subprocess.Popen([*wrapper, installed, "agent", "-dev", f"-bind={IP}", f"-client={IP}"], stdout=output,

@@ -16,7 +16,6 @@ def usr(package, tmp_path_factory):
     (folder / "bin/proconsul").unlink()
 
 
-@pytest.mark.extended
 def test_lintian_finds_no_error(package):
     done = subprocess.run([program("lintian", "lintian"), "--fail-on=error", package], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

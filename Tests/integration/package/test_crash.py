@@ -4,7 +4,6 @@ import re
 import subprocess
 from pathlib import Path
 
-import pytest
 from harness import PROJECT, get, program, wait_until
 
 from .test_debian import AS_SINGLE_SERVER, INSTALL, unit, wait_for_leader
@@ -63,7 +62,6 @@ def test_the_report_of_a_crash_leads_to_functions_and_lines(machine, package, sy
     assert machine.path(f"/usr/lib/debug/.build-id/{build[1]}/{build[2]}.debug").exists()
 
 
-@pytest.mark.extended
 def test_an_agent_that_the_watchdog_finds_stuck_is_replaced(machine):
     """The crash handler takes the watchdog's signal, so the unit has to end the agent in another way."""
     machine.write("/etc/systemd/system/consul.service.d/test.conf", "[Service]\nWatchdogSec=2\n")

@@ -2,7 +2,6 @@
 import json
 import subprocess
 
-import pytest
 from harness import get, wait_until
 from harness.secured import ACCESS_CONTROL, ROOT_TOKEN
 
@@ -53,7 +52,6 @@ def test_the_package_is_installed_run_upgraded_and_removed(machine):
         "/etc/consul.d/single-server.hcl"
 
 
-@pytest.mark.extended
 def test_the_unit_allows_port_53_and_ping_and_reports_reloads_without_a_token(machine):
     def configure(**service):
         options = {**ACCESS_CONTROL, "ports": {"dns": 53}, "enable_local_script_checks": True, "service": {"token": ROOT_TOKEN, **service}}
@@ -105,7 +103,6 @@ def test_the_unit_allows_port_53_and_ping_and_reports_reloads_without_a_token(ma
     assert unit(machine, "Result") == "exit-code"
 
 
-@pytest.mark.extended
 def test_an_upgrade_keeps_the_unedited_configuration_of_0_2(machine, tmp_path):
     machine.copy_in(stand_ins.package_of_0_2(tmp_path), "/root/old.deb")
     machine.run(f"dpkg -i /root/old.deb; {INSTALL}")

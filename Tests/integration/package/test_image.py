@@ -73,7 +73,6 @@ def test_mounted_folders_are_taken_over_and_keep_the_data(image, folders):
     assert second.execute("consul kv get color").stdout == "blue\n"
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("file", "variables", "arguments", "expected"), [
     ("", {}, [], "/consul/data"),
     ('data_dir = "/tmp/file"', {}, [], "/tmp/file"),
@@ -88,7 +87,6 @@ def test_a_configured_data_directory_is_used(image, folders, file, variables, ar
     assert settings(container)["DataDir"] == expected
 
 
-@pytest.mark.extended
 def test_addresses_come_from_interfaces(image):
     for name, address in ("cluster0", "10.131.0.1"), ("clients0", "10.131.1.1"):
         subprocess.run(f"ip link add {name} type bridge && ip address add {address}/24 dev {name} && ip link set {name} up", shell=True, check=True)
@@ -102,7 +100,6 @@ def test_addresses_come_from_interfaces(image):
         subprocess.run("ip link delete cluster0; ip link delete clients0", shell=True, check=True)
 
 
-@pytest.mark.extended
 def test_port_53_needs_its_variable_and_checks_can_ping(image):
     check = {"name": "ping", "args": ["ping", "-c1", "127.0.0.1"], "interval": "1s"}
     variables = {"CONSUL_LOCAL_CONFIG": json.dumps({"enable_local_script_checks": True, "check": check})}
@@ -114,7 +111,6 @@ def test_port_53_needs_its_variable_and_checks_can_ping(image):
     assert container.execute("ps -o uid= -C consul").stdout.split() == ["100"]
 
 
-@pytest.mark.extended
 def test_users_and_owners_can_be_left_alone(image, folders):
     data, _ = folders
     settings(image.run(SERVER, mounts={"/consul/data": data}, variables={"CONSUL_DISABLE_PERM_MGMT": ""}))
@@ -133,7 +129,6 @@ def test_it_runs_as_the_helm_chart_starts_it(image, folders):
     assert container.execute("""curl -s 127.0.0.1:8500/v1/status/leader | jq -r .""").stdout == "127.0.0.1:8300\n"
 
 
-@pytest.mark.extended
 def test_the_compose_file_makes_a_cluster(image):
     """Each service has an address in place of its name."""
     services = yaml.safe_load((PROJECT / "packaging/docker/compose.yml").read_text())["services"]

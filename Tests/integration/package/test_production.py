@@ -10,8 +10,6 @@ from operations.pages import Shell
 
 from .sandbox import Sandbox
 
-pytestmark = pytest.mark.extended
-
 MACHINES = ["server-1", "server-2", "server-3", "client-1"]
 # The sandboxes have no D-Bus, which systemd-resolved asks for but can do without.
 PREPARE = """

@@ -66,7 +66,6 @@ def test_a_client_with_an_unedited_consul_hcl_stays_that_client_there_and_back(m
     assert [is_server for _, _, is_server in identities] == [False]
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("preparation", [
     pytest.param("echo 'server = true' >> consul.hcl; echo CONSUL_HTTP_SSL=true > consul.env", id="edited"),
     pytest.param("""rm consul.hcl consul.env; echo '{"data_dir": "/var/consul"}' > config.json; install -do consul /var/consul""", id="deleted"),
@@ -80,7 +79,6 @@ def test_dpkg_asks_nothing_and_changes_no_file_there_and_back(machine, preparati
     assert "consul" not in machine.run("dpkg-divert --list")
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("command", [
     pytest.param("dpkg -i /root/proconsul.deb; dpkg -P consul", id="later"),
     pytest.param(f"{APT} --purge /root/proconsul.deb", id="at-once"),

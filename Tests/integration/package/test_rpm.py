@@ -60,7 +60,6 @@ def test_the_rpm_is_installed_run_upgraded_and_removed(machine, package, tmp_pat
     assert machine.run("tail /etc/consul.d/*") == configuration
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("preparation", "state"), [
     pytest.param("systemctl enable --now consul", "enabled", id="unedited"),
     pytest.param("echo 'server = true' >> consul.hcl; echo CONSUL_HTTP_SSL=true > consul.env; systemctl start consul", "disabled", id="edited"),
@@ -80,7 +79,6 @@ def test_replacing_consuls_rpm_changes_no_file(machine, tmp_path, preparation, s
     machine.run(f"{RPM} --erase proconsul; {RPM} --install /root/consul.rpm; echo '{checksums}' | md5sum --check")
 
 
-@pytest.mark.extended
 def test_the_rpm_needs_no_feature_that_rpm_4_14_lacks(rpm, tmp_path):
     """That is the rpm of RHEL 8."""
     def query(*options):

@@ -44,7 +44,6 @@ def test_the_tutorial_works(shell):
         shell.check(step)
 
 
-@pytest.mark.extended
 def test_three_servers_make_a_secured_datacenter_that_outlives_the_first(shell):
     def start(number, flags):
         address = f"127.0.0.{number}"

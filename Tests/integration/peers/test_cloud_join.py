@@ -104,6 +104,7 @@ def serve_instance_metadata(mock):
 
 
 @pytest.mark.duration(20)
+@pytest.mark.extended
 def test_ec2_instances_form_a_cluster_with_their_role(binary, tmp_path, mock, moto):
     """Region and credentials come from the metadata service. The client also finds the servers for its first certificate."""
     serve_instance_metadata(mock)
@@ -245,6 +246,7 @@ class Kubernetes:
 
 
 @pytest.mark.duration(35)
+@pytest.mark.extended
 def test_pods_form_a_cluster_with_each_kind_of_credentials(binary, tmp_path, mock):
     folder = tmp_path / "kubernetes"
     folder.mkdir()

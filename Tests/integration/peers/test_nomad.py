@@ -56,6 +56,7 @@ def test_a_job_runs_as_the_guide_describes(cluster, tmp_path):
 
 
 @pytest.mark.duration(45)
+@pytest.mark.extended
 def test_a_job_runs_on_an_enrolled_machine(own_network, binary, tmp_path):
     subprocess.run(["sh", "-ec", NETWORK], check=True)
     write_guide_files(tmp_path)

@@ -19,6 +19,7 @@ def test_lines_keep_their_ends_and_the_diff_shows_them(browser, dc):
         assert dc.value("settings") == after
 
 
+@pytest.mark.extended
 def test_broken_values_and_empty_rules_are_saved_only_after_a_warning(browser, dc):
     for name, text, warning in (("a.json", "{1", "not valid JSON"), ("a.yml", "a: [1", "not valid YAML"), ("a.hcl", "a = {", "not valid HCL"),
                                 ("b.yaml", "a: !Ref b", None)):
@@ -37,6 +38,7 @@ def test_broken_values_and_empty_rules_are_saved_only_after_a_warning(browser, d
     browser.save(warning="grants nothing")
 
 
+@pytest.mark.extended
 def test_what_was_typed_is_saved_or_asked_about(browser, dc):
     questions = []
     browser.page.on("dialog", lambda dialog: (questions.append(dialog.type), dialog.accept()))

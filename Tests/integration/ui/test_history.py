@@ -7,8 +7,9 @@ from playwright.sync_api import expect
 
 from .browser import Browser
 
+pytestmark = pytest.mark.extended
 
-@pytest.mark.extended
+
 @pytest.mark.duration(20)
 def test_a_strip_shows_what_flapped_and_what_changed_before_and_an_outage_is_named(chromium, binary):
     with Cluster(binary, "127.79", {"ui_config": {"enabled": True}}, servers=1, clients=1) as cluster:

@@ -1,8 +1,11 @@
 """Folders, history and the tools of the editor."""
 import json
 
+import pytest
 from harness import wait_until
 from playwright.sync_api import expect
+
+pytestmark = pytest.mark.extended
 
 FLAGS = 18446744073709551615
 

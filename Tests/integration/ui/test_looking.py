@@ -40,6 +40,7 @@ def fits(page):
 
 
 @pytest.mark.duration(60)
+@pytest.mark.extended
 def test_every_view_is_accessible_and_fits_the_screen(browser, dc):
     """Wide and light, narrow and dark."""
     page, findings = browser.page, []
@@ -71,6 +72,7 @@ def test_a_failing_check_is_one_click_away(browser):
     expect(browser.control("Dashboard")).to_have_attribute("href", "https://grafana.example/d?service=postgres&dc=dc1")
 
 
+@pytest.mark.extended
 def test_changes_appear_but_rows_stay_put_under_the_pointer(browser, dc):
     browser.open("overview", "Recent changes")
     dc.instance("redis", status="critical", output="out of memory")
@@ -101,12 +103,14 @@ def test_the_keyboard_navigates_and_searches(browser):
     browser.sees("Next and previous row", "dialog")
 
 
+@pytest.mark.extended
 def test_the_topology_shows_figures_and_leads_to_a_denial(browser):
     browser.open("services/api/topology", "120/s · 0.5% errors")
     browser.press("✕ denied")
     browser.sees("reports → api", ".detail")
 
 
+@pytest.mark.extended
 def test_calls_that_cannot_arrive_are_marked(browser, dc):
     dc.instance("api", tags=["v1"], upstreams=["postgres"])
     for path in "services/api/topology", "mesh":
@@ -117,6 +121,7 @@ def test_calls_that_cannot_arrive_are_marked(browser, dc):
     browser.misses("is empty")
 
 
+@pytest.mark.extended
 def test_the_list_of_services_begins_with_the_worst_and_its_cause_and_finds_addresses(browser, dc):
     dc.instance("redis", status="critical", output='Get "http://192.0.2.1/": dial tcp 192.0.2.1:80: connect: no route to host')
     browser.open("services", 'no route to host: Get "http')
@@ -194,6 +199,7 @@ def test_the_page_says_that_its_agent_is_gone_and_recovers(browser, binary):
         browser.misses("has not answered")
 
 
+@pytest.mark.extended
 def test_a_peering_is_established_and_shows_its_imports_and_its_problem(browser, dc):
     with Agent(dc.agent.binary, "127.79.0.2", {"datacenter": "east", "ports": {"grpc_tls": 8503}}) as east:
         east.register("ledger", "ledger-1", "192.0.2.77", 80)

@@ -10,6 +10,8 @@ from tenancy.teams import ENABLED, NODE, Team
 from .browser import Browser
 from .datacenter import CONFIG, IP, MANAGEMENT
 
+pytestmark = pytest.mark.extended
+
 
 @pytest.fixture
 def agent(binary):

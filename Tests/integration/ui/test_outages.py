@@ -8,6 +8,8 @@ from playwright.sync_api import expect
 from .browser import Browser
 from .datacenter import CONFIG, IP, MANAGEMENT
 
+pytestmark = pytest.mark.extended
+
 SINCE = r"since \d\d:\d\d"
 NGINX = """daemon off; pid nginx.pid; error_log stderr; user root; events {}
 http { access_log off; client_body_temp_path body;
@@ -22,7 +24,6 @@ http { access_log off; client_body_temp_path body;
 }"""
 
 
-@pytest.mark.extended
 @pytest.mark.duration(55)
 def test_a_dead_node_ranks_first_and_a_lost_quorum_is_on_every_page(chromium, binary):
     config = {"acl": CONFIG["acl"], "ui_config": {"enabled": True}}

@@ -1,7 +1,10 @@
 """Everyday tasks from the overview, each within its number of clicks. Typing into a field counts as no click."""
 import re
 
+import pytest
 from playwright.sync_api import expect
+
+pytestmark = pytest.mark.extended
 
 
 def test_the_overview_says_why_something_is_red(browser):

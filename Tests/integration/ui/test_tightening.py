@@ -8,8 +8,9 @@ from playwright.sync_api import expect
 from .browser import Browser
 from .datacenter import IP
 
+pytestmark = pytest.mark.extended
 
-@pytest.mark.extended
+
 @pytest.mark.duration(20)
 def test_a_token_shows_its_last_use_and_its_least_policy_and_is_disabled(browser, dc):
     accessor, secret = dc.reader["AccessorID"], dc.reader["SecretID"]
@@ -31,7 +32,6 @@ def test_a_token_shows_its_last_use_and_its_least_policy_and_is_disabled(browser
     assert dc.agent.request("GET", "/v1/kv/motd", token=secret).status == 200
 
 
-@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_the_calls_that_a_denial_would_cut_are_listed_and_allowed(browser, dc):
     browser.open("intentions/create/mail/*")

@@ -8,6 +8,8 @@ from mesh.calls import ask
 from mesh.mesh import KINDS, Mesh
 from playwright.sync_api import expect
 
+pytestmark = pytest.mark.extended
+
 IP = "127.79.0.3"
 
 

@@ -7,6 +7,8 @@ from playwright.sync_api import expect
 
 from .browser import Browser
 
+pytestmark = pytest.mark.extended
+
 UNAVAILABLE = "HTTP GET http://192.0.2.1:8080/internal/health/ready?checks=database,queue,cache: 503 Service Unavailable Output: no database"
 
 
@@ -116,7 +118,6 @@ def test_a_value_has_its_author_and_its_time(browser):
     expect(browser.page.locator(".detail")).to_contain_text(re.compile(r"Written \d.* by Initial Management Token"))
 
 
-@pytest.mark.extended
 @pytest.mark.duration(15)
 def test_the_cluster_page_shows_releases_and_enrollment_and_machines_come_last_among_the_tokens(chromium, binary):
     with Enrolled(binary, prefix="127.79", config={"ui_config": {"enabled": True}}) as datacenter:

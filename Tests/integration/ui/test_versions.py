@@ -7,6 +7,8 @@ from harness.secured import ACCESS_CONTROL, ROOT_TOKEN
 
 from .browser import Browser
 
+pytestmark = pytest.mark.extended
+
 
 @pytest.fixture
 def agent(binary):
