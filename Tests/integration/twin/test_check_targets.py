@@ -28,7 +28,7 @@ PHRASES = {
     "path: '/a%2fb|c'": "b%7Cc HTTP/1.1", "path: \"/!'()* a\"": "%20a HTTP/1.1",
     "URL: http://[127.0.0.1]:8080/": "GET / HTTP/1.1", "URL: http://127.0.0.1:http/": "invalid port", "URL: http://127.0.0.1:99999/": "invalid port",
     "URL: http://127.0.0.1 :8080/": "in host name", "URL: http://[::1:8086/": "missing ']'", "URL: localhost:8080/": "unsupported protocol scheme",
-    "URL: //127.0.0.1:8080/": "unsupported protocol scheme",
+    "URL: //127.0.0.1:8080/": "unsupported protocol scheme", "URL: http://127.0.0.1:+8080/": "invalid port",
     # We say to begin with the scheme, and Consul names what its parser has stumbled over.
     **{f"URL: {url}": "127.0.0.1:8080/" for url in ("http:/127.0.0.1:8080/", " http://127.0.0.1:8080/", "127.0.0.1:8080/")},
     # We hide the user and the password in the output.
