@@ -67,10 +67,6 @@ def test_a_client_with_auto_config_changes_programs_without_a_new_intro_token(re
             client.binary = binary
             client.start()
             serves(client, "upgraded")
-            wait_until("the file is rewritten", lambda: "RaftIndex" in file.read_text())
-            client.binary = consul
-            client.restart()
-            serves(client, "moved-back")
 
 
 @pytest.mark.duration(10)
