@@ -65,13 +65,15 @@ def test_a_failure_of_the_unit_tests_ends_the_run_before_any_other_test(targets)
 
 def test_a_later_failure_holds_up_only_the_stages_that_need_it(targets):
     _, everything = targets("run")
-    status, made = targets("run", failing="test-dist")
-    assert (status, set(everything) - set(made)) == (1, {"package-tests", "kubernetes-tests"})
+    status, made = targets("run", failing="package-programs")
+    assert (status, set(everything) - set(made)) == (1, {"test", "speed-tests", "integration-tests", "rig-tests"})
+    status, made = targets("run", failing="speed-tests")
+    assert (status, set(made)) == (1, set(everything))
 
 
 @pytest.mark.parametrize(("command", "status", "expected"), [
     ("run lint", 0, ["sources", "lint"]),
-    ("run --here kubernetes rig", 0, ["sources", "package-programs", "dynamic", "test-dist", "rig-tests", "kubernetes-tests"]),
+    ("run --here speed rig", 0, ["sources", "package-programs", "dynamic", "speed-tests", "rig-tests"]),
     ("extended twin", 0, ["twin"]),
     ("run lint twin", 2, []),
 ])
