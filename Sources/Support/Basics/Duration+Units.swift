@@ -9,6 +9,7 @@ extension FixedWidthInteger {
   /// For a factor that is not negative: the product, or the nearest number that the type has.
   package func multipliedClamping(_ factor: Self) -> Self {
     let (product, overflow) = multipliedReportingOverflow(by: factor)
-    return overflow ? (self < 0 ? .min : .max) : product
+    guard overflow else { return product }
+    return self < 0 ? .min : .max
   }
 }

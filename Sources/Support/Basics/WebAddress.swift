@@ -47,7 +47,9 @@ public struct WebAddress: Sendable, Equatable {
   public var isSecure: Bool { scheme == "https" }
   /// 0 if it is invalid.
   public var port: Int {
-    portText.isEmpty ? (isSecure ? 443 : 80) : portText.first == "+" ? 0 : Int(UInt16(portText) ?? 0)
+    if portText.isEmpty { return isSecure ? 443 : 80 }
+    guard portText.first != "+", let number = UInt16(portText) else { return 0 }
+    return Int(number)
   }
   package var path: String { String(target.prefix { $0 != "?" }) }
   package var query: String { String(target.drop { $0 != "?" }.dropFirst()) }
